@@ -15,7 +15,9 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import Property, RunGroup
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
-from ..harness.plan import read_plan
+from ..harness.modules import program_of
+from ..harness.plan import Plan, read_plan
+from ..harness.programs.bridge.executable import find_executable
 from ..harness.simulator.run import Run, run_plan
 from ..histories.coverage import Coverage
 from ..histories.errors import UpheldError, UsageError
@@ -41,7 +43,7 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
         verdicts: The checkers' verdicts by claim. For a *sometimes* claim, the verdict is on its negation.
         digest: The digest of this run.
         expected: The digest that the plan expects, or "".
-        is_same_code: Whether the code is unchanged since the plan was saved, or None if the plan does not record it.
+        is_same_code: Whether the code is unchanged since the plan was saved, or None if that is unknown.
         differs_at: The index of the first event that differs from the saved history. None if there is no difference or
             no saved history.
         nearby: The result of the search near a saved failure that now passes, or None if there was no search.
@@ -118,7 +120,6 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     ]
     if store is not None:
         store.save(name_replay(run.digest), cited, verdicts)
-    source = plan.expect.source
     return ReplayResult(
         run=run,
         extended=None if cited is run else cited,
@@ -126,9 +127,19 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         verdicts=verdicts,
         digest=run.digest,
         expected=plan.expect.digest,
-        is_same_code=source == code_digest([registry.origin_of(system.name)]) if source else None,
+        is_same_code=_is_same_code(plan, registry.origin_of(system.name)),
         differs_at=_first_difference(path.with_name("history.jsonl"), run.evidence.history),
     )
+
+
+def _is_same_code(plan: Plan, origin: str) -> bool | None:
+    """Compare the code with the plan's digest of it. A script may load files that the digest does not cover."""
+    if not plan.expect.source:
+        return None
+    if plan.expect.source != code_digest([origin]):
+        return False
+    program = program_of(origin)
+    return None if program and not find_executable(program).is_self_contained else True
 
 
 def _recheck(group: RunGroup, prop: Property, run: Run) -> tuple[Run, Verdict]:

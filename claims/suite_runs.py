@@ -11,8 +11,9 @@ import msgspec
 
 from ..checkers.verdict import most_severe_name
 from ..harness.campaigns.options import Options
-from ..harness.modules import split_origin
+from ..harness.modules import program_of, split_origin
 from ..histories.errors import UsageError, no_such
+from ..platforms import shell
 from .applicability import NotApplicable, split_applicable
 from .claim import Claim, ids_matching
 from .code_coverage import CodeCoverage
@@ -34,7 +35,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         suite: The name of the suite.
-        implementation: The file or module of the implementation, followed by `:Name` if it was named.
+        implementation: The file or module of the implementation, followed by `:Name` if it was named, or its command.
         verdict: The most severe verdict of the claims. It is undecided if a claim that was asked for does not apply.
         claims: The results of the claims that apply. Refuted claims come first, the easiest to understand first.
         tiers: The tier of each of these claims.
@@ -43,6 +44,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
         notes: The kinds of note that each tested white-box claim rests on.
         groups: The statistics of each run group.
         code: The functions and lines of the implementation that no run executed, or None for a built-in one.
+        is_program: Whether the implementation is a program.
     """
 
     suite: str
@@ -55,6 +57,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
     notes: dict[str, tuple[str, ...]] = {}
     groups: list[GroupResult] = []
     code: CodeCoverage | None = None
+    is_program: bool = False
 
 
 def run_suite(
@@ -97,12 +100,12 @@ def run_suite(
     )
     select = None if named else partial(_worth_shrinking, applicable)
     result = verify_claims(applicable, registry, replace(options, records_lines=True), select=select)
-    source, suffix = split_origin(origin)
+    (source, suffix), program = split_origin(origin), program_of(origin)
     name, _, suite = suffix.partition("@")
     verdicts = [row.verdict for row in result.claims if row.required]
     return SuiteResult(
         suite=suite,
-        implementation=source + name,
+        implementation=shell.join(program.command) if program else source + name,
         verdict=most_severe_name([*verdicts, *(["undecided"] if lacks_requested or not verdicts else [])]),
         claims=sorted(result.claims, key=_rank),
         tiers={claim.id: tier_of(claim) for claim in applicable},
@@ -111,6 +114,7 @@ def run_suite(
         notes={claim.id: claim.notes for claim in applicable if isinstance(claim, SuiteClaim) and claim.notes},
         groups=result.groups,
         code=result.code,
+        is_program=program is not None,
     )
 
 

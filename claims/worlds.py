@@ -13,9 +13,10 @@ from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import apply_checker
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
-from ..harness.modules import origin_of_file, split_origin, with_saved_suffix
+from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
+from ..harness.programs.bridge.connection import forget_programs
 from ..harness.services.host import close_servers
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
@@ -25,6 +26,7 @@ from ..harness.world import ReplayOptions, Requirements, SavedRun, World
 from ..histories.errors import UsageError
 from ..histories.evidence import Evidence
 from ..histories.history import History
+from ..platforms import shell
 from ..usercode.locations import locate_module
 from ..usercode.ownership import display_path
 from .claim import Trials
@@ -38,7 +40,10 @@ def open_plan_registry(path: Path, options: ReplayOptions) -> Registry:
     module, names = module_of(path), options.modules
     if len(names) == 1:
         names = [with_saved_suffix(names[0], module)]
-    if not names and module and module not in BUILT_IN:
+    forget_programs()
+    if not names and (program := program_of(module)):
+        options.announce(command=f"`{shell.join(program.command)}` from {program.home}")
+    elif not names and module and module not in BUILT_IN:
         source = split_origin(module)[0]
         if source.endswith(".py") and not Path(source).exists():
             raise UsageError(

@@ -35,6 +35,10 @@ def conform(
         ),
     ] = None,
     *,
+    command: Annotated[
+        str | None,
+        Option("--bin", metavar="COMMAND", help="Program in any language: a file, a quoted command or a Go package."),
+    ] = None,
     reference: Annotated[bool, Option("--reference", help="Test upheld's own implementation instead.")] = False,
     tier: Annotated[
         str | None, Option(help="Test only the black-box or the white-box tier. A missing note is then undecided.")
@@ -51,12 +55,12 @@ def conform(
     The black-box tier needs only the client protocol. The white-box tier checks internal invariants from notes that your
     nodes record. A claim that lacks a note or a feature is not applicable, and does not affect the exit status.
 
-    `upheld examples` writes a skeleton for each suite.
+    `upheld examples` writes a skeleton for each suite, and the hosts for programs in other languages.
     """
     from msgspec.structs import asdict
 
     from ..claims.conformance.catalog import suite_named
-    from ..claims.conformance.loading import skeleton_hint, suite_origin
+    from ..claims.conformance.loading import program_origin, skeleton_hint, suite_origin
     from ..claims.suite_runs import run_suite
     from ..histories.errors import UsageError
     from ..reports.conformance import render_suite
@@ -65,9 +69,14 @@ def conform(
     chosen = suite_named(suite)
     if reference and source:
         raise UsageError(f"pass either {source} or --reference, not both")
-    if not (reference or source):
-        raise UsageError(f"name the file with your implementation, or pass --reference; {skeleton_hint(chosen)}")
-    origin, mutants = suite_origin(chosen, source or chosen.reference), mutant.split("+") if mutant else []
+    if command is not None and (reference or source):
+        raise UsageError(f"pass either {source or '--reference'} or --bin, not both; quote a command with arguments")
+    if not (reference or source) and command is None:
+        raise UsageError(
+            f"name the file with your implementation, or pass --reference or --bin COMMAND; {skeleton_hint(chosen)}"
+        )
+    origin = suite_origin(chosen, source or chosen.reference) if command is None else program_origin(chosen, command)
+    mutants = mutant.split("+") if mutant else []
     with output.progress(f"running the suite {suite}") as line:
         settings = options.to_options(output, shared, line, mutants=mutants, nodes=nodes)
         result = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier)

@@ -13,6 +13,7 @@ from .parameters import Argument
 from .status import Status
 
 SOURCE: Final = Path(__file__).parents[1] / "examples"
+BUILD_FOLDERS: Final = frozenset({"__pycache__", "node_modules", "target"})
 
 
 def examples(
@@ -38,16 +39,16 @@ def examples(
 
 
 def _describe(folder: Path, files: Mapping[Path, bytes]) -> Iterator[tuple[str, str]]:
-    """Yield each top-level file with its summary, and each subdirectory with the names of its files."""
+    """Yield each top-level file with its summary, and each subdirectory with the names of its entries."""
     for top, names in groupby(files, lambda name: Path(name.parts[0])):
         if top in files:
             yield str(folder / top), _first_docstring_line(files[top])
         else:
-            yield f"{folder / top}/", ", ".join(str(name.relative_to(top)) for name in names)
+            yield f"{folder / top}/", ", ".join(dict.fromkeys(name.parts[1] for name in names))
 
 
 def _is_example(path: Path) -> bool:
-    return path.is_file() and "__pycache__" not in path.parts
+    return path.is_file() and BUILD_FOLDERS.isdisjoint(path.relative_to(SOURCE).parts)
 
 
 def _differs(path: Path, content: bytes) -> bool:

@@ -2,17 +2,20 @@
 
 An origin may end in `@SUITE` or `:Name@SUITE`. It then stands for the system and the claims that a conformance suite
 builds around the implementation in that module. One that ends in `:NAME` stands for those of the service with that name.
+In place of the module, a suite may have a program: `bin(FOLDER COMMAND...)@SUITE`, quoted as for a POSIX shell.
 """
 
 from __future__ import annotations
 
 import importlib
 import re
+import shlex
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from ..histories.errors import UsageError
+from ..platforms.paths import relative_path
 from ..specs.model import Model
 from ..specs.objects import model_named
 from ..usercode.loading import import_code, is_module, load_object, reporting_import_errors, resolve_origin
@@ -20,6 +23,7 @@ from ..usercode.locations import relative_file
 
 SUITE_SUFFIX: Final = re.compile(r"(:[^\W\d][\w.]*)?@[a-z][a-z0-9-]*\Z")
 SERVICE_SUFFIX: Final = re.compile(r"(?<=\w):[^\W\d]\w*\Z")
+PROGRAM_ORIGIN: Final = re.compile(r"bin\((?P<words>.*)\)@(?P<suite>[a-z][a-z0-9-]*)", re.DOTALL)
 SERVICE_LOADER: Final = "..claims.services.loading"
 SUITE_LOADER: Final = "..claims.conformance.loading"
 """The modules that build these systems. They are imported by name, because they are in a higher layer."""
@@ -29,6 +33,32 @@ def split_origin(origin: str) -> tuple[str, str]:
     """Return the file or module of an origin, and the suffix that names a conformance suite or a service, or ""."""
     suffix = SUITE_SUFFIX.search(origin) or SERVICE_SUFFIX.search(origin)
     return (origin[: suffix.start()], suffix[0]) if suffix else (origin, "")
+
+
+class ProgramOrigin(NamedTuple):
+    """A program that implements a suite. `home` is the working directory of its command."""
+
+    home: str
+    command: tuple[str, ...]
+    suite: str
+
+    def __str__(self) -> str:
+        return f"bin({shlex.join((self.home, *self.command))})@{self.suite}"
+
+
+def program_of(origin: str) -> ProgramOrigin | None:
+    """Return the program that an origin names, or None if it names a module.
+
+    Raises:
+        UsageError: The command is malformed.
+    """
+    if not (match := PROGRAM_ORIGIN.fullmatch(origin)):
+        return None
+    try:
+        home, executable, *arguments = shlex.split(match["words"])
+    except ValueError as error:
+        raise UsageError(f"{origin!r} names no program; use bin(FOLDER COMMAND)@SUITE") from error
+    return ProgramOrigin(home, (executable, *arguments), match["suite"])
 
 
 def with_saved_suffix(name: str, saved: str) -> str:
@@ -53,18 +83,22 @@ def names_built_in(origin: str) -> bool:
 
 
 def names_module(origin: str) -> bool:
-    """Apply `is_module` to the file or module of an origin."""
-    return is_module(split_origin(origin)[0])
+    """Return whether an origin names a program, or a file or module that `is_module` accepts."""
+    return bool(program_of(origin)) or is_module(split_origin(origin)[0])
 
 
 def origin_of_file(name: str, folder: Path = Path()) -> str:
-    """Return the origin with an absolute path if `name` is a Python file, relative to `folder`, and "" otherwise."""
+    """Return the origin with an absolute path if `name` is a Python file or a program, relative to `folder`, or else ""."""
+    if program := program_of(name):
+        return str(program._replace(home=str((folder / program.home).resolve())))
     file, suffix = split_origin(name)
     return resolve_origin(file, folder) + suffix if file.endswith(".py") else ""
 
 
 def relative_origin(origin: str, folder: Path) -> str:
     """Return the origin with its file, if it names one, relative to the `folder` of a run."""
+    if program := program_of(origin):
+        return str(program._replace(home=relative_path(program.home, folder)))
     file, suffix = split_origin(origin)
     return relative_file(file, folder) + suffix
 

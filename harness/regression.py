@@ -16,7 +16,7 @@ from ..histories.errors import UsageError
 from ..histories.text import escape
 from ..platforms.paths import relative_path
 from ..usercode.locations import project_root
-from .modules import origin_of_file, with_saved_suffix
+from .modules import origin_of_file, program_of, with_saved_suffix
 from .plan import read_plan
 from .world import PLAN_FILE, SavedRun, find_plan
 
@@ -50,6 +50,8 @@ def move_locations(plan: dict[str, Any], move: Callable[[str], str]) -> dict[str
     """Return the JSON of a plan with `move` applied to the path of each file and folder of the user's code."""
 
     def move_code(origin: str) -> str:
+        if program := program_of(origin):
+            return str(program._replace(home=move(program.home)))
         file, extension, name = origin.rpartition(".py")
         return move(file + extension) + name if extension and name[:1] in {"", ":", "@"} else origin
 

@@ -27,6 +27,14 @@ def unreached_lines(code: CodeCoverage | None, groups: Sequence[GroupResult], li
     ]
 
 
+def unreached_in_program(groups: Sequence[GroupResult], limit: str) -> list[str]:
+    """Return the lines for the first screen of a program's pass."""
+    return [
+        _describe_untried(groups),
+        f"not simulated: {limit}, and the program's own threads, files and sockets; its code coverage was not measured",
+    ]
+
+
 def _describe_untried(groups: Sequence[GroupResult]) -> str:
     """Return a line with the cluster sizes that ran and, if no run could have a clock fault, how to inject one."""
     sizes = sorted({size for group in groups for size in group.sizes})

@@ -15,7 +15,7 @@ from ..claims.results import ClaimResult, describe_policies
 from ..claims.suite_runs import SuiteResult
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
-from .code_coverage import unreached_lines
+from .code_coverage import unreached_in_program, unreached_lines
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
 from .summaries import failure_kinds, format_names, render_failure, replay_command, run_argument
@@ -27,7 +27,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     first = next((row for row in result.claims if row.verdict == "refuted"), None)
     counts = tally(row.verdict for row in result.claims) if result.claims else "no claim tested"
     counts += f", {len(result.not_applicable)} not applicable" if result.not_applicable else ""
-    head = Text.assemble(verdict_word(result.verdict), "  ", (escape(display_path(result.implementation)), "bold"))
+    subject = result.implementation if result.is_program else display_path(result.implementation)
+    head = Text.assemble(verdict_word(result.verdict), "  ", (escape(subject), "bold"))
     parts: list[RenderableType] = [Headed(head, f"suite {result.suite}: {counts}")]
     if first is not None:
         parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True)]
@@ -46,7 +47,11 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         parts += [indented(rest)] if rest and first is None else []  # the advice would distract from the failure
     parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
     if result.verdict == "upheld":
-        unreached = unreached_lines(result.code, result.groups, suite_named(result.suite).not_simulated)
+        limit = suite_named(result.suite).not_simulated
+        if result.is_program:
+            unreached = unreached_in_program(result.groups, limit)
+        else:
+            unreached = unreached_lines(result.code, result.groups, limit)
         parts += [Text(escape(line), style="yellow") for line in unreached]
     if result.skipped:
         parts.append(Text(f"skipped: {format_names(result.skipped)}", style="dim"))

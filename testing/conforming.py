@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from pathlib import Path
 from types import ModuleType
 from typing import Any
 
 from ..claims.conformance.catalog import suite_named
-from ..claims.conformance.loading import suite_origin
+from ..claims.conformance.loading import program_origin, suite_origin
 from ..claims.suite_runs import SuiteResult, run_suite
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
@@ -31,8 +31,9 @@ class Conform(CampaignFixture):
     def __call__(  # the options of `upheld conform`
         self,
         suite: str,
-        implementation: Any,
+        implementation: Any = None,
         *,
+        bin: str | Path | Sequence[str] | None = None,  # noqa: A002  # the name of the option
         tier: str | None = None,
         claims: str | Collection[str] = (),
         skip: str | Collection[str] = (),
@@ -48,6 +49,7 @@ class Conform(CampaignFixture):
             suite: The name of the suite.
             implementation: A node class, an `Implementation` or a CRDT adapter that has a name at the top level of a
                 module. Or the text `file.py`, `file.py:Name` or `module:Name`, relative to the test's directory.
+            bin: In place of `implementation`, the command of a program, which runs in the test's directory.
             tier: The only tier to test. With `white-box`, a missing note fails the test.
             claims: The claims to test. Default: all that apply.
             skip: The claims to leave out.
@@ -62,7 +64,12 @@ class Conform(CampaignFixture):
         """
         __tracebackhide__ = True
         with self._testing(keywords) as (shared, control):
-            origin = suite_origin(suite_named(suite), _source_of(implementation), self._folder)
+            if (implementation is None) == (bin is None):
+                raise UsageError('pass either an implementation or a program, as in conform("raft", bin="./node")')
+            if bin is None:
+                origin = suite_origin(suite_named(suite), _source_of(implementation), self._folder)
+            else:
+                origin = program_origin(suite_named(suite), [str(bin)] if isinstance(bin, Path) else bin, self._folder)
             options = shared.simulator_options(control, undecided, mutant, nodes=nodes, fences=determinism)
             saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism)
             saved.replay(control)

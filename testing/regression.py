@@ -11,7 +11,7 @@ from typing import Any
 
 from ..checkers.verdict import Upheld
 from ..claims.saved_failures import verdict_of_replay
-from ..harness.modules import split_origin
+from ..harness.modules import program_of, split_origin
 from ..harness.plan import frozen
 from ..harness.regression import PLAN_FILE_BY_WORLD, locations_of, move_locations
 from ..harness.threads.plan import StressPlan, Switch
@@ -47,11 +47,12 @@ def check_plan(plan: str, *, store: Path | str, world: str = "simulator", near: 
     if world not in PLAN_FILE_BY_WORLD:
         raise no_such("world", world, PLAN_FILE_BY_WORLD)
     fields = json.loads(plan)
-    program = fields.get("program") or fields
+    in_suite = program_of(fields.get("module", ""))
+    program = in_suite._asdict() if in_suite else fields.get("program") or fields
     paths = locations_of(fields) + [f"{program.get('home', '.')}/{word}" for word in program.get("command", ())]
     folders = (*Path(near).resolve().parents, Path.cwd())
     root = max(folders, key=lambda folder: sum(os.path.lexists(folder / path) for path in paths))
-    for origin in filter(None, (fields.get("module"), fields.get("driver"))):
+    for origin in () if in_suite else filter(None, (fields.get("module"), fields.get("driver"))):
         locate_module(split_origin(origin)[0], Path(near))
     file = Path(store, PLAN_FILE_BY_WORLD[world])
     file.parent.mkdir(parents=True, exist_ok=True)

@@ -19,7 +19,7 @@ from ...checkers.verdict import RunChecker, all_of, on_history
 from ...harness.system import Budget, System
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
-from ...impl.conformance.broadcast import BroadcastClient
+from ...impl.conformance.broadcast import BroadcastClient, BroadcastNotes
 from ...impl.convergence.chat.conforming import ChatBroadcastClient
 from ...impl.convergence.chat.mutants import MUTANTS
 from ...impl.convergence.chat.reference import ChatNode
@@ -167,6 +167,7 @@ SUITES: Final = (
         page="causal-broadcast",
         reference=f"{__name__}:REFERENCE",
         build=build,
+        notes=BroadcastNotes,
         features=FEATURES,
     ),
 )

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
+from ...harness.simulator.node_errors import DETAILS_SEPARATOR
 from ...histories.evidence import Evidence
 from ..claim import Trials
 from .suite import SuiteClaim
@@ -20,8 +21,8 @@ def check_no_exceptions(evidence: Evidence) -> Verdict:
     operations = len(evidence.history.operations)
     if not evidence.exceptions:
         return Upheld(checker="no exceptions", operations=operations)
-    first = evidence.exceptions[0]
-    explanation = (f"A handler raised an exception: {first}", "The simulator treats an exception as a crash.")
+    first, *details = evidence.exceptions[0].split(DETAILS_SEPARATOR)
+    explanation = (f"A handler raised an exception: {first}", *details, "The simulator treats an exception as a crash.")
     return Refuted(Anomaly(kind="exception", explanation=explanation), checker="no exceptions", operations=operations)
 
 

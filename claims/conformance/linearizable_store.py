@@ -7,6 +7,7 @@ from typing import Final
 
 from ...harness.system import System, Workload
 from ...impl.conformance.store import KeyValueClient
+from ...impl.conformance.versions import StoreNotes
 from .implementation import Implementation
 from .stores.availability import Available, after_heal, check_gives_up_availability, lasting_fault
 from .stores.common import (
@@ -80,6 +81,7 @@ SUITES: Final = (
         page="linearizable-store",
         reference="upheld.claims.cap.linearizable_store:REFERENCE",
         build=build,
+        notes=StoreNotes,
         features={
             **REPEATS_FEATURE,
             **DELETE_FEATURE,

@@ -1,23 +1,31 @@
 """Building the system and the claims of a suite around the implementation in a user's module.
 
 The origin `my_raft.py@raft`, or `my_raft.py:Name@raft`, stands for the result. Saved plans and worker processes use it.
+For a program, it is a `ProgramOrigin`.
 """
 
 from __future__ import annotations
 
+import os
+from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from ...harness.modules import import_plugin, origin_of_file, split_origin
+from ...harness.modules import ProgramOrigin, import_plugin, origin_of_file, program_of, split_origin
+from ...harness.programs.bridge.connection import Connection, connect, forget_programs
+from ...harness.system import System
 from ...histories.errors import UsageError
+from ...platforms import shell
 from ...usercode.loading import is_module, load_object, split_source
+from ...usercode.locations import relative_word
 from ...usercode.ownership import display_path
 from .catalog import suite_named
 from .exceptions import with_exception_claim
 from .implementation import Implementation
-from .suite import Suite
+from .programs import build_for_program
+from .suite import Suite, SuiteClaim
 
 PACKAGE: Final = __name__.partition(".")[0]
 
@@ -28,28 +36,62 @@ def suite_origin(suite: Suite, source: str, folder: Path = Path()) -> str:
     return origin_of_file(origin, folder) or origin
 
 
+def program_origin(suite: Suite, command: str | Sequence[str], folder: Path = Path()) -> str:
+    """Return the origin for a suite and a command that runs in `folder`. The program will be read from disk again.
+
+    Raises:
+        UsageError: The command is empty or cannot be split into words.
+    """
+    home = folder.resolve()
+    try:
+        if isinstance(command, str):
+            command = [command] if os.path.isfile(home / command) else shell.split(command)  # noqa: PTH113  # accepts names of any length
+    except ValueError as error:
+        raise UsageError(f"--bin {command}: {error}; quote it as in a shell") from error
+    if not command:
+        raise UsageError("the command is empty; pass the program, as in --bin ./node")
+    forget_programs()
+    return str(ProgramOrigin(str(home), tuple(relative_word(word, home) for word in command), suite.name))
+
+
 def skeleton_hint(suite: Suite) -> str:
     """Return where to find a file to start from."""
     return f"`upheld examples` writes a skeleton to examples/suites/{suite.page.replace('-', '_')}.py"
 
 
-@cache
 def suite_module(origin: str) -> ModuleType:
     """Return a module with the `SYSTEM` and the `CLAIMS` that an origin stands for.
 
     Raises:
         UsageError: The suite is unknown, or the module does not have exactly one implementation for it.
     """
+    program = program_of(origin)
+    return _program_module(suite_named(program.suite).name, connect(program)) if program else _python_module(origin)
+
+
+@cache
+def _program_module(suite_name: str, connection: Connection) -> ModuleType:
+    name = f"{connection.executable.stem}-as-{suite_name}"
+    return _as_module(name, *build_for_program(suite_named(suite_name), name, connection))
+
+
+@cache
+def _python_module(origin: str) -> ModuleType:
     source, suffix = split_origin(origin)
     attribute, _, suite_name = suffix.removeprefix(":").partition("@")
     suite = suite_named(suite_name)
     if not is_module(split_source(source)[0]):
+        if os.path.exists(source):  # noqa: PTH110  # accepts names of any length
+            raise UsageError(f"{source} is not Python; pass the command that runs it with --bin (docs/languages.md)")
         raise UsageError(f"no such file or module: {source}")
     target = load_object(f"{source}:{attribute}") if attribute else _only_implementation(suite, source)
     stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]
     name = "reference" if f"{source}:{attribute}" == suite.reference else ".".join(filter(None, (stem, attribute)))
-    system, claims = suite.build(f"{name}-as-{suite.name}", suite.prepare(target))
-    module = ModuleType(origin)
+    return _as_module(origin, *suite.build(f"{name}-as-{suite.name}", suite.prepare(target)))
+
+
+def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> ModuleType:
+    module = ModuleType(name)
     vars(module).update(SYSTEM=system, CLAIMS=with_exception_claim(claims))
     return module
 

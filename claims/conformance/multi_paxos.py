@@ -18,6 +18,7 @@ from ...checkers.consensus.durability import SlotsDurable
 from ...harness.system import System
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
+from ...impl.conformance.paxos import MultiPaxosNotes
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.paxos.conforming import MULTI_MUTANTS, ConformingMultiPaxos
 from ...impl.node import MS
@@ -161,6 +162,7 @@ SUITES: Final = (
         page="paxos",
         reference=f"{__name__}:REFERENCE",
         build=build,
+        notes=MultiPaxosNotes,
         features=FEATURES,
     ),
 )

@@ -12,7 +12,7 @@ from ...checkers.verdict import on_history
 from ...harness.system import System
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
-from ...impl.conformance.paxos import ProposerClient
+from ...impl.conformance.paxos import PaxosNotes, ProposerClient
 from ...impl.consensus.paxos.conforming import MUTANTS, ConformingPaxos, PaxosProposerClient
 from ...impl.node import MS, SECOND
 from ..claim import Trials
@@ -112,6 +112,7 @@ SUITES: Final = (
         page="paxos",
         reference=f"{__name__}:REFERENCE",
         build=build,
+        notes=PaxosNotes,
         features=ACCEPTOR_FEATURES,
     ),
 )

@@ -10,7 +10,7 @@ from ...checkers.verdict import Undecided, Verdict
 from ...harness.system import System, Workload
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
-from ...impl.conformance.primary_backup import PrimaryBackupClient
+from ...impl.conformance.primary_backup import PrimaryBackupClient, PrimaryBackupNotes
 from .implementation import Implementation
 from .stores.availability import Available, after_heal, is_majority, lasting_fault
 from .stores.common import (
@@ -171,6 +171,7 @@ SUITES: Final = (
         page="primary-backup",
         reference="upheld.claims.replication.primary_backup:REFERENCE",
         build=build,
+        notes=PrimaryBackupNotes,
         features={
             **REPEATS_FEATURE,
             **DELETE_FEATURE,

@@ -12,6 +12,7 @@ from ...harness.system import System, Workload
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
 from ...impl.conformance.store import KeyValueClient
+from ...impl.conformance.versions import QuorumNotes
 from ..claim import Trials
 from .implementation import Implementation
 from .stores.availability import Available, after_heal, lasting_fault
@@ -218,6 +219,7 @@ SUITES: Final = (
         page="quorum-store",
         reference="upheld.claims.replication.quorum:REFERENCE",
         build=build,
+        notes=QuorumNotes,
         features={
             **REPEATS_FEATURE,
             **DELETE_FEATURE,

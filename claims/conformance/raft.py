@@ -10,7 +10,7 @@ from typing import Any, Final
 from ...harness.faults import FAULTS
 from ...harness.system import Budget, System, Workload
 from ...histories.errors import UsageError
-from ...impl.conformance.raft import MembershipClient
+from ...impl.conformance.raft import MembershipClient, RaftNotes
 from ...impl.conformance.store import KeyValueClient
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.raft.operator import RaftOperator
@@ -137,6 +137,7 @@ SUITES: Final = (
         page="raft",
         reference=f"{__package__}.raft_reference:REFERENCE",
         build=build,
+        notes=RaftNotes,
         features=FEATURES,
     ),
 )

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any, Final
 
+from ...harness.programs.bridge.connection import Connection
 from ...harness.system import Budget, ClientFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.sequential import SequentialNode
@@ -64,6 +65,7 @@ class Suite:
         features: The description of each optional feature, by name.
         not_simulated: The main thing that the runs cannot show, for the output of a pass.
         notes: The class of typed notes, whose methods a program calls by name.
+        from_program: Returns the argument for `build` from a program. If None, the program hosts nodes.
     """
 
     name: str
@@ -76,6 +78,7 @@ class Suite:
     features: Mapping[str, str] = field(default_factory=dict)
     not_simulated: str = HANDLER_RACES
     notes: type[Any] | None = None
+    from_program: Callable[[Connection], Any] | None = None
 
     def prepare(self, target: Any) -> Any:
         """Return the argument for `build`. A node class becomes an `Implementation`.

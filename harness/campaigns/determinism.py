@@ -14,6 +14,7 @@ import subprocess
 import sys
 from array import array
 from collections.abc import Mapping, Sequence
+from functools import partial
 from itertools import zip_longest
 from typing import Any, Final, Literal, TypeAlias
 
@@ -23,8 +24,10 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
 from ..guards.garbage import collector_paused
-from ..modules import import_origin, names_built_in, split_origin
+from ..modules import import_origin, names_built_in, program_of, split_origin
 from ..plan import Plan, parse_plan, write_plan
+from ..programs.bridge.connection import connect
+from ..programs.bridge.determinism import explain_difference
 from ..simulator.run import Run, run_plan
 from ..system import System
 
@@ -111,6 +114,7 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
         UsageError: The system cannot be loaded.
     """
     system = load_system(system_reference)
+    check_program(plan, system, system_reference.rpartition(":")[0])
     run, first, *repeats = _run_repeatedly(plan, system)
     hash_seed, other_hash_seed, *_ = _fresh_hash_seeds(pinned_hash_seed)
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
@@ -142,6 +146,13 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
             f"the run differs in a fresh process with {reason}. {describe_difference(first, fresh)}",
         )
     return run
+
+
+def check_program(plan: Plan, system: System, origin: str) -> None:
+    """If `origin` names a program, raise `NondeterministicRun` unless it answers alike in several runs of a plan."""
+    program = program_of(origin)
+    if program and (difference := explain_difference(connect(program), partial(run_plan, plan, system))):
+        raise NondeterministicRun(f"`{connect(program).name}`, seed {plan.seed},", difference)
 
 
 def _subject(plan: Plan, system_reference: str) -> str:
@@ -246,11 +257,14 @@ def _from_fresh_process(
     """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
     references = [reference for _, reference in cases]
+    has_program = any(
+        program_of(each.rpartition(":")[0]) for each in references
+    )  # its toolchain may need the real home
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-m", __name__, request, *references],
         input=msgspec.msgpack.encode([write_plan(plan) for plan, _ in cases]),
         capture_output=True,
-        env=os.environ | OTHER_ENVIRONMENT | overrides,
+        env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},
         check=False,
     )
     if process.returncode:

@@ -22,8 +22,10 @@ from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...usercode.stopping import RunControl
-from ..modules import names_built_in
+from ..modules import names_built_in, program_of
 from ..plan import Expectation, Plan
+from ..programs.bridge.connection import connect
+from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..shrinking.failure import (
     NO_PRECONDITIONS,
     Failure,
@@ -42,6 +44,7 @@ from ..simulator.run import Run
 from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from .checking import apply_checker
+from .determinism import check_program
 from .run_group import Property, RunGroup
 from .store import EncodedRun, Store
 
@@ -198,7 +201,12 @@ def _rerun(
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=expect)
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
+    if (program := program_of(group.origin)) and (step.is_final or not shrunk.replays):
+        connect(program).close()  # a replay starts a new process, which has nothing left from earlier runs
     run = group.run(minimal, trace="full")
+    if program and run.digest != shrunk.run.digest:
+        check_program(minimal, group.system, group.origin)
+        raise NondeterministicRun(minimal.system, f"the failure of seed {seed} {STATE_OUTLIVES_RUN}")
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
@@ -277,6 +285,7 @@ class Reproduction:
         """
         failure = self(plan) or self(self.group.decide(self.prop, self.group.run(plan))[0].plan)
         if failure is None:
+            check_program(plan, self.group.system, self.group.origin)
             message = f"seed {plan.seed} refuted {self.prop.claim} once, but not when rerun"
             raise NondeterministicRun(plan.system, message)
         return failure

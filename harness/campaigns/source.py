@@ -12,7 +12,8 @@ from ...usercode.digests import UserCode, find_user_code
 from ...usercode.line_recording import LineRecorder
 from ...usercode.loading import import_code
 from ...usercode.packages import installed_files
-from ..modules import split_origin
+from ..modules import program_of, split_origin
+from ..programs.bridge.executable import find_executable
 from ..system import System
 
 RUNTIME_PACKAGES: Final = ("impl", "platforms", "histories", "usercode", "specs", "checkers", "harness", "claims")
@@ -23,13 +24,16 @@ _RECORDERS: Final[dict[str, tuple[System, LineRecorder]]] = {}
 
 def code_digest(origins: Iterable[str]) -> str:
     """Return a hexadecimal digest of upheld, of the user's code that these origins depend on, and of package versions."""
+    origins = list(origins)
     code = load_user_code(origins)
-    return blake2b(f"{runtime_digest()} {code.digest} {code.versions}".encode(), digest_size=16).hexdigest()
+    programs = sorted(find_executable(program).digest for program in map(program_of, origins) if program)
+    parts = (runtime_digest(), code.digest, str(code.versions), *programs)
+    return blake2b(" ".join(parts).encode(), digest_size=16).hexdigest()
 
 
 def load_user_code(origins: Iterable[str]) -> UserCode:
     """Import these origins, and return the user's code that they depend on."""
-    modules = sorted({split_origin(origin)[0] for origin in origins})
+    modules = sorted({split_origin(origin)[0] for origin in origins if not program_of(origin)})
     for module in modules:
         import_code(module)
     return find_user_code(modules)
@@ -37,6 +41,8 @@ def load_user_code(origins: Iterable[str]) -> UserCode:
 
 def user_sources(origin: str) -> Mapping[str, bytes]:
     """Return the contents of the user's files that an imported origin depends on, by path, without libraries."""
+    if program_of(origin):
+        return {}
     code = find_user_code([split_origin(origin)[0]])
     libraries = installed_files(code.folders)
     return {path: source for path, source in code.sources.items() if Path(path) not in libraries}

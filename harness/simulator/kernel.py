@@ -23,7 +23,7 @@ from ...usercode.ownership import owner
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..system import Variant
-from .node_errors import SAVED_LOCATIONS, NodeError, ReportedError, describe_error
+from .node_errors import DETAILS_SEPARATOR, SAVED_LOCATIONS, NodeError, ReportedError, describe_error
 from .probe import Probe
 
 Watch: TypeAlias = Callable[[Note], bool]
@@ -141,10 +141,12 @@ class Kernel:
 
     def record_exception(self, address: str, error: BaseException, factory: Any) -> str:
         """Record an exception in the code that `factory` created, and return the reason for the crash note."""
-        found = describe_error(address, error, factory)
+        program = getattr(self.variant.host, "program_name", "")
+        found = describe_error(address, error, factory, program)
         self.errors.setdefault(found.site, found)
-        self.findings.append(f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})")
-        return found.site if isinstance(error, ReportedError) else f"{found.type} at {locate_error(error)}"
+        finding = f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})"
+        self.findings.append(DETAILS_SEPARATOR.join((finding, *found.details)))
+        return found.site if program or isinstance(error, ReportedError) else f"{found.type} at {locate_error(error)}"
 
 
 def _end(_: None, __: None) -> None:

@@ -17,6 +17,7 @@ import msgspec
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.values import Map, Value, freeze
 from ...impl.node import Message
+from ..programs.bridge.packets import Packet
 
 CHECKED: Final[set[type[Message]]] = set()
 """The classes that are known to be immutable."""
@@ -120,6 +121,6 @@ def body_of(message: Message, *, checks_values: bool = False) -> Value:
     if checks_values:
         _require_immutable_values(message)
     try:
-        return freeze(msgspec.to_builtins(message, enc_hook=dict))
+        return freeze(message.fields if isinstance(message, Packet) else msgspec.to_builtins(message, enc_hook=dict))
     except (TypeError, ValueError, MalformedHistory):
         return Map()

@@ -20,6 +20,9 @@ MESSAGE_MAX: Final = 300
 INPUT_MAX: Final = 200
 """The number of characters kept of the description of a handler's input."""
 
+DETAILS_SEPARATOR: Final = "\n | "
+"""What precedes each of an error's `details` in a finding."""
+
 CRASH_ADVICE: Final = "Fix the code, or raise an exception of your own class if the node should crash there"
 
 HANDLERS_HINT: Final = (
@@ -84,6 +87,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         location: The user's line, as `file.py:17`. The folder is omitted because it differs between machines.
         occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
         is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
+        details: For a program, the lines that show the event and its standard error.
     """
 
     node: str
@@ -92,6 +96,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
     location: str
     occasion: str = ""
     is_programming_error: bool = False
+    details: tuple[str, ...] = ()
 
     @property
     def site(self) -> str:
@@ -138,11 +143,16 @@ def _printable(value: Any) -> str:
         return type(value).__name__
 
 
-def describe_error(address: str, error: BaseException, factory: Any) -> NodeError:
-    """Return the record of `error`. If no line of the user's raised it, it is located at the user's `factory`."""
+def describe_error(address: str, error: BaseException, factory: Any, program: str = "") -> NodeError:
+    """Return the record of `error`. If no line of the user's raised it, it is located at the user's `factory`.
+
+    If the nodes are a `program`, none of the user's code runs in this process, and the error is located there.
+    """
     if isinstance(error, ReportedError):
         return error.record
     message = message_of(error)[:MESSAGE_MAX].encode(errors="backslashreplace").decode()
+    if program:
+        return NodeError(address, type(error).__name__, message, program, occasion_of(error))
     found = locate(error) or locate(error.__cause__ or error)  # a coroutine wraps StopIteration
     line = None if found is None else (found.file, found.line)
     if line is None:

@@ -23,6 +23,7 @@ from ...histories.steps import Branch, Change, Tree, format_tree
 from ...histories.values import Map
 from ...impl.node import Context
 from ...usercode.ownership import PACKAGE, is_user_module
+from ..programs.bridge.packets import Packet
 
 ITEMS_MAX: Final = 500
 """The number of items shown of one collection."""
@@ -181,6 +182,9 @@ def describe(value: Any) -> str:
     kind = type(value)
     if kind in SCALARS:
         return _leaf(value)
+    if issubclass(kind, Packet):
+        text = ", ".join(f"{name}={describe(field)}" for name, field in value.fields.items() if name != "type")
+        return format_tree(f"{kind.__name__}({text})", TEXT_WIDTH)
     if issubclass(kind, msgspec.Struct):  # most messages are flat, and take this shortcut
         fields = [(name, getattr(value, name, ...)) for name in kind.__struct_fields__]
         if all(type(field) in SCALARS for _, field in fields):

@@ -27,6 +27,8 @@ from ...impl.node import Clock, Context, Invocation, Key, Message
 from ...usercode.blame import message_of
 from ..simulator.disk import NodeDisk, freeze_stored
 from ..simulator.messages import message_kind
+from ..simulator.node_errors import ReportedError
+from ..simulator.program_nodes import ProgramNode
 from ..system import Variant
 from .memory import TEXT_WIDTH, describe
 from .tracer import Position, Sources, Tracer, TracingSuspended
@@ -196,7 +198,9 @@ class RecordedCode:
         except BaseException as error:
             self._finish(self._recorder.add(self.address, "start", raised=self._describe(error)))
             raise
-        if not self._recorder.sources.adapter:  # a host creates its adapter later
+        if isinstance(self._instance, ProgramNode):
+            self._tracer.watch(self._instance.follow_state())
+        elif not self._recorder.sources.adapter:  # a host creates its adapter later
             self._tracer.watch(self._instance)
         return self
 
@@ -235,7 +239,7 @@ class RecordedCode:
         self._tracer.handler = None
         try:
             if recorder.breakpoint is None:
-                with self._tracer:
+                with nullcontext() if isinstance(self._instance, ProgramNode) else self._tracer:
                     handler(*arguments, self._outbox)
             elif recorder.breakpoint.step == step.number:
                 recorder.breakpoint.enter(handler, *arguments, self._outbox)
@@ -266,6 +270,8 @@ class RecordedCode:
         for frame, number in walk_tb(error.__traceback__):
             if traced := self._recorder.sources.by_id.get(id(frame.f_code)):
                 line = Line(traced.function, number)
+        if isinstance(error, ReportedError):
+            return Raised(error.record.type, printable(f"{error.record.message} ({error.record.location})"), line)
         return Raised(type(error).__name__, printable(message_of(error)), line)
 
     # --- effects

@@ -163,7 +163,8 @@ def _slot(slot: int | None) -> int:
 
 
 def _by_slot(ballots: Mapping[Any, Any]) -> Value:
-    return tuple((slot, _ballot(ballot)) for slot, ballot in ballots.items() if ballot is not None)
+    """Return pairs of a slot and a ballot. The slots of a program are the keys of a JSON object, which are strings."""
+    return tuple((int(slot), _ballot(ballot)) for slot, ballot in ballots.items() if ballot is not None)
 
 
 def _ballot(ballot: Any) -> Any:

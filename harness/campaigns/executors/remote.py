@@ -28,7 +28,8 @@ from ....histories.errors import UsageError
 from ....usercode.digests import UserCode, find_user_code
 from ....usercode.ownership import owner
 from ....usercode.sources import record_imports
-from ...modules import split_origin
+from ...modules import ProgramOrigin, program_of, split_origin
+from ...programs.bridge.executable import find_executable
 from .. import hash_seeds
 from ..run_group import RunGroup, RunResult
 from ..source import runtime_digest
@@ -51,14 +52,17 @@ class Session:
     cwd: str = field(default_factory=os.getcwd)
     runtime: str = field(default_factory=runtime_digest)
     code: UserCode = field(default_factory=partial(find_user_code, ()))
+    programs: dict[ProgramOrigin, str] = field(default_factory=dict)  # the digest of each
 
 
 def pack(job: Job, session: Session) -> tuple[Job, Session]:
     """Return the job to send, and the session with the user's code that the job refers to."""
-    origins = set(session.code.origins)
+    origins, programs = set(session.code.origins), dict(session.programs)
 
     def to_reference(value: Any) -> Any:
         if isinstance(value, str):
+            if program := program_of(value):
+                programs[program] = find_executable(program).digest
             origin = split_origin(value)[0]
             is_file = origin.endswith(".py") and Path(origin).is_absolute()
             origins.update([origin] if is_file or origin in sys.modules else [])
@@ -71,7 +75,7 @@ def pack(job: Job, session: Session) -> tuple[Job, Session]:
     if find_user_code(origins - session.code.origins).origins:
         session = replace(session, code=find_user_code(origins))
         session.code.require_unchanged()
-    return job, session
+    return job, replace(session, programs=programs)
 
 
 def _dumps(value: object, to_reference: Callable[[Any], Any]) -> bytes:
@@ -175,6 +179,11 @@ class _Child:
         ]
         problems += ["it has a different version of upheld"] if runtime_digest() != self.session.runtime else []
         problems += ["it imports other modules in place of yours"] if code.digest != wanted.digest else []
+        problems += [
+            f"`{find_executable(program).name}` has other contents there"
+            for program, digest in self.session.programs.items()
+            if find_executable(program).digest != digest
+        ]
         if problems:
             raise UsageError(f"worker {self.name} has different code: {'; '.join(problems)}. Install the same versions")
         return loads(work, self._from_client)

@@ -3,20 +3,15 @@
 from __future__ import annotations
 
 import json
-import os
-import selectors
 from collections.abc import Iterator, Mapping, Sequence
-from io import FileIO
 from pathlib import Path
-from tempfile import NamedTemporaryFile
-from time import monotonic, sleep
 from typing import Any, Final
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
 from ....platforms import shell
-from ....platforms.pipes import CHUNK_BYTES, create_selector
-from ...programs.child import Child, Launch
+from ...programs.child import Launch
+from ...programs.lines import GRACE_S, ErrorLog, Exited, LineProcess, quote_output
 from ...programs.memory import find_out_of_memory
 from ..values.value_forms import NULL, to_json
 from .implementation import StepFailed
@@ -26,106 +21,8 @@ __all__ = ["ProcessDriver"]
 STARTUP_FACTOR: Final = 3
 """How many times longer than a step a process may take for its first answer, which may include compiling it."""
 
-GRACE_S: Final = 0.5
-"""The time that a process has to exit once its input is closed."""
-
-WAIT_MAX_S: Final = 0.1
-"""The longest single wait for output. On Windows, Ctrl-C does not interrupt one."""
-
-ANSWER_BYTES_MAX: Final = 1 << 26
-STDERR_BYTES_MAX: Final = 1 << 16
-STDERR_LINES_MAX: Final = 20
 _FAILURES: Final = {"refused": "refused", "error": "raised", "unsupported": ""}
 """The keys of an answer other than `state`, each with the kind of its `StepFailed`."""
-
-
-class _Exited(Exception):
-    """The process has closed its output. The argument describes its exit."""
-
-
-class _Process(Child):
-    """A child process that answers each line with a line."""
-
-    def exchange(self, request: bytes, seconds: float) -> bytes | None:
-        """Send `request`, and return the next line of output that is not blank, or None if `seconds` pass."""
-        deadline = monotonic() + seconds
-        self.write(request)
-        while True:
-            line, newline, rest = self._unread.lstrip().partition(b"\n")
-            if newline or len(line) > ANSWER_BYTES_MAX:
-                self._unread = rest
-                return bytes(line.removesuffix(b"\r"))
-            while not self._receive(deadline):
-                if monotonic() >= deadline:
-                    return None
-            if monotonic() >= deadline + GRACE_S:  # it writes nothing but blank lines
-                return None
-
-    def _receive(self, deadline: float) -> bool:
-        """Wait for output, and return whether a line may be complete."""
-        if self.unsent:
-            with create_selector() as selector:
-                selector.register(self.input, selectors.EVENT_WRITE)
-                selector.select(0.001)
-            self.write()
-        if not self.wait(0 if self.unsent else min(max(deadline - monotonic(), 0), WAIT_MAX_S)):
-            return False
-        if (chunk := self.output.read(CHUNK_BYTES)) is None:
-            return False
-        if not chunk:
-            raise _Exited(self._describe_exit())
-        self._unread += chunk
-        return b"\n" in chunk or len(self._unread) > ANSWER_BYTES_MAX
-
-    def surplus(self) -> bytes:
-        """Return the output that has arrived and is not part of an answer."""
-        self._unread += self.output.read(CHUNK_BYTES) or b""
-        return bytes(self._unread.strip())
-
-    def close_input(self) -> None:
-        """Let the process read the end of its input, without the part that it has not accepted yet."""
-        self.unsent.clear()
-        self.input.close()
-
-    def wait_for_exit(self, seconds: float) -> str | None:
-        """Discard the output until the process exits. Return how it failed, "" if it did not, or None if it still runs."""
-        assert self._process is not None
-        deadline = monotonic() + seconds
-        while (status := self._process.poll()) is None:
-            if monotonic() >= deadline:
-                return None
-            if self.wait(0.01) and not self.output.read(CHUNK_BYTES):
-                sleep(0.001)
-        return self._describe_exit() if status else ""
-
-
-class _Log:
-    """A temporary file for standard error, which can be read and emptied while the process writes to `writer`."""
-
-    def __init__(self) -> None:
-        def open_temporary(path: str, flags: int) -> int:
-            return os.open(path, flags | getattr(os, "O_TEMPORARY", 0))  # Windows shares the file only with this flag
-
-        with NamedTemporaryFile(prefix="upheld-") as file:
-            self.writer = FileIO(file.name, "ab", opener=open_temporary)
-            self._reader = FileIO(file.name, "rb", opener=open_temporary)
-
-    @property
-    def size(self) -> int:
-        return self._reader.seek(0, os.SEEK_END)
-
-    def read_tail(self, start: int) -> bytes:
-        """Return the end of the file, from the offset `start` at the earliest."""
-        self._reader.seek(max(self.size - STDERR_BYTES_MAX, start))
-        return self._reader.read(STDERR_BYTES_MAX)
-
-    def clear(self) -> None:
-        self.writer.seek(0)  # on Windows, the process does not append but shares this position
-        self.writer.truncate(0)
-
-    def close(self) -> None:
-        self.writer.close()
-        self._reader.close()
 
 
 class ProcessDriver:
@@ -141,8 +38,8 @@ class ProcessDriver:
 
     def __init__(self, command: Sequence[str], folder: Path, step_timeout_s: float) -> None:
         self._command, self._folder, self._timeout_s = command, folder, step_timeout_s
-        self._process: _Process | None = None
-        self._log: _Log | None = None
+        self._process: LineProcess | None = None
+        self._log: ErrorLog | None = None
         self._has_answered = False
         self._has_hung = False
         self._last_exit = self._failed_exit = ""
@@ -200,12 +97,7 @@ class ProcessDriver:
 
     def standard_error(self, start: int = 0) -> list[str]:
         """Return a heading and the last lines of standard error in this behavior from the offset `start`, if any."""
-        if self._log is None:
-            return []
-        tail = self._log.read_tail(start)
-        lines = [f"  {line[:300]}" for line in tail.decode(errors="replace").splitlines() if line.strip()]
-        if len(lines) > STDERR_LINES_MAX:  # a panic names its cause first, and a Python traceback last
-            lines[STDERR_LINES_MAX // 2 : -STDERR_LINES_MAX // 2] = ["  ..."]
+        lines = self._log.read_lines(start) if self._log else []
         return ["The driver's standard error:", *lines] if lines else []
 
     def _log_size(self) -> int:
@@ -213,8 +105,8 @@ class ProcessDriver:
 
     def _launch(self) -> None:
         if self._log is None:
-            self._log = _Log()
-        self._process = _Process()
+            self._log = ErrorLog()
+        self._process = LineProcess()
         try:
             self._process.start(Launch(command=self._command, folder=self._folder, log=self._log.writer, seed=0), {})
         except UsageError as error:
@@ -235,17 +127,17 @@ class ProcessDriver:
         self._process.close_input()
         try:
             return self._process.exchange(b"", GRACE_S) or self._process.surplus()
-        except _Exited:
+        except Exited:
             return self._process.surplus()
 
     def _ask(self, request: Mapping[str, Any], seconds: float) -> Mapping[str, Any]:
         assert self._process is not None, "a behavior begins with `start`"
         text, log_start = json.dumps(request), self._log_size() if self._has_answered else 0
         if surplus := self._process.surplus():
-            raise self._mistake(f"wrote {_quote(surplus)} without a request; write one line for each request")
+            raise self._mistake(f"wrote {quote_output(surplus)} without a request; write one line for each request")
         try:
             line = self._process.exchange(f"{text}\n".encode(), seconds)
-        except _Exited as end:
+        except Exited as end:
             if report := find_out_of_memory(self.standard_error(log_start)):
                 self._kill()
                 raise MemoryError(report) from None
@@ -262,7 +154,7 @@ class ProcessDriver:
         assert self._process is not None
         if partial := self._process.surplus():
             return self._mistake(
-                f"wrote {_quote(partial)} but no newline within {seconds:g} s; end each answer with one"
+                f"wrote {quote_output(partial)} but no newline within {seconds:g} s; end each answer with one"
             )
         if not self._has_hung and self._last_output():
             return self._mistake(
@@ -284,7 +176,7 @@ class ProcessDriver:
             fields = {name: _mark_nulls(value) for name, value in members if value is not None and value is not False}
         except (ValueError, RecursionError):
             raise self._mistake(
-                f"answered {request} with {_quote(line)}, which is not one line of JSON; "
+                f"answered {request} with {quote_output(line)}, which is not one line of JSON; "
                 "write everything but the answers to standard error"
             ) from None
         state = fields.get("state")
@@ -306,7 +198,7 @@ class ProcessDriver:
         if not isinstance(state, dict) or len(fields) > 1:
             unknown = "".join(f', which has the unknown key "{name}"' for name in sorted(fields.keys() - {"state"})[:1])
             raise self._mistake(
-                f'answered {request} with {_quote(line)}{unknown}; answer with {{"state": {{...}}}}, which holds the '
+                f'answered {request} with {quote_output(line)}{unknown}; answer with {{"state": {{...}}}}, which holds the '
                 f"variables, or with one of {', '.join(_FAILURES)}"
             )
         self._has_answered = True
@@ -319,10 +211,6 @@ class ProcessDriver:
     def _mistake(self, problem: str) -> UsageError:
         self._kill()
         return UsageError("\n".join([f"the driver `{shell.join(self._command)}` {problem}", *self.standard_error()]))
-
-
-def _quote(output: bytes) -> str:
-    return repr(output[:200].decode(errors="replace")) + "..." * (len(output) > 200)
 
 
 def _mark_nulls(value: Any) -> Any:

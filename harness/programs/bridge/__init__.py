@@ -1,0 +1,1 @@
+"""One long-lived program that hosts the nodes or replicas of a conformance suite (see `docs/languages.md`)."""

@@ -1,0 +1,112 @@
+"""Finds, builds and digests the program that a command names."""
+
+from __future__ import annotations
+
+import os
+from dataclasses import dataclass
+from functools import cache, cached_property
+from hashlib import blake2b, file_digest
+from pathlib import Path
+from typing import Final
+
+from ....histories.errors import UsageError
+from ....platforms import shell
+from ....platforms.ancestry import parent_pid
+from ...modules import ProgramOrigin
+from ...plan import Program
+from ..command import resolve_command
+from ..go.build import build_ordinary
+from ..go.package import GoPackage, find_package
+
+SCRIPT_SUFFIXES: Final = (".py", ".js", ".mjs", ".cjs", ".ts", ".jar", ".dll", ".rb", ".exs", ".lua", ".php", ".sh")
+"""An argument with one of these suffixes is the program, and the first word is only its interpreter."""
+
+BUILT: Final = "UPHELD_BUILT"
+"""The environment variable in which a process offers its build of a Go package to its workers."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Executable:
+    """A program that is ready to start.
+
+    Attributes:
+        name: The command as the user typed it.
+        stem: The name of its script, executable or package, without a folder and a suffix.
+        command: The command with absolute paths.
+        home: The working directory.
+        files: The executable, and the files among the arguments.
+        main: The script, or else the executable.
+        version: The size and modification time of `main` when it was found.
+        is_self_contained: Whether `files` are all of the program's code. A script may load other files.
+    """
+
+    name: str
+    stem: str
+    command: tuple[str, ...]
+    home: Path
+    files: tuple[Path, ...]
+    main: Path
+    version: tuple[int, int]
+    is_self_contained: bool
+
+    @cached_property
+    def digest(self) -> str:
+        """A digest of the contents of `files`."""
+        self.require_unchanged()
+        digest = blake2b(digest_size=16)
+        for path in filter(lambda each: os.access(each, os.R_OK), self.files):
+            with path.open("rb") as file:
+                digest.update(file_digest(file, "blake2b").digest())
+        return digest.hexdigest()
+
+    def require_unchanged(self) -> None:
+        """Raise `UsageError` if the program has been edited or built again."""
+        if not self.main.exists() or _version_of(self.main) != self.version:
+            raise UsageError(f"`{self.name}` has changed since the test began; start again")
+
+
+@cache
+def find_executable(origin: ProgramOrigin) -> Executable:
+    """Return the program of an origin. A Go package is built.
+
+    Raises:
+        UsageError: The program does not exist or does not compile.
+    """
+    program, home = Program(origin.command, "real", origin.home), Path(origin.home)
+    if package := find_package(program):
+        command = [_build(package), *origin.command[len(package.targets) :]]
+    else:
+        command = resolve_command(program)
+    files = tuple(home / word for word in command if os.path.isfile(home / word))  # noqa: PTH113  # accepts names of any length
+    script = None if package else next((file for file in files if file.suffix in SCRIPT_SUFFIXES), None)
+    main = script or files[0]
+    is_local = os.path.isfile(home / origin.command[0]) and not Path(origin.command[0]).is_absolute()  # noqa: PTH113  # as above
+    try:
+        with main.open("rb") as file:
+            is_binary = script is None and file.read(2) != b"#!"
+    except OSError as error:
+        raise UsageError(f"{main} cannot be read: {error.strerror}") from error
+    return Executable(
+        name=shell.join(origin.command),
+        stem=(script or Path(origin.command[0])).stem.strip(".") or "program",
+        command=tuple(command),
+        home=home,
+        files=files,
+        main=main,
+        version=_version_of(main),
+        is_self_contained=package is not None or (is_binary and is_local),
+    )
+
+
+def _build(package: GoPackage) -> str:
+    """Return the executable of a Go package. A worker uses its parent's, since it may be killed before it cleans up."""
+    offer, _, executable = os.getenv(BUILT, "").rpartition("\n")
+    if offer != f"{parent_pid()} {package}" or not Path(executable).is_file():
+        executable = str(build_ordinary(package))
+    os.environ[BUILT] = f"{os.getpid()} {package}\n{executable}"
+    return executable
+
+
+def _version_of(file: Path) -> tuple[int, int]:
+    status = file.stat()
+    return status.st_size, status.st_mtime_ns

@@ -1,0 +1,162 @@
+"""Nodes that live in a program. Each input becomes an event, and the effects in the answer go to the outbox."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from typing import Any, Final
+
+import msgspec
+
+from ...histories.errors import MalformedHistory
+from ...histories.values import freeze
+from ...impl.node import Context, Message, NodeId, Outbox, Reply
+from ..plan import Plan
+from ..programs.bridge.arguments import Parameters
+from ..programs.bridge.connection import Connection, ProgramError, show_line
+from ..programs.bridge.packets import Packet, packet_class
+from .checks import CLIENT_ADDRESS
+from .node_errors import MESSAGE_MAX, NodeError, ReportedError
+
+SEEDS: Final = 2**31
+
+EFFECTS: Final = (
+    'the effects are ["send", TO, {"type": KIND, ...}], ["set_timer", NAME, DELAY_NS], ["cancel_timer", NAME], '
+    '["store", KEY, VALUE], ["erase", KEY], ["sync"] and ["note", METHOD, ...]; DELAY_NS is a non-negative integer, and '
+    "the other names are strings"
+)
+
+
+class ProgramNodes:
+    """The factory and the `Host` of a program's nodes.
+
+    Args:
+        replies: The messages that a node may send to a client.
+        notes: The suite's class of typed notes. A note that it has no method for is recorded as it is.
+
+    Attributes:
+        program_name: The location of the errors that have no other.
+    """
+
+    def __init__(self, connection: Connection, replies: Iterable[type[Reply]], notes: type[Any] | None) -> None:
+        self.connection, self.program_name = connection, connection.executable.stem
+        self._replies = {each.__struct_config__.tag: (each, Parameters(each)) for each in replies}
+        methods = inspect.getmembers(notes, inspect.isfunction)
+        self._notes, self._note_parameters = notes, {name: Parameters(each) for name, each in methods if name[0] != "_"}
+        self._handles: dict[str, int] = {}
+
+    def __call__(self, context: Context) -> ProgramNode:
+        """Create a node."""
+        self._handles[context.id] = self.connection.new_handle()
+        return ProgramNode(self, context, self._handles[context.id])
+
+    @contextmanager
+    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
+        """Span one run."""
+        with self.connection.running(plan.seed):
+            yield
+
+    def crash(self, node: str) -> None:
+        """Let the program forget the node. One that crashes before it is created has no handle."""
+        self.connection.free(self._handles.pop(node, 0))
+
+    def pause(self, node: str, *, is_paused: bool) -> None:
+        """Do nothing, because a node runs only during an event."""
+
+    def wipe(self, node: str) -> None:
+        """Do nothing, because the simulator has the disk."""
+
+    def apply(self, effect: Any, out: Outbox) -> None:
+        """Pass an effect to the outbox.
+
+        Raises:
+            ValueError, TypeError, MalformedHistory: The effect is malformed.
+        """
+        match effect:
+            case ["send", str(to), {"type": str(kind)} as message]:
+                is_reply = CLIENT_ADDRESS.fullmatch(to)
+                out.send(to, self._reply(message) if is_reply else packet_class(kind)(msgspec.json.encode(message)))
+            case ["set_timer", str(name), delay_ns] if type(delay_ns) is int and delay_ns >= 0:
+                out.set_timer(name, delay_ns)
+            case ["note", str(method), *arguments] if self._notes and method in self._note_parameters:
+                getattr(self._notes(out), method)(**self._note_parameters[method].name(arguments))
+            case ["note", str(kind), *facts]:
+                out.note(kind, *facts)
+            case ["store", str(key), value]:
+                out.store(key, freeze(value))
+            case ["sync"]:
+                out.sync()
+            case ["cancel_timer", str(name)]:
+                out.cancel_timer(name)
+            case ["erase", str(key)]:
+                out.erase(key)
+            case _:
+                raise ValueError(EFFECTS)
+
+    def _reply(self, message: dict[str, Any]) -> Reply:
+        if message["type"] not in self._replies:
+            raise ValueError(f"the `type` of a reply to a client is one of {', '.join(map(str, self._replies))}")
+        kind, parameters = self._replies[message["type"]]
+        fields = parameters.check({name: value for name, value in message.items() if name != "type"})
+        return kind(**{name: freeze(value) for name, value in fields.items()})  # type: ignore[arg-type]
+
+
+class ProgramNode:
+    """One incarnation of a node in the program."""
+
+    def __init__(self, nodes: ProgramNodes, context: Context, handle: int) -> None:
+        self._nodes, self._context, self._handle = nodes, context, handle
+        self._state: Any = None
+
+    def follow_state(self) -> object:
+        """Return an object whose attributes are the state that the node reports after each event from now on."""
+        self._state = type("Node", (), {"__module__": "program"})()  # the recorder skips the objects of the harness
+        return self._state
+
+    def on_start(self, out: Outbox, /) -> None:
+        """Send the event `start`."""
+        context = self._context
+        identity = {"id": context.id, "peers": context.peers, "seed": context.rng.below(SEEDS)}
+        disk = {"stored": context.stored, "damaged": sorted(context.damaged)}
+        self._step({"event": "start", **identity, "settings": context.settings, **disk}, out)
+
+    def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
+        """Send the event `message`."""
+        body = msgspec.Raw(message.json) if isinstance(message, Packet) else message
+        self._step({"event": "message", "from": sender, "message": body}, out)
+
+    def on_timer(self, name: str, out: Outbox, /) -> None:
+        """Send the event `timer`."""
+        self._step({"event": "timer", "name": name}, out)
+
+    def _step(self, event: dict[str, Any], out: Outbox) -> None:
+        nodes, clock = self._nodes, self._context.clock
+        event["handle"], event["monotonic_ns"], event["wall_ns"] = self._handle, clock.monotonic_ns(), clock.wall_ns()
+        try:
+            effects = nodes.connection.ask(event)
+        except ProgramError as error:
+            text = " ".join(error.text.split())[:MESSAGE_MAX]
+            raise ReportedError(
+                NodeError(self._context.id, error.kind, text, error.where, details=error.details)
+            ) from None
+        if not isinstance(effects, list | None):
+            raise nodes.connection.mistake(f"answered with {_show(effects)}, which is not a list of effects")
+        if self._state is not None:
+            self._read_state()  # before an effect triggers a crash
+        for effect in effects or ():
+            try:
+                nodes.apply(effect, out)
+            except (ValueError, TypeError, MalformedHistory) as error:
+                raise nodes.connection.mistake(f"answered with the effect {_show(effect)}: {error}") from None
+
+    def _read_state(self) -> None:
+        try:
+            state = self._nodes.connection.ask({"event": "state", "handle": self._handle})
+        except ProgramError as error:  # the other runs do not ask, so it must not crash the node
+            state = {"error": str(error)}
+        self._state.__dict__ = state if isinstance(state, dict) else {} if state is None else {"state": state}
+
+
+def _show(value: Any) -> str:
+    return show_line(msgspec.json.encode(value))
