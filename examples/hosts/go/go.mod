@@ -1,0 +1,3 @@
+module upheld
+
+go 1.22
