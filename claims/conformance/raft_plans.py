@@ -2,8 +2,8 @@
 
 Half of the plans have the random faults of any style. A quarter follow `raft_successions`, and a quarter the scenarios of
 `raft_scenarios` and `raft_membership`. If the faults include membership changes, about half of the plans have one. In the
-suites, `raft_repairs` replaces a quarter of the plans with random faults. `raft_reelections` replaces a quarter of the
-scenarios, and in the suites also of the successions.
+suites, `raft_repairs` and then `raft_handovers` replace a quarter of the plans with random faults. `raft_reelections`
+replaces a quarter of the scenarios, and in the suites also of the successions.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from ...harness.workloads import GetsAndPuts
 from ...histories.evidence import Evidence
 from ...impl.node import MS, Rng
 from ..parameters import setting
+from .raft_handovers import write_handovers
 from .raft_membership import write_membership_scenario
 from .raft_reelections import write_reelections
 from .raft_repairs import write_repairs
@@ -106,7 +107,7 @@ class RaftWorkload:
         if turn in {2, 6}:
             return _with_scenarios(plan, kinds, rng, self._write_opening, write_succession)
         if turn == 7 and not self.is_reference:
-            return _with_scenarios(plan, kinds, rng, write_repairs)
+            return _with_scenarios(plan, kinds, rng, write_repairs, write_handovers)
         if turn == 4 and may_change:
             write = partial(write_membership_scenario, turn=plan.seed // 8)
             plan = _with_scenarios(replace(plan, forsaken=()), kinds, rng, write)

@@ -73,6 +73,16 @@ TRANSLATED = replace(  # the public protocol cannot open a session after others 
     TRANSLATED, ranges={name: draw for name, draw in REFERENCE.ranges.items() if name != "sessions_max"}
 )
 
+
+class ReadsBeforeOwnCommit(Raft):
+    """A new leader takes its commit index as the read index before it has committed an entry of its own."""
+
+    def on_read(self, sender: str, message: Read, out: Any) -> None:
+        no_op_index, self.no_op_index = self.no_op_index, 0
+        super().on_read(sender, message, out)
+        self.no_op_index = no_op_index
+
+
 CORRECT = {
     "paper": paper_raft.PAPER,
     "one entry per heartbeat, timeouts of seconds": paper_raft.FRUGAL,
@@ -210,6 +220,7 @@ def test_every_planted_bug_is_found_without_notes() -> None:
         (REFERENCE, ["removed-leader-never-campaigns"], "membership", 28),
         (REFERENCE, ["waits-for-slow-joiner"], "membership", 36),
         (REFERENCE, ["reuses-pre-votes"], "pre_vote", 0),
+        (replace(REFERENCE, mutants=(ReadsBeforeOwnCommit,)), ["reads-before-own-commit"], "linearizable", 15),
     ],
 )
 def test_other_bugs_are_found(implementation: Implementation, mutants: list[str], claim: str, seed: int) -> None:
