@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import json
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Final
@@ -159,4 +160,4 @@ class ProgramNode:
 
 
 def _show(value: Any) -> str:
-    return show_line(msgspec.json.encode(value))
+    return show_line(json.dumps(value).encode())

@@ -8,6 +8,7 @@ exception, crashes only one node.
 from __future__ import annotations
 
 import atexit
+import json
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -70,8 +71,25 @@ class _Greeting(msgspec.Struct):
     timeout_s: Annotated[float, msgspec.Meta(gt=0)] = 10.0
 
 
-_ENCODE: Final = msgspec.json.Encoder(enc_hook=dict).encode
-_DECODE: Final = msgspec.json.Decoder(_Answer).decode
+_ENCODER: Final = msgspec.json.Encoder(enc_hook=dict)
+_DECODER: Final = msgspec.json.Decoder(_Answer)
+
+
+def _encode_event(event: dict[str, Any]) -> bytes:
+    try:
+        return _ENCODER.encode(event)
+    except UnicodeEncodeError:  # see `_decode_answer`
+        return json.dumps(event, default=dict).encode()
+
+
+def _decode_answer(line: bytes) -> _Answer:
+    """Decode a line. It may have half of a surrogate pair, as the text of a faulty CRDT in JavaScript does."""
+    try:
+        return _DECODER.decode(line)
+    except msgspec.DecodeError:
+        if b"\\ud" not in line.lower():
+            raise
+        return msgspec.convert(json.loads(line), _Answer)
 
 
 class Connection:
@@ -140,7 +158,7 @@ class Connection:
         event["seq"] = number = next(self._numbers)
         if self._freed:
             event["free"], self._freed = self._freed, []
-        request, self._log_start = _ENCODE(event), self._log.size
+        request, self._log_start = _encode_event(event), self._log.size
         try:
             line = self._exchange(request, self._timeout_s)
         except ProgramError:
@@ -181,7 +199,7 @@ class Connection:
 
     def _decode(self, line: bytes, number: int) -> Any:
         try:
-            answer = _DECODE(line)
+            answer = _decode_answer(line)
         except (ValueError, msgspec.DecodeError, RecursionError) as error:
             raise self.mistake(
                 f"wrote {quote_output(line)}, which is not an answer ({error}); logs belong on standard error"
@@ -193,7 +211,10 @@ class Connection:
         return answer.ok
 
     def _error(self, kind: Literal["panic", "exit"], text: str, where: str | None) -> ProgramError:
-        return ProgramError(kind, text, where or self.executable.stem, show_line(self._request), self._standard_error())
+        text, where = (
+            each.encode(errors="backslashreplace").decode() for each in (text, where or self.executable.stem)
+        )
+        return ProgramError(kind, text, where, show_line(self._request), self._standard_error())
 
     def _standard_error(self) -> list[str]:
         return [] if self._process is None else self._log.read_lines(self._log_start)
@@ -214,7 +235,7 @@ class Connection:
             raise
 
     def _greet(self) -> None:
-        request = _ENCODE({"seq": 0, "event": "hello", "protocol": PROTOCOL, "suite": self._suite})
+        request = _encode_event({"seq": 0, "event": "hello", "protocol": PROTOCOL, "suite": self._suite})
         try:
             answer = self._decode(self._exchange(request, STARTUP_TIMEOUT_S), 0)
             greeting = msgspec.convert(answer, _Greeting)

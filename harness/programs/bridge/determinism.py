@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from itertools import zip_longest
 from typing import Any, Final
-
-import msgspec
 
 from .connection import EVENT_WIDTH, Connection, show_line
 
@@ -55,7 +54,7 @@ def _first_difference(first: list[tuple[bytes, bytes]], second: list[tuple[bytes
 
 def _effects(line: bytes) -> list[str]:
     """Return the effects of an answer, or else its value or its error. The order of keys does not matter."""
-    answer = msgspec.json.decode(line) if line else {"error": "the program exits"}
+    answer = json.loads(line) if line else {"error": "the program exits"}
     value = answer.get("ok") if answer.get("error") is None else {"error": answer["error"]}
     parts: list[Any] = value if isinstance(value, list) else [value]
-    return [msgspec.json.encode(part, order="sorted").decode() for part in parts if part is not None]
+    return [json.dumps(part, sort_keys=True) for part in parts if part is not None]
