@@ -13,6 +13,7 @@ from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
 from .causes import suggest_causes
 from .profile import Profile
+from .program import error_details
 
 STEP: Final = re.compile(r"<n\d+#\d+>")
 """The placeholder `Snapshot.step`."""
@@ -46,6 +47,8 @@ class WithCalls:
         anomaly, notes = verdict.anomaly, _until(evidence.trace, verdict.anomaly)
         calls = _Calls(notes)
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
+        if anomaly.kind.startswith("exception-in-"):
+            rest += error_details(self.profile.adapter)
         lines = (headline, *calls.lines(), *rest, *suggest_causes(self.profile, notes), *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 

@@ -16,6 +16,7 @@ from ....harness.guards.guarded import GUARDED
 from ....harness.plan import Plan
 from ....platforms.ancestry import parent_pid
 from .library import LibraryError
+from .program import ProgramAdapter
 
 STDERR: Final = 2
 PACKAGE: Final = __name__.partition(".")[0]
@@ -47,7 +48,8 @@ class LibraryHost:
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
         """Span one run."""
         guards = determinism_guards(replace(plan, fences="virtual"), [self._adapter, *self._importers])
-        with _without_stderr() if self._is_worker or LibraryError.has_panicked else nullcontext(), guards:
+        program = self._adapter.running(plan.seed) if issubclass(self._adapter, ProgramAdapter) else nullcontext()
+        with _without_stderr() if self._is_worker or LibraryError.has_panicked else nullcontext(), program, guards:
             yield
 
     def crash(self, node: str) -> None:

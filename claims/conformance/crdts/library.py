@@ -8,12 +8,14 @@ from copy import deepcopy
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
+from ....harness.programs.bridge.connection import ProgramError
 from ....histories.errors import UpheldError, UsageError
 from ....histories.values import Value
 from ....impl.node import Message
 from ....usercode.blame import is_stop
 from .kinds import WrongType, plain_value
 from .profile import Profile
+from .program import error_details
 
 MISTAKES: Final = (AttributeError, ImportError, NameError, NotImplementedError, TypeError)
 """The exceptions that are mistakes in the adapter if one of its own lines raises them."""
@@ -29,15 +31,16 @@ class LibraryError(Exception):
 
     Attributes:
         method: The adapter's method that was running.
-        kind: The name of the original exception's type.
+        kind: The name of the original exception's type, or the kind of a `ProgramError`.
         has_panicked: Whether any native code has panicked in this process.
     """
 
     has_panicked: ClassVar[bool] = False
 
     def __init__(self, method: str, error: BaseException, place: str) -> None:
-        message = VARYING.sub("...", " ".join(str(error).split()))[:MESSAGE_CHARACTERS_MAX]
-        self.method, self.kind = method, type(error).__name__
+        kind, text = (error.kind, error.text) if isinstance(error, ProgramError) else (type(error).__name__, str(error))
+        message = VARYING.sub("...", " ".join(text.split()))[:MESSAGE_CHARACTERS_MAX]
+        self.method, self.kind = method, kind
         super().__init__(f"{self.kind}{': ' if message else ''}{message.encode(errors='replace').decode()} ({place})")
         LibraryError.has_panicked |= not isinstance(error, Exception)
 
@@ -61,7 +64,8 @@ class Library:
         try:
             result = self._call("create", replica)
         except LibraryError as error:
-            raise UsageError(f"{self._name}.create({replica}) raised {error}") from error
+            lines = (f"{self._name}.create({replica}) raised {error}", *error_details(profile.adapter))
+            raise UsageError("\n".join(lines)) from error
         if result is not None and len(vars(self.adapter)) == before:
             raise self._returned("create")
 
@@ -151,6 +155,8 @@ class Library:
         try:
             result = getattr(self.adapter, method)(*arguments)
             return list(result) if hasattr(result, "__next__") else result  # an iterator runs the library's code later
+        except ProgramError as error:
+            raise LibraryError(method, error, error.where) from error
         except BaseException as error:  # a panic in Rust is not an Exception
             if isinstance(error, UpheldError) or is_stop(error):
                 raise

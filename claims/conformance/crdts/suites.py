@@ -23,6 +23,7 @@ from .host import LibraryHost
 from .kinds import KINDS, TRANSACTION, Kind
 from .preflight import try_adapter
 from .profile import Profile, profile_of
+from .program import adapter_for_program
 from .replica import Replica
 from .workload import Rounds
 
@@ -147,6 +148,7 @@ SUITES: Final = tuple(
         build=partial(build, kind),
         takes=f"a subclass of `upheld.conformance.{kind.base.__name__}`",
         is_implementation=partial(_is_adapter, kind),
+        from_program=partial(adapter_for_program, kind),
         not_simulated="mutable state that replicas or updates share",
     )
     for kind in KINDS
