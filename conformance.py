@@ -18,6 +18,7 @@ from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose,
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.raft import Join, Leave, RaftNotes
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
+from .impl.conformance.transactions import CommitNotes, Transact, TransactClient
 from .impl.conformance.versions import QuorumNotes, StoreNotes, Version
 from .impl.node import MS, SECOND
 
@@ -28,6 +29,7 @@ __all__ = [
     "BroadcastClient",
     "BroadcastNotes",
     "Cas",
+    "CommitNotes",
     "CounterAdapter",
     "CrdtAdapter",
     "Delete",
@@ -57,5 +59,7 @@ __all__ = [
     "SetAdapter",
     "StoreNotes",
     "TextAdapter",
+    "Transact",
+    "TransactClient",
     "Version",
 ]

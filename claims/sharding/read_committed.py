@@ -6,17 +6,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ...checkers.assess import Consistent
-from ...checkers.verdict import on_history
 from ...harness.system import Variant
 from ...impl.sharding.transactions.isolation_mutants import READ_COMMITTED_MUTANTS
 from ...impl.sharding.transactions.read_committed import BufferingClient, ReadCommittedNode
 from ..claim import Claim, Trials
+from ..conformance.transactions.claims import isolation_claims
 from . import transactions
 from .checkers.anomalies import NO_LOST_UPDATE, NO_READ_SKEW, NO_WRITE_SKEW
-from .isolation_workloads import WORKLOADS
-from .transactions import ADYA, BERENSON
-from .uncontended import uncontended_claim
+from .transactions import ADYA, BERENSON, WORKLOADS, commits_uncontended
 
 SYSTEM: Final = replace(
     transactions.SYSTEM,
@@ -34,28 +31,23 @@ SYSTEM: Final = replace(
     },
 )
 
-READ_COMMITTED: Final = on_history(Consistent("isolation.read-committed"))
-
 trials: Final = partial(Trials, system=SYSTEM.name, workload="rw-register", faults="storm")
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 
+ON_REGISTERS, ON_LISTS = isolation_claims(
+    "txn.rc",
+    trials,
+    "isolation.read-committed",
+    "Read committed",
+    "no transaction reads an aborted or intermediate write, and information does not flow in a cycle",
+)
+
 CLAIMS: Final = (
-    _claim(
-        id="txn.rc.isolation",
-        statement="Read committed, on registers: no transaction reads an aborted or intermediate write, and "
-        "information does not flow in a cycle.",
-        source=f"{ADYA}, PL-2",
-        by=trials(READ_COMMITTED),
-        must_kill=("reads-uncommitted", "misses-own-writes"),
+    ON_REGISTERS.in_chapter("sharding", source=f"{ADYA}, PL-2", must_kill=("reads-uncommitted", "misses-own-writes")),
+    ON_LISTS.in_chapter(
+        "sharding", source=f"{ADYA}, PL-2", must_kill=("reads-uncommitted", "misses-own-writes", "takes-no-write-locks")
     ),
-    _claim(
-        id="txn.rc.list_isolation",
-        statement="Read committed, on lists, whose reads also reveal the order of the writes.",
-        source=f"{ADYA}, PL-2",
-        by=trials(READ_COMMITTED, workload="list-append"),
-        must_kill=("reads-uncommitted", "misses-own-writes", "takes-no-write-locks"),
-    ),
-    uncontended_claim("txn.rc", SYSTEM.name, must_kill=("keeps-aborted-locks",)),
+    commits_uncontended("txn.rc", SYSTEM.name, "keeps-aborted-locks"),
     _claim(
         id="txn.rc.lost_update",
         kind="sometimes",

@@ -14,7 +14,6 @@ from ...histories.history import History
 from ...impl.sharding.spans import SpanMap, initial_spans
 from ..cap.checkers.availability import Availability
 from ..parameters import client_timeout_ns, setting
-from .checkers.blocking import uncertainty_periods
 from .checkers.placement import before_migration
 
 
@@ -40,20 +39,6 @@ def requests_during_outage(evidence: Evidence) -> int:
         any(outage.begin_ns <= (operation.invoked_ns or 0) < outage.end_ns for outage in outages)
         for operation in evidence.history.operations
     )
-
-
-def crashes_while_in_doubt(evidence: Evidence) -> int:
-    """Count the crashes that occurred while some participant was in doubt."""
-    periods = uncertainty_periods(evidence.trace)
-    return sum(
-        any(period.vote.time <= crash.time < period.end_ns for period in periods)
-        for crash in evidence.trace.of_kind("crash")
-    )
-
-
-def no_votes(evidence: Evidence) -> int:
-    """Count the no votes."""
-    return sum(note.fact("vote") == "no" for note in evidence.trace.of_kind("prepared"))
 
 
 def is_not_move(operation: Operation, _evidence: Evidence) -> bool:

@@ -2,26 +2,22 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
-import msgspec
-
 from ...checkers.assess import Consistent
-from ...checkers.verdict import Verdict, on_history
+from ...checkers.verdict import on_history
 from ...harness.system import Variant
-from ...histories.history import History
 from ...impl.node import MS
 from ...impl.sharding.transactions.isolation_mutants import SNAPSHOT_MUTANTS
 from ...impl.sharding.transactions.snapshot import SnapshotClient, SnapshotNode
 from ..claim import Claim, Trials
+from ..conformance.transactions.claims import Isolated, isolation_claims
 from ..parameters import USUAL_FAULTS
 from . import transactions
 from .checkers.anomalies import NO_STALE_SNAPSHOT, NO_WRITE_SKEW
-from .isolation_workloads import WORKLOADS
-from .transactions import ADYA, BERENSON
-from .uncontended import uncontended_claim
+from .transactions import ADYA, BERENSON, WORKLOADS, commits_uncontended
 
 SYSTEM: Final = replace(
     transactions.SYSTEM,
@@ -44,20 +40,6 @@ SYSTEM: Final = replace(
 )
 
 
-@dataclass(frozen=True)
-class SessionLevel:
-    """Checks an isolation level that respects sessions. A session ends at a timeout, because its client is replaced."""
-
-    level: str
-
-    def check(self, history: History, /) -> Verdict:
-        """Return the verdict on a history."""
-        events = (msgspec.structs.replace(event, session=None) for event in history)
-        return Consistent(self.level).check(History.of_events(events, header=history.header))
-
-
-SNAPSHOT: Final = on_history(SessionLevel("isolation.snapshot.strong-session"))
-
 DAUDJEE: Final = "Daudjee and Salem, 'Lazy Database Replication with Snapshot Isolation'"
 ALL_MUTANTS: Final = (
     "last-committer-wins",
@@ -70,22 +52,17 @@ ALL_MUTANTS: Final = (
 trials: Final = partial(Trials, system=SYSTEM.name, workload="rw-register", faults="storm")
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 
+ISOLATION: Final = isolation_claims(
+    "txn.si",
+    trials,
+    "isolation.snapshot.strong-session",
+    "Strong session snapshot isolation",
+    "a transaction reads from one snapshot that includes its session's past, and concurrent transactions do not write "
+    "the same key",
+)
+
 CLAIMS: Final = (
-    _claim(
-        id="txn.si.isolation",
-        statement="Strong session snapshot isolation, on registers: a transaction reads from one snapshot that "
-        "includes its session's past, and concurrent transactions do not write the same key.",
-        source=f"{BERENSON}; {DAUDJEE}",
-        by=trials(SNAPSHOT),
-        must_kill=ALL_MUTANTS,
-    ),
-    _claim(
-        id="txn.si.list_isolation",
-        statement="Strong session snapshot isolation, on lists, whose reads also reveal the order of the writes.",
-        source=f"{BERENSON}; {DAUDJEE}",
-        by=trials(SNAPSHOT, workload="list-append"),
-        must_kill=ALL_MUTANTS,
-    ),
+    *(claim.in_chapter("sharding", source=f"{BERENSON}; {DAUDJEE}", must_kill=ALL_MUTANTS) for claim in ISOLATION),
     _claim(
         id="txn.si.no_lost_update",
         statement="No lost update (cursor stability): a key does not change between a transaction's read and write.",
@@ -104,10 +81,10 @@ CLAIMS: Final = (
         id="txn.si.no_long_fork",
         statement="No long fork (prefix consistency): every transaction sees a prefix of one order of the commits.",
         source="Biswas and Enea, 'On the Complexity of Checking Transactional Consistency', PC",
-        by=trials(on_history(SessionLevel("isolation.prefix"))),
+        by=trials(Isolated("isolation.prefix")),
         must_kill=("reads-past-locks",),
     ),
-    uncontended_claim("txn.si", SYSTEM.name),
+    commits_uncontended("txn.si", SYSTEM.name),
     _claim(
         id="txn.si.write_skew",
         kind="sometimes",

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
-from ...checkers.assess import Consistent
+from ...checkers.isolation.levels import STRICT
 from ...checkers.linearizability import Linearizable
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Verdict, on_history, on_trace
+from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
 from ...harness.system import Budget, Stage, System, Variant
@@ -22,13 +22,13 @@ from ...impl.sharding.transactions.reference import TransactionNode
 from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ...specs.objects import MultiRegister
 from ..claim import Claim, Trials
+from ..conformance.implementation import Implementation
+from ..conformance.transactions.blocking import NonBlocking
+from ..conformance.transactions.claims import commitment_claims, crashes_while_in_doubt, isolation_claims
+from ..conformance.transactions.uncontended import WORKLOAD, Pace, Uncontended, uncontended_claim
+from ..conformance.transactions.workloads import CONTENTION
 from ..parameters import USUAL_FAULTS, setting
 from ..progress import retry_ns
-from .checkers.blocking import CommitTermination, NonBlocking
-from .checkers.commitment import CommitAgreement, CommitsIfAllAgree, CommitsUnanimously, IrrevocableDecision
-from .isolation_workloads import WORKLOADS
-from .risks import crashes_while_in_doubt, no_votes
-from .uncontended import uncontended_claim
 
 
 def plan_transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
@@ -50,6 +50,19 @@ def plan_transactions(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
     return [*planned, PlannedOperation(client=0, at_ns=stage.final_ns, action="txn", argument=reads)]
 
 
+def pace(settings: Mapping[str, Any]) -> Pace:
+    """Return the pace of the references. An abandoned transaction is aborted, and then its participants ask."""
+    vote_ns = settings["vote_ns"]
+    return Pace(vote_ns, settling_ns=2 * vote_ns + 4 * settings["retry_ns"], idle_ns=0, gap_ns=100 * MS)
+
+
+def commits_uncontended(prefix: str, system: str, *must_kill: str) -> Claim:
+    """Return the claim `PREFIX.commits_uncontended`."""
+    source = "expected of any database; not stated in the guide"
+    return uncontended_claim(prefix, system, pace).in_chapter("sharding", source=source, must_kill=must_kill)
+
+
+WORKLOADS: Final = {**CONTENTION, WORKLOAD: Uncontended(pace, malformed=True)}
 SETTINGS: Final = {"retry_ns": 100 * MS, "vote_ns": 300 * MS}
 RANGES: Final = {"vote_ns": lambda rng: rng.choice((300, 300, 300, 100)) * MS}
 
@@ -70,13 +83,13 @@ SYSTEM: Final = System(
     sizes=(2, 3, 4, 5),
 )
 
+REFERENCE: Final = Implementation(
+    TransactionNode, client=TransactionClient, settings=SETTINGS, ranges=RANGES, mutants=MUTANTS
+)
+"""The reference of the suite `transactions`."""
+
 
 # --- checkers
-
-
-def commits_if_all_agree(evidence: Evidence) -> Verdict:
-    """Check that a coordinator aborts only after a no vote, a crash or its vote timeout."""
-    return CommitsIfAllAgree(timeout_ns=setting(evidence, "vote_ns"))(evidence)
 
 
 def round_trip_ns(evidence: Evidence) -> int:
@@ -98,7 +111,27 @@ BERNSTEIN_BOOK: Final = "Bernstein, Hadzilacos and Goodman, 'Concurrency Control
 ADYA: Final = "Adya, 'Weak Consistency'"
 BERENSON: Final = "Berenson et al., 'A Critique of ANSI SQL Isolation Levels'"
 
-STRICTLY_SERIALIZABLE: Final = on_history(Consistent("isolation.serializable.strict"))
+ISOLATION: Final = isolation_claims(
+    "txn",
+    trials,
+    STRICT,
+    "Strict serializability",
+    "the dependencies between the transactions and their real-time order form no cycle",
+)
+COMMITMENT: Final = commitment_claims(
+    trials,
+    bound=decision_ns,
+    period=retry_ns,
+    wording="the coordinator's vote timeout, two retry intervals and one round trip",
+)
+COMMITMENT_KILLS: Final = (
+    ("decision-not-persisted", "aborts-while-prepared"),
+    ("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
+    ("ignores-one-vote",),
+    ("aborts-anyway",),
+    ("never-asks", "vote-not-persisted"),
+)
+"""The mutants that AC1 to AC5 must refute."""
 
 _claim: Final = partial(Claim, chapter="sharding", variants=("reference",))
 
@@ -111,64 +144,15 @@ CLAIMS: Final = (
         by=trials(on_history(Linearizable(MultiRegister()))),
         must_kill=("takes-no-locks",),
     ),
-    _claim(
-        id="txn.isolation",
-        statement="Strict serializability, on registers: the dependencies between the transactions and their "
-        "real-time order form no cycle.",
-        source=f"{GUIDE}; {ADYA}",
-        by=trials(STRICTLY_SERIALIZABLE),
-        must_kill=("takes-no-locks", "takes-no-read-locks"),
+    *(
+        claim.in_chapter("sharding", source=f"{GUIDE}; {ADYA}", must_kill=("takes-no-locks", "takes-no-read-locks"))
+        for claim in ISOLATION
     ),
-    _claim(
-        id="txn.list_isolation",
-        statement="Strict serializability, on lists, whose reads also reveal the order of the writes.",
-        source=f"{GUIDE}; {ADYA}",
-        by=trials(STRICTLY_SERIALIZABLE, workload="list-append"),
-        must_kill=("takes-no-locks", "takes-no-read-locks"),
+    *(
+        claim.in_chapter("sharding", source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC{number}", must_kill=must_kill)
+        for number, (claim, must_kill) in enumerate(zip(COMMITMENT, COMMITMENT_KILLS, strict=True), 1)
     ),
-    _claim(
-        id="txn.ac1",
-        statement="AC1 (agreement): all shards that decide a transaction reach the same decision.",
-        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC1",
-        by=trials(on_trace(CommitAgreement())),
-        antecedent=crashes_while_in_doubt,
-        must_kill=("decision-not-persisted", "aborts-while-prepared"),
-    ),
-    _claim(
-        id="txn.ac2",
-        statement="AC2 (irrevocability): no shard reverses its decision on a transaction.",
-        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC2",
-        by=trials(on_trace(IrrevocableDecision())),
-        antecedent=crashes_while_in_doubt,
-        must_kill=("decision-not-persisted", "acknowledges-before-sync", "votes-on-copies"),
-    ),
-    _claim(
-        id="txn.ac3",
-        statement="AC3 (commit validity): a transaction commits only if all participants voted yes.",
-        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC3",
-        by=trials(on_trace(CommitsUnanimously())),
-        antecedent=no_votes,
-        must_kill=("ignores-one-vote",),
-    ),
-    _claim(
-        id="txn.ac4",
-        statement="AC4 (non-triviality): a transaction commits if all participants vote yes and there is no failure "
-        "or timeout.",
-        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC4",
-        by=trials(commits_if_all_agree),
-        must_kill=("aborts-anyway",),
-    ),
-    _claim(
-        id="txn.ac5",
-        kind="eventually",
-        statement="AC5 (termination): once all failures are repaired, every participant that voted yes learns the "
-        "decision.",
-        source=f"{GUIDE}; {BERNSTEIN_BOOK}, AC5",
-        by=trials(CommitTermination(bound=decision_ns, period=retry_ns)),
-        bound="the coordinator's vote timeout, two retry intervals and one round trip",
-        must_kill=("never-asks", "vote-not-persisted"),
-    ),
-    uncontended_claim("txn", SYSTEM.name, must_kill=("compares-ids-as-text",)),
+    commits_uncontended("txn", SYSTEM.name, "compares-ids-as-text"),
     _claim(
         id="txn.refines",
         statement="Refinement: the trace of each transaction is a behavior of the two-phase commit specification.",

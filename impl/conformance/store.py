@@ -103,7 +103,7 @@ class KeyValueClient:
         out.cancel_timer("silence")
         out.cancel_timer("pause")
         if isinstance(message, Result):
-            out.complete("ok", message.value if invocation.action in {"get", "cas"} else None)
+            out.complete("ok", self.result(invocation, message.value))
         elif isinstance(message, Error):
             may_have_copy = self._retries_writes and invocation.action != "get"
             out.complete("fail" if message.definite and not may_have_copy else "info", message.text)
@@ -138,3 +138,7 @@ class KeyValueClient:
             case "cas", (expected, value):
                 return Cas(msg_id, key, expected, value)
         return Delete(msg_id, key)
+
+    def result(self, invocation: Invocation, value: Value) -> Value:
+        """Return the result of an operation whose `Result` has this value."""
+        return value if invocation.action in {"get", "cas"} else None

@@ -1,4 +1,4 @@
-"""Runs the claims of a suite on chosen seeds, without shrinking, for the tests of Paxos and causal broadcast."""
+"""Runs the claims of a suite on chosen seeds, without shrinking, for the tests of the suites."""
 
 from __future__ import annotations
 
@@ -31,6 +31,7 @@ def verdicts(
     mutant: str = "",
     nodes: int | None = None,
     drops_notes: bool = False,
+    only: str = "",
 ) -> Iterator[tuple[str, Verdict]]:
     """Yield the name and verdict of each claim for each seed. With `drops_notes`, also without each unneeded kind."""
     chosen = suite_named(suite)
@@ -39,12 +40,14 @@ def verdicts(
         runs = {}
         for claim in claims:
             by, name = claim.by, claim.id.partition(".")[2]
-            if claim.not_applicable or not isinstance(by, Trials):
+            if claim.not_applicable or not isinstance(by, Trials) or only not in {"", name}:
                 continue
-            if by.faults not in runs:
+            if (by.workload, by.faults) not in runs:
                 options = {"workload": by.workload, "profile": by.faults, "mutants": [mutant] if mutant else []}
-                runs[by.faults] = run_plan(generate_plan(system, seed=seed, nodes=nodes, **options), system)
-            run = runs[by.faults]
+                runs[by.workload, by.faults] = run_plan(
+                    generate_plan(system, seed=seed, nodes=nodes, **options), system
+                )
+            run = runs[by.workload, by.faults]
             assert mutant or not run.findings
             verdict = by.checker(run.evidence)
             plan = run.plan
@@ -69,5 +72,5 @@ def assert_upheld(suite: str, target: Any, seeds: Iterable[int], **options: Any)
 
 def refutes(suite: str, target: Any, mutant: str, claim: str, seeds: Iterable[int]) -> bool:
     """Return whether the claim refutes the mutant on one of the seeds."""
-    found = verdicts(suite, target, seeds, mutant=mutant)
-    return any(name == claim and isinstance(verdict, Refuted) for name, verdict in found)
+    found = verdicts(suite, target, seeds, mutant=mutant, only=claim)
+    return any(isinstance(verdict, Refuted) for _, verdict in found)

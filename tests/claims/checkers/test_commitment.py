@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from upheld.checkers.verdict import Refuted, RunChecker, Verdict
-from upheld.claims.sharding.checkers.blocking import CommitTermination, NonBlocking
-from upheld.claims.sharding.checkers.commitment import (
+from upheld.claims.conformance.transactions.blocking import CommitTermination, NonBlocking
+from upheld.claims.conformance.transactions.commitment import (
     CommitAgreement,
     CommitsIfAllAgree,
     CommitsUnanimously,

@@ -5,43 +5,60 @@ Every other claim about transactions allows aborts, so a store that aborts them 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import count
-from typing import Final
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from ...checkers.assess import Consistent
-from ...checkers.runs.deadline import is_cut_off, waited_ns
-from ...checkers.runs.delays import delays_of
-from ...checkers.runs.notes import milliseconds
-from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Anomaly, Refuted, Verdict, conclude
-from ...harness.plan import Link, Phases, Plan, PlannedOperation
-from ...harness.randomness import SeededRng, stream
-from ...harness.system import Stage
-from ...harness.timing import plan_delays
-from ...harness.workloads import spread
-from ...histories.event import Kind, Operation
-from ...histories.evidence import Evidence
-from ...impl.node import MS, Rng
-from ..claim import Claim, Trials
-from ..clients import Refusals
-from ..combinators import with_further_check
-from ..parameters import USUAL_FAULTS, setting
+from ....checkers.assess import Consistent
+from ....checkers.runs.deadline import is_cut_off, waited_ns
+from ....checkers.runs.delays import delays_of
+from ....checkers.runs.notes import milliseconds
+from ....checkers.runs.timeline import Timeline
+from ....checkers.verdict import Anomaly, Refuted, Verdict, conclude
+from ....harness.plan import Link, Phases, Plan, PlannedOperation
+from ....harness.randomness import SeededRng, stream
+from ....harness.system import Stage
+from ....harness.timing import plan_delays
+from ....harness.workloads import spread
+from ....histories.event import Kind, Operation
+from ....histories.evidence import Evidence
+from ....impl.node import Rng
+from ...claim import Trials
+from ...clients import Refusals
+from ...combinators import with_further_check
+from ...parameters import USUAL_FAULTS
+from ..stores.timing import settings_of
+from ..suite import SuiteClaim
 
 WORKLOAD: Final = "uncontended"
 TRANSACTIONS: Final = 12
 """The number of transactions in each of the two parts of a run."""
-GAP_NS: Final = 100 * MS
 KEYS: Final = 4
 MALFORMED: Final = ((), 7, (("r", 0, 1),), (("r", 0, None), ("erase", 0, None)), (("w", "x", 1),))
 
 
-def _settling_ns(vote_ns: int, retry_ns: int) -> int:
-    """Return the time after which an abandoned transaction holds no locks: it is aborted, and its participants ask."""
-    return 2 * vote_ns + 4 * retry_ns
+class Pace(NamedTuple):
+    """The times that a store needs between transactions that must not interfere.
+
+    Attributes:
+        vote_ns: How long a coordinator waits for votes.
+        settling_ns: The time after which an abandoned transaction holds no locks.
+        idle_ns: The same for a completed transaction, besides the time for messages and syncs.
+        gap_ns: The planned time between the starts of two transactions.
+    """
+
+    vote_ns: int
+    settling_ns: int
+    idle_ns: int
+    gap_ns: int
+
+
+Pacing: TypeAlias = Callable[[Mapping[str, Any]], Pace]
+"""Returns the pace for the settings of a run."""
 
 
 def _plan_transactions(times_ns: Sequence[int], node: str, values: Iterator[int], rng: Rng) -> list[PlannedOperation]:
@@ -56,8 +73,15 @@ def _plan_transactions(times_ns: Sequence[int], node: str, values: Iterator[int]
 
 @dataclass(frozen=True)
 class Uncontended:
-    """Transactions at one coordinator: first under faults in half of the runs, then one at a time on a fast network."""
+    """Transactions at one coordinator: first under faults in half of the runs, then one at a time on a fast network.
 
+    Attributes:
+        pacing: The times between the transactions.
+        malformed: Whether a malformed transaction is sent, too.
+    """
+
+    pacing: Pacing
+    malformed: bool = False
     minimum: Mapping[str, int] = field(default_factory=dict)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
@@ -72,39 +96,42 @@ class Uncontended:
         if rng.happens(1, 2):
             plan = replace(plan, faults=(), operations=(), phases=Phases(), style="")
         heal_ns, timeout_ns = plan.phases.heal_ns, plan.client_timeout_ns
-        settling_ns = _settling_ns(plan.settings["vote_ns"], plan.settings["retry_ns"])
-        final_ns = heal_ns + (timeout_ns + settling_ns + plan_delays(plan)["lingering_ns"] if heal_ns else 0) + GAP_NS
-        end_ns = final_ns + TRANSACTIONS * GAP_NS
+        _, settling_ns, _, gap_ns = self.pacing(plan.settings)
+        final_ns = heal_ns + (timeout_ns + settling_ns + plan_delays(plan)["lingering_ns"] if heal_ns else 0) + gap_ns
+        end_ns = final_ns + TRANSACTIONS * gap_ns
         coordinator = plan.operations[0].node if plan.operations else coordinator
-        later = _plan_transactions(range(final_ns, end_ns, GAP_NS), coordinator, count(TRANSACTIONS * KEYS), rng)
-        later.append(PlannedOperation(1, final_ns, "txn", argument=rng.choice(MALFORMED)))
+        later = _plan_transactions(range(final_ns, end_ns, gap_ns), coordinator, count(TRANSACTIONS * KEYS), rng)
+        if self.malformed:
+            later.append(PlannedOperation(1, final_ns, "txn", argument=rng.choice(MALFORMED)))
         phases = Phases(heal_ns, heal_ns, final_ns, end_ns + timeout_ns)
         return replace(plan, operations=(*plan.operations, *later), phases=phases)
 
 
-def _uncontended(timeline: Timeline) -> Iterator[Operation]:
+def _uncontended(timeline: Timeline, pace: Pace) -> Iterator[Operation]:
     """Yield the transactions that overlap no other, and begin after earlier ones and faults have had time to settle."""
     evidence = timeline.evidence
     delays, operations = delays_of(evidence), list(evidence.history.operations)
-    settling_ns = _settling_ns(setting(evidence, "vote_ns"), setting(evidence, "retry_ns"))
-    quiet_ns = (timeline.heal_ns or 0) + delays.lingering_ns + settling_ns if timeline.faults else 0
+    quiet_ns = (timeline.heal_ns or 0) + delays.lingering_ns + pace.settling_ns if timeline.faults else 0
     for each, following in zip(operations, [*operations[1:], None], strict=False):
         begin_ns = each.invoked_ns or 0
         end_ns = begin_ns + waited_ns(each, timeline)
         if begin_ns >= quiet_ns and (following is None or (following.invoked_ns or 0) >= end_ns):
             yield each
-        quiet_ns = max(quiet_ns, end_ns + (settling_ns if each.is_pending else 0) + 2 * delays.round_trip_ns)
+        quiet_ns = max(
+            quiet_ns, end_ns + (pace.settling_ns if each.is_pending else pace.idle_ns) + 2 * delays.round_trip_ns
+        )
 
 
-def check_uncontended_commit(evidence: Evidence) -> Verdict:
+def check_uncontended_commit(pacing: Pacing, evidence: Evidence) -> Verdict:
     """Check that uncontended transactions commit. If all of a run's are, each must also see the writes before it."""
     malformed = (each for each in evidence.history.operations if each.argument in MALFORMED)
     evidence = Evidence(evidence.history.without(malformed), evidence.trace)
     timeline, round_trip_ns, checker = Timeline(evidence), delays_of(evidence).round_trip_ns, "commits-uncontended"
-    if 2 * round_trip_ns >= setting(evidence, "vote_ns") or timeline.removed:
+    pace = pacing(settings_of(evidence))
+    if 2 * round_trip_ns >= pace.vote_ns or timeline.removed:
         return conclude(vacuous="nothing to check: a shard may miss the vote timeout", checker=checker)
     bound_ns = 20 * round_trip_ns
-    required = [each for each in _uncontended(timeline) if not is_cut_off(each, bound_ns, timeline)]
+    required = [each for each in _uncontended(timeline, pace) if not is_cut_off(each, bound_ns, timeline)]
     if failed := next((each for each in required if each.outcome is not Kind.OK), None):
         explanation = (
             f"A transaction that ran alone and without faults did not commit ({failed.error or 'no response'}):",
@@ -119,15 +146,13 @@ def check_uncontended_commit(evidence: Evidence) -> Verdict:
     return conclude(vacuous=vacuous, checker=checker, operations=len(required))
 
 
-def uncontended_claim(prefix: str, system: str, *, must_kill: tuple[str, ...] = ()) -> Claim:
+def uncontended_claim(prefix: str, system: str, pacing: Pacing) -> SuiteClaim:
     """Return the claim `PREFIX.commits_uncontended`."""
-    checker = with_further_check(check_uncontended_commit, Refusals(must_refuse=lambda op: op.argument in MALFORMED))
-    return Claim(
+    checker = with_further_check(
+        partial(check_uncontended_commit, pacing), Refusals(must_refuse=lambda op: op.argument in MALFORMED)
+    )
+    return SuiteClaim(
         id=f"{prefix}.commits_uncontended",
-        chapter="sharding",
         statement="A transaction that runs alone commits, if there are no faults or the store has recovered from them.",
-        source="expected of any database; not stated in the guide",
         by=Trials(checker, system=system, workload=WORKLOAD, faults=",".join(sorted(USUAL_FAULTS))),
-        variants=("reference",),
-        must_kill=must_kill,
     )

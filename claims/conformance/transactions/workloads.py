@@ -7,11 +7,10 @@ from functools import partial
 from itertools import count
 from typing import Final
 
-from ...harness.plan import PlannedOperation
-from ...harness.system import Stage, Workload
-from ...harness.workloads import Usage, places, spread
-from ...impl.node import MS, Rng
-from .uncontended import WORKLOAD, Uncontended
+from ....harness.plan import PlannedOperation
+from ....harness.system import Stage, Workload
+from ....harness.workloads import Usage, places, spread
+from ....impl.node import MS, Rng
 
 ROUNDS_MAX: Final = 12
 """Maximum number of transactions per client during the fault phase."""
@@ -49,8 +48,7 @@ def plan_contention(write: str, stage: Stage, rng: Rng) -> Sequence[PlannedOpera
     return [*planned, PlannedOperation(client=0, at_ns=stage.final_ns, action="txn", argument=reads)]
 
 
-WORKLOADS: Final[Mapping[str, Workload]] = {
+CONTENTION: Final[Mapping[str, Workload]] = {
     "rw-register": Usage(partial(plan_contention, "w"), {"txn": 2}),
     "list-append": Usage(partial(plan_contention, "append"), {"txn": 2}),
-    WORKLOAD: Uncontended(),
 }

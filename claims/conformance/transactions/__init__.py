@@ -1,0 +1,7 @@
+"""The suite for atomic commit and transactions across shards."""
+
+from __future__ import annotations
+
+from .suites import SUITES
+
+__all__ = ["SUITES"]

@@ -1,0 +1,57 @@
+"""The suite `transactions` accepts correct stores at their own level, and finds their bugs."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from naive_transactions import READ_COMMITTED, TWO_PHASE, WITHOUT_READ_LOCKS
+from suite_checks import assert_upheld, claims_of, refutes
+
+from upheld import UsageError
+from upheld.claims.sharding.transactions import REFERENCE
+from upheld.conformance import Result, TransactClient
+from upheld.harness.randomness import SeededRng, stream
+from upheld.impl.node import Context, Invocation, RecordingOutbox
+
+SUITE = "transactions"
+
+
+@pytest.mark.parametrize("target", [TWO_PHASE, WITHOUT_READ_LOCKS, REFERENCE], ids=["strict", "weak", "reference"])
+@pytest.mark.slow
+def test_a_correct_store_is_not_refuted(target):
+    assert_upheld(SUITE, target, range(2))
+
+
+@pytest.mark.parametrize(
+    ("target", "mutant", "claim"),
+    [
+        (TWO_PHASE, "locks-only-writes", "isolation"),
+        (TWO_PHASE, "forgets-commits", "ac1"),
+        (TWO_PHASE, "never-inquires", "ac5"),
+        (TWO_PHASE, "never-inquires", "commits_uncontended"),
+        (READ_COMMITTED, "forgets-commits", "all_or_nothing"),
+        (REFERENCE, "ignores-one-vote", "ac3"),
+        (REFERENCE, "aborts-anyway", "ac4"),
+    ],
+)
+@pytest.mark.sampled
+def test_a_planted_bug_is_found(target, mutant, claim):
+    assert refutes(SUITE, target, mutant, claim, range(40))
+
+
+@pytest.mark.parametrize("result", [None, (), (("r", 2, 5),), (("w", 1, 5),), (("r", 1),), (7,)])
+def test_the_client_rejects_a_result_with_other_steps(result):
+    client = TransactClient(Context("c0", ("n1",), None, SeededRng(stream(0, "client"))))
+    client.on_invoke(Invocation("txn", argument=(("r", 1, None),)), RecordingOutbox())
+    with pytest.raises(ValueError, match="the same steps"):
+        client.on_message("n1", Result(1, result), RecordingOutbox())
+
+
+def test_ac4_needs_the_vote_timeout():
+    assert "vote_ns" in claims_of(SUITE, replace(TWO_PHASE, settings={}))["ac4"].not_applicable
+
+
+def test_an_unknown_level_is_an_error():
+    with pytest.raises(UsageError, match="snapshot"):
+        claims_of(SUITE, replace(TWO_PHASE, settings={"isolation": "snapshots"}))
