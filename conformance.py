@@ -17,6 +17,7 @@ from .impl.conformance.crdts.adapter import (
 from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.raft import Join, Leave, RaftNotes
+from .impl.conformance.sharding import MoveShard, ShardClient, ShardGet, ShardNotes, ShardPut
 from .impl.conformance.store import Cas, Delete, Get, KeyValueClient, Put, Redirect, Result
 from .impl.conformance.transactions import CommitNotes, Transact, TransactClient
 from .impl.conformance.versions import QuorumNotes, StoreNotes, Version
@@ -42,6 +43,7 @@ __all__ = [
     "Leave",
     "ListAdapter",
     "MapAdapter",
+    "MoveShard",
     "MultiPaxosNotes",
     "MultiValueRegisterAdapter",
     "PaxosNotes",
@@ -57,6 +59,10 @@ __all__ = [
     "RegisterAdapter",
     "Result",
     "SetAdapter",
+    "ShardClient",
+    "ShardGet",
+    "ShardNotes",
+    "ShardPut",
     "StoreNotes",
     "TextAdapter",
     "Transact",

@@ -24,12 +24,12 @@ from ...impl.cap.bank.reference import BankClient, ReplicatedBank
 from ...impl.node import SECOND, Invocation, Rng
 from ...specs.model import Call
 from ...specs.objects.bank import Bank as BankModel
+from ..availability import UnavailableWithoutQuorum
 from ..claim import Claim, Trials
 from ..clients import Refusals
 from ..combinators import with_further_check
 from ..conformance.raft_risks import consensus_bound_ns, leader_crashes, longest_election_ns
 from ..parameters import LOG_SETTINGS, RAFT_RANGES, USUAL_FAULTS
-from .checkers.availability import UnavailableWithoutQuorum
 from .checkers.simultaneity import Conserved
 
 INITIAL_BALANCES: Final = {"a": 10, "b": 10, "c": 10}

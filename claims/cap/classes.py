@@ -12,11 +12,9 @@ from ...harness.experiment import experiment_plan
 from ...harness.simulator.run import run_plan
 from ...harness.system import System
 from ...histories.event import Kind
-from ...histories.evidence import Evidence
 from ...histories.history import History
+from ..availability import CapResult, cap
 from ..claim import Claim, Examination
-from ..parameters import client_timeout_ns
-from .checkers.availability import Availability, CapResult, cap
 
 CLAIM_PREFIX: Final = "cap.experiment."
 
@@ -96,11 +94,6 @@ def find_violations(result: CapResult) -> dict[str, list[str]]:
             explanation = f"A request for {request.node} timed out after {waited}: {request.operation}"
             violations.setdefault("availability", [explanation])
     return violations
-
-
-def check_availability(evidence: Evidence) -> Verdict:
-    """Check that every request for a live node succeeded within the client timeout."""
-    return Availability(bound_ns=client_timeout_ns(evidence), nodes=evidence.trace.nodes)(evidence)
 
 
 def cap_claims(system: System) -> tuple[Claim, ...]:

@@ -32,13 +32,13 @@ from ...impl.cap.feed.mutants import MUTANTS
 from ...impl.cap.feed.reference import FeedNode
 from ...impl.node import MS, Invocation, Rng
 from ...specs.objects import AppendList
+from ..availability import check_availability
 from ..claim import Claim, Trials
 from ..clients import refute
 from ..combinators import with_further_check
 from ..parameters import USUAL_FAULTS, client_timeout_ns, setting
 from ..progress import recovery_claim
 from .checkers.copies import CacheExpiry
-from .classes import check_availability
 from .risks import acknowledged_in_partitions, crashes_after
 
 ANTI_ENTROPY_NS: Final = 50 * MS

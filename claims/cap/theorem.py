@@ -9,10 +9,10 @@ from typing import Final
 from ...checkers.linearizability import Linearizable
 from ...checkers.verdict import Anomaly, Refuted, Verdict, all_of, on_history
 from ...specs.objects import AppendList, KeyValue
+from ..availability import UnavailableWithoutQuorum, check_availability
 from ..claim import Claim, Derived, Trials
-from .checkers.availability import UnavailableWithoutQuorum
 from .checkers.simultaneity import Simultaneous
-from .classes import check_availability, check_sacrifices_one, classes_of
+from .classes import check_sacrifices_one, classes_of
 
 GUIDE: Final = "guide, chapter 1, Why Only Two Out of Three"
 MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't communicate), you must choose'"

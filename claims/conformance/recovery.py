@@ -2,23 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from msgspec.structs import replace
 
+from ...checkers.runs.progress import Progress, every_operation
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.shrinking.edits import extend_until
 from ...harness.system import Stage, Workload
 from ...harness.timing import PlanningWorkload
+from ...histories.event import Operation
 from ...histories.evidence import Evidence
 from ...impl.node import Rng
+from ..claim import Trials
+from .stores.common import BOUND
 from .stores.timing import fit_to_timeouts, recovery_ns, settings_of
+from .suite import SuiteClaim
 
 
 def recovery_bound_ns(evidence: Evidence) -> int:
     """Return the time that the nodes of a run get to recover."""
     return recovery_ns(settings_of(evidence))
+
+
+def recovers_claim(
+    prefix: str, trials: Callable[..., Trials], counts: Callable[[Operation, Evidence], bool] = every_operation
+) -> SuiteClaim:
+    """Return the claim that the operations that `counts` selects succeed after the heal."""
+    return SuiteClaim(
+        id=f"{prefix}.recovers",
+        kind="eventually",
+        statement="After the faults heal, requests succeed again.",
+        by=trials(Progress(bound=recovery_bound_ns, counts=counts)),
+        bound=BOUND,
+    )
 
 
 @dataclass(frozen=True)

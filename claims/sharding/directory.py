@@ -2,49 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final
 
-from ...checkers.linearizability import Linearizable
 from ...checkers.runs.timeline import Timeline, is_during
 from ...checkers.verdict import Upheld, Verdict
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
-from ...harness.workloads import Usage, drawn, spread
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
-from ...impl.node import MS, Invocation, Rng
+from ...impl.node import MS, Invocation
+from ...impl.sharding.directory import conforming
 from ...impl.sharding.directory.client import DirectoryClient
 from ...impl.sharding.directory.mutants import MUTANTS
 from ...impl.sharding.directory.reference import DirectoryNode
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
+from ..conformance.implementation import Implementation
+from ..conformance.sharding.claims import moves_claim, requests_during_outage
+from ..conformance.sharding.workloads import MovingKeys
 from ..parameters import LOG_SETTINGS, USUAL_FAULTS
 from ..progress import recovery_bound_ns, recovery_claim
 from .checkers.placement import ListsOwners
-from .risks import check_fault_isolation, is_not_move, migrations, requests_during_outage
+from .risks import check_fault_isolation, is_not_move, migrations
 
 
-def plan_moving_keys(stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
-    """Plan a workload that gets and puts a few keys and moves them between nodes, then uses and locates each key.
+class Travellers(MovingKeys):
+    """A workload that gets and puts a few keys and moves them between nodes, then uses and locates each key."""
 
-    Values are unique.
-    """
-    weights = {"get": 1.0, "put": 1.0, "move": rng.choice((0.05, 0.2, 1.0, 3.0))}
-    keys = rng.shuffled(range(1, len(stage.nodes) + 1))[:3]
-    values = iter(range(1, 1_000_000))
-    planned: list[PlannedOperation] = []
-    for client in range(stage.clients):
-        for at_ns in spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns):
-            action, key = drawn(rng, weights), rng.choice(keys)
-            argument = {"get": None, "put": next(values), "move": rng.choice(stage.nodes)}[action]
-            planned.append(PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument))
-    for client, key in enumerate(keys):
-        final = (("get", None), ("locate", None), ("put", next(values)))
-        planned += [PlannedOperation(client, stage.final_ns, action, key, argument) for action, argument in final]
-    return planned
+    def final_operations(
+        self, client: int, keys: Sequence[int], stage: Stage, values: Iterator[int]
+    ) -> Iterator[PlannedOperation]:
+        """Yield the final operations on the only key of a shard."""
+        for action, argument in (("get", None), ("locate", None), ("put", next(values))):
+            yield PlannedOperation(client, stage.final_ns, action, keys[0], argument)
 
+
+SETTINGS: Final = {
+    "copies": None,
+    "span_size": 1,
+    **LOG_SETTINGS,
+    "heartbeat_ns": 25 * MS,
+    "client_timeout_ns": 1500 * MS,
+}
+RANGES: Final = {"snapshot_every": lambda rng: rng.choice((20, 20, 3))}
 
 SYSTEM: Final = System(
     name="directory",
@@ -53,17 +55,11 @@ SYSTEM: Final = System(
             runs=40,
             nodes=DirectoryNode,
             client=DirectoryClient,
-            workloads={"travellers": Usage(plan_moving_keys, {"get": 1, "put": 1})},
+            workloads={"travellers": Travellers()},
             mutants=MUTANTS,
             short_recovery_ns=500 * MS,
-            settings={
-                "copies": None,
-                "span_size": 1,
-                **LOG_SETTINGS,
-                "heartbeat_ns": 25 * MS,
-                "client_timeout_ns": 1500 * MS,
-            },
-            ranges={"snapshot_every": lambda rng: rng.choice((20, 20, 3))},
+            settings=SETTINGS,
+            ranges=RANGES,
         ),
     },
     budget=Budget(faults=USUAL_FAULTS, crashed_max="all", torn=True),
@@ -71,10 +67,10 @@ SYSTEM: Final = System(
     experiment=Experiment(write=Invocation("put", 1, 1), read=Invocation("get", 1), model=KeyValue()),
 )
 
-
-def check_registers(evidence: Evidence) -> Verdict:
-    """Check that each key is a linearizable register, ignoring moves and lookups."""
-    return Linearizable(KeyValue()).check(evidence.history.filter(lambda event: event.action not in {"move", "locate"}))
+REFERENCE: Final = Implementation(
+    conforming.NotingDirectoryNode, client=DirectoryClient, settings=SETTINGS, ranges=RANGES, mutants=conforming.MUTANTS
+)
+"""The reference of the suite `sharded-store`."""
 
 
 def check_available_without_directory(evidence: Evidence) -> Verdict:
@@ -125,13 +121,8 @@ CLAIMS: Final = (
         antecedent=requests_during_outage,
         must_kill=("single-copy",),
     ),
-    _claim(
-        id="directory.move_loses_nothing",
-        statement="Gets and puts are linearizable while keys migrate between shards.",
-        source=f"{GUIDE}; not stated in the guide",
-        by=trials(check_registers, faults="storm"),
-        antecedent=migrations,
-        must_kill=("moves-without-fence", "forgets-too-early"),
+    moves_claim("directory", trials, migrations).in_chapter(
+        "sharding", source=f"{GUIDE}; not stated in the guide", must_kill=("moves-without-fence", "forgets-too-early")
     ),
     _claim(
         id="directory.lists_owners",

@@ -26,10 +26,11 @@ from ...specs.objects import GrowOnlyMap
 from ..claim import Claim, Examination, Trials
 from ..clients import Refusals
 from ..combinators import with_further_check
+from ..conformance.sharding.claims import fault_isolation_claim
 from ..parameters import USUAL_FAULTS, client_timeout_ns
 from ..progress import recovery_claim
 from .checkers.placement import AvailableDuringMigration, LocalScans
-from .risks import check_fault_isolation, crashes_after_creation, is_not_move, migrations, requests_during_outage
+from .risks import check_fault_isolation, crashes_after_creation, is_not_move, migrations
 
 SPAN_SIZE: Final = 10_000
 """The number of user ids in each node's initial range, as in the guide."""
@@ -165,13 +166,10 @@ GUIDE: Final = "guide, chapter 4, Range-Based Sharding"
 _claim: Final = partial(Claim, chapter="sharding")
 
 CLAIMS: Final = (
-    _claim(
-        id="sharding.fault_isolation",
-        statement="Fault isolation: while one shard of the order store is down, operations on the others complete "
-        "within the client timeout.",
+    fault_isolation_claim("order store", trials, check_fault_isolation).in_chapter(
+        "sharding",
         source="guide, chapter 4, Why Sharding: 'Failure of one shard doesn't affect others'",
-        by=trials(check_fault_isolation, faults="crash"),
-        antecedent=requests_during_outage,
+        variants=("reference", "as-written"),
         must_kill=("asks-every-shard", "off-by-one"),
     ),
     _claim(

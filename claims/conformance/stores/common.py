@@ -122,7 +122,7 @@ class ClaimFactory:
             statement=statement,
             by=Trials(checker, system=self.system.name, workload=workload, faults=faults),
             notes=notes,
-            not_applicable=unless or (self._cannot_last(faults) if workload == LASTING else ""),
+            not_applicable=unless or (self.cannot_last(faults) if workload == LASTING else ""),
         )
 
     def liveness(self, name: str, statement: str, checker: RunChecker, **options: Any) -> SuiteClaim:
@@ -147,7 +147,7 @@ class ClaimFactory:
         statement = "A write gets a higher version than the writes that were acknowledged before it began."
         return self.safety("version_order", statement, VersionsFollowRealTime(note), notes=(note,), unless=unless)
 
-    def _cannot_last(self, faults: str) -> str:
+    def cannot_last(self, faults: str) -> str:
         """Return why the system cannot have a lasting fault of these kinds, or "" if it can."""
         budget, kinds = self.system.budget, faults.split(",")
         if not any(kind in budget.faults and (kind != "crash" or budget.crashed_max != "none") for kind in kinds):

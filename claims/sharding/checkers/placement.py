@@ -15,7 +15,6 @@ from ....checkers.runs.timeline import Period, Timeline, is_during
 from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
-from ....histories.history import History
 from ....histories.trace import Note
 
 
@@ -66,15 +65,17 @@ def _migrations(evidence: Evidence) -> Iterator[Migration]:
             yield Migration(note, next(ends, Timeline(evidence).ended_ns), frozenset(sources))
 
 
-def before_migration(evidence: Evidence) -> History:
-    """Return the history of the single-key operations that completed before their key first migrated."""
+def before_migration(evidence: Evidence) -> list[Operation]:
+    """Return the single-key operations that completed before their key first migrated."""
     moving = evidence.trace.of_kind("moving")
-    return evidence.history.without(
+    return [
         operation
         for operation in evidence.history.operations
-        if operation.key is None
-        or any(_is_in_range(operation, note) and note.time <= (operation.completed_ns or note.time) for note in moving)
-    )
+        if operation.key is not None
+        if not any(
+            _is_in_range(operation, note) and note.time <= (operation.completed_ns or note.time) for note in moving
+        )
+    ]
 
 
 def _is_in_range(operation: Operation, moving: Note) -> bool:

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from upheld.checkers.runs.requests import classify_requests
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, describe
-from upheld.claims.cap.checkers.availability import Availability, cap
+from upheld.claims.availability import Availability, cap
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import Header, History

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from upheld.claims.cap.checkers.availability import UnavailableWithoutQuorum
+from upheld.claims.availability import UnavailableWithoutQuorum
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History

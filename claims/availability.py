@@ -12,15 +12,16 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import Any, Final, Literal, TypeAlias
 
-from ....checkers.assess import check_linearizability
-from ....checkers.runs.notes import milliseconds
-from ....checkers.runs.requests import NodeRequest, RequestTable, classify_requests
-from ....checkers.runs.timeline import FOREVER, Partition
-from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
-from ....histories.event import Kind
-from ....histories.evidence import Evidence
-from ....histories.history import History
-from ....specs.model import Model
+from ..checkers.assess import check_linearizability
+from ..checkers.runs.notes import milliseconds
+from ..checkers.runs.requests import NodeRequest, RequestTable, classify_requests
+from ..checkers.runs.timeline import FOREVER, Partition
+from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
+from ..histories.event import Kind
+from ..histories.evidence import Evidence
+from ..histories.history import History
+from ..specs.model import Model
+from .parameters import client_timeout_ns
 
 RULE: Final = "Availability requires every request for a live node to succeed within the bound."
 
@@ -109,6 +110,11 @@ class Availability:
         if request.cut is None:
             return ", when there was no partition"
         return f". {_describe_isolation(request, table.cuts[request.cut])}"
+
+
+def check_availability(evidence: Evidence) -> Verdict:
+    """Check that every request for a live node succeeded within the client timeout."""
+    return Availability(bound_ns=client_timeout_ns(evidence), nodes=evidence.trace.nodes)(evidence)
 
 
 Preserved: TypeAlias = Literal["consistency", "availability", "both", "neither", "undecided"]

@@ -1,0 +1,7 @@
+"""The suite for a sharded store whose shards move between nodes."""
+
+from __future__ import annotations
+
+from .suites import SUITES
+
+__all__ = ["SUITES"]
