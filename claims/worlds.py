@@ -11,9 +11,10 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import apply_checker
+from ..harness.campaigns.determinism import check_program
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
-from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
+from ..harness.modules import ProgramOrigin, origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.connection import forget_programs
@@ -22,10 +23,12 @@ from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
 from ..harness.steps.simulated import record_steps
+from ..harness.system import System
 from ..harness.world import ReplayOptions, Requirements, SavedRun, World
 from ..histories.errors import UsageError
 from ..histories.evidence import Evidence
 from ..histories.history import History
+from ..histories.text import escape
 from ..platforms import shell
 from ..usercode.locations import locate_module
 from ..usercode.ownership import display_path
@@ -67,6 +70,21 @@ def _check_modules_are_used(path: Path, names: Sequence[str], registry: Registry
             raise UsageError(f"the plan is for the system {system}, which {name} does not define")
 
 
+def _explain_program_replay(
+    result: ReplayResult, system: System, program: ProgramOrigin, options: ReplayOptions
+) -> None:
+    """Say whether a program has changed. Raise `NondeterministicRun` if that is why its run differs from the saved one."""
+    command, is_different = shell.join(program.command), result.expected not in {"", result.digest}
+    if is_different:
+        check_program(result.run.plan, system, str(program))
+    if result.is_same_code is False:
+        options.warn(escape(f"`{command}` or upheld has changed since the run was saved"))
+    elif is_different and result.is_same_code is None and result.run.plan.expect.source:
+        options.warn(
+            escape(f"the run differs, but the files in `{command}` do not; one that they load may have changed")
+        )
+
+
 class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     """The deterministic simulator. A replay is exact."""
 
@@ -83,6 +101,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         if plan.python and any(version_changes(plan.python.versions)):
             result = replace(result, is_same_code=False)
         system, origin = registry.system(plan.system), registry.origin_of(plan.system)
+        if program := program_of(origin):
+            _explain_program_replay(result, system, program, options)
 
         def prepare_saving(name: str, run: Run, saved: Plan, verdicts: dict[str, Verdict]) -> Callable[[], Path]:
             run = dataclasses.replace(run, plan=saved)

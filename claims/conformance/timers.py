@@ -59,7 +59,7 @@ def check_timers(group: RunGroup) -> None:
         f"{max(waits_ns) / MS:.0f} ms before they sent to each other, but election_max_ns is {declared_ns / MS:g} ms. "
         "The suite times its faults by the settings, so it would miss bugs. Declare the timeouts that your code uses: "
         'Implementation(MyNode, settings={"election_min_ns": ... * MS, "election_max_ns": ... * MS, '
-        '"heartbeat_ns": ... * MS})'
+        '"heartbeat_ns": ... * MS}), or `settings` in the answer of a program to `hello`'
     )
 
 

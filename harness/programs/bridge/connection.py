@@ -112,12 +112,19 @@ class Connection:
         self._live: dict[int, None] = {}
         self._freed: list[int] = []
         self._seed: int | None = None
+        self._is_running = False
         self._start()
 
     # --- handles
 
     def new_handle(self) -> int:
-        """Return a handle that has never been used. It is freed at the end of the run, if not before."""
+        """Return a handle that has never been used. It is freed at the end of the run, if not before.
+
+        Raises:
+            UsageError: No run is in progress, as in an exhaustive search, which would have to copy the nodes.
+        """
+        if not self._is_running:
+            raise UsageError(f"`{self.name}` is a program, which only the simulator can run; use `upheld conform`")
         handle = next(self._handles)
         self._live[handle] = None
         return handle
@@ -134,12 +141,13 @@ class Connection:
         if self._owner != os.getpid():  # after a fork, the process and the log are the parent's
             _INHERITED.append(self._process)
             self._process, self._owner = None, os.getpid()
-        self.transcript, self._seed = [], seed
+        self.transcript, self._seed, self._is_running = [], seed, True
         if self._process is not None:
             self._log.clear()
         try:
             yield
         finally:
+            self._is_running = False
             self._freed += self._live
             self._live.clear()
 
