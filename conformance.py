@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from .claims.conformance.implementation import Implementation
+from .impl.conformance.available import PinnedClient
 from .impl.conformance.broadcast import Broadcast, BroadcastClient, BroadcastNotes, ReadDelivered
 from .impl.conformance.crdts.adapter import (
     CounterAdapter,
@@ -47,6 +48,7 @@ __all__ = [
     "MultiPaxosNotes",
     "MultiValueRegisterAdapter",
     "PaxosNotes",
+    "PinnedClient",
     "PrimaryBackupClient",
     "PrimaryBackupNotes",
     "Propose",

@@ -59,6 +59,7 @@ nav:
           - suites/linearizable-store.md
           - suites/primary-backup.md
           - suites/quorum-store.md
+          - suites/available-store.md
           - suites/sharded-store.md
           - suites/transactions.md
           - suites/causal-broadcast.md

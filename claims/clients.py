@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
+from typing import Any
 
-from ..checkers.verdict import Verdict, conclude
+from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
 from ..histories.event import Kind, Operation
 from ..histories.evidence import Evidence
+from ..histories.history import History
 from .cited_operations import anomaly_from_operations, asked_node
 
 
@@ -37,6 +39,52 @@ def check_home_node(evidence: Evidence) -> Verdict:
         if each.outcome is Kind.OK and each.node != home:
             return refute("home-node", "wrong-node", f"{each.node} served a request for {home}:", each)
     return conclude(checker="home-node")
+
+
+@dataclass(frozen=True, kw_only=True)
+class HandledLocally:
+    """Checks that a node handles the operations sent to it, without rejecting or forwarding them. Takes O(n) time.
+
+    Pending operations are ignored, because the node may have been down.
+
+    Attributes:
+        actions: The actions that every node must accept.
+    """
+
+    actions: Collection[str]
+
+    def check(self, history: History, /) -> Verdict:
+        """Check the history. Return Refuted for the first operation that was rejected or forwarded."""
+        requests = [
+            (operation, node)
+            for operation in history.operations
+            if operation.action in self.actions and (node := history[operation.invocation].node) is not None
+        ]
+        details: dict[str, Any] = {
+            "checker": "taken-where-asked",
+            "method": "comparison of the requested and responding nodes",
+            "operations": len(requests),
+            "evidence": {"nodes": len({node for _, node in requests})},
+        }
+        for operation, node in requests:
+            if operation.outcome is Kind.FAIL:
+                return Refuted(_explain_not_local("refused", operation, node, f"{node} rejected it"), **details)
+            if operation.outcome is Kind.OK and operation.node != node:
+                return Refuted(
+                    _explain_not_local("taken-elsewhere", operation, node, f"{operation.node} responded instead"),
+                    **details,
+                )
+        if all(operation.is_pending for operation, _ in requests):
+            return Undecided("no operation sent to a specific node completed", is_vacuous=True, **details)
+        return Upheld(**details)
+
+
+def _explain_not_local(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
+    return Anomaly(
+        kind=kind,
+        explanation=(f"This operation was sent to {node}:", f"  {operation}", outcome),
+        operations=(operation,),
+    )
 
 
 def refute(checker: str, kind: str, headline: str, *operations: Operation) -> Verdict:

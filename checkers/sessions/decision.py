@@ -49,6 +49,11 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     return {name: _verdict(checker, *MODELS[name], history, name) for name in ids}
 
 
+def decide_guarantees(history: History, wanted: Guarantees) -> Verdict:
+    """Return the verdict on any set of guarantees, with one arbitration order for all sessions."""
+    return _verdict(_make_checker(history, "nothing", search_limit("write-pairs")), wanted, "global", history)
+
+
 def _make_checker(history: History, outside: Outside, limit: int) -> SessionChecker | NotApplicable:
     try:
         return SessionChecker(reads_from(history, outside=outside), outside=outside, limit=limit)

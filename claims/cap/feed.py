@@ -32,10 +32,10 @@ from ...impl.cap.feed.mutants import MUTANTS
 from ...impl.cap.feed.reference import FeedNode
 from ...impl.node import MS, Invocation, Rng
 from ...specs.objects import AppendList
-from ..availability import check_availability
 from ..claim import Claim, Trials
 from ..clients import refute
 from ..combinators import with_further_check
+from ..conformance.available.claims import availability_claim
 from ..parameters import USUAL_FAULTS, client_timeout_ns, setting
 from ..progress import recovery_claim
 from .checkers.copies import CacheExpiry
@@ -271,11 +271,10 @@ STORING_VARIANTS: Final = ("reference", "as-meant")
 _claim: Final = partial(Claim, chapter="cap", variants=tuple(SYSTEM.variants))
 
 CLAIMS: Final = (
-    _claim(
-        id="feed.available",
-        statement="Every request for a live node succeeds in time, even in a partition.",
+    availability_claim("feed", partial(trials, workload="experiment", faults="partition")).in_chapter(
+        "cap",
         source=f"{GUIDE}: 'AP System: Prioritizes Availability over Consistency'",
-        by=trials(check_availability, workload="experiment", faults="partition"),
+        variants=tuple(SYSTEM.variants),
         must_kill=("waits-for-majority",),
     ),
     _claim(

@@ -17,6 +17,7 @@ MODULES: Final = (
     "linearizable_store",
     "primary_backup",
     "quorum",
+    "available",
     "sharding",
     "transactions",
     "broadcast",

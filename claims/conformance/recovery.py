@@ -18,6 +18,7 @@ from ...impl.node import Rng
 from ..claim import Trials
 from .stores.common import BOUND
 from .stores.timing import fit_to_timeouts, recovery_ns, settings_of
+from .stores.workloads import with_jitter
 from .suite import SuiteClaim
 
 
@@ -57,7 +58,7 @@ class WithRecovery:
 
     def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """Fit the plan to the timeouts, and let the workload adjust the result."""
-        plan = fit_to_timeouts(plan)
+        plan = fit_to_timeouts(with_jitter(plan, kinds))
         phases, timeout_ns = plan.phases, plan.client_timeout_ns
         final = [each for each in plan.operations if each.at_ns >= phases.final_ns]
         last_ns = max([phases.heal_ns, *(each.at_ns for each in plan.operations if each.at_ns < phases.final_ns)])

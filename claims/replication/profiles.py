@@ -4,27 +4,21 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 from typing import Any, Final
 
-from ...checkers.convergence.decision import decide
-from ...checkers.convergence.quiescence import AfterSettling
 from ...checkers.convergence.registers import NewestWins
 from ...checkers.crdt.laws import merge_is_a_join
 from ...checkers.runs.load_balance import BalancedUpdates
 from ...checkers.runs.notes import anomaly_from_notes
-from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import (
     Refuted,
     RunChecker,
     Undecided,
-    Upheld,
     Verdict,
     conclude,
-    is_vacuous,
-    most_severe,
     on_history,
 )
 from ...harness.plan import PlannedOperation
@@ -46,9 +40,12 @@ from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
 from ..clients import refute
 from ..combinators import with_further_check
+from ..conformance.available.claims import convergence_claim, local_claim
+from ..conformance.available.final_reads import check_no_lost_writes, check_overwrites
+from ..conformance.implementation import Implementation
+from ..conformance.stores.common import BUDGET
 from ..parameters import USUAL_FAULTS
 from ..progress import recovery_claim
-from .checkers.primary import HandledLocally
 from .risks import unseen_writes
 
 ANTI_ENTROPY_NS: Final = 100 * MS
@@ -112,46 +109,16 @@ SYSTEM: Final = System(
     experiment=Experiment(write=Invocation("put", "ann.city", 1), read=Invocation("get", "ann.city"), model=KeyValue()),
 )
 
-
-def _without_stranded_writes(evidence: Evidence) -> Evidence:
-    """Remove the writes that went to a node that crashed permanently, unless a read returned them."""
-    history, crashed = evidence.history, Timeline(evidence).permanently_crashed
-    read = {each.result for each in history.operations if each.action == "get"}
-    stranded = (
-        op for op in history.operations if op.action == "put" and op.node in crashed and op.argument not in read
-    )
-    return Evidence(history.without(stranded), evidence.trace)
-
-
-def _check_final_reads(evidence: Evidence) -> Verdict:
-    return decide(evidence.history, ["eventual.visibility"])["eventual.visibility"]
-
-
-def check_agreement(evidence: Evidence) -> Verdict:
-    """Check that all primaries return the same final values, whatever those values are."""
-    verdict = _check_final_reads(evidence)
-    if isinstance(verdict, Refuted) and verdict.anomaly.kind != "divergent-finals":  # divergence is checked first
-        return Upheld(checker=verdict.checker, method=verdict.method, operations=verdict.operations)
-    return verdict
-
-
-def check_convergence(evidence: Evidence) -> Verdict:
-    """Check that the surviving primaries agree once they have had time to converge."""
-    return AfterSettling(checker=check_agreement, rest_ns=BOUND_NS, updates=("put",))(
-        _without_stranded_writes(evidence)
-    )
-
-
-def check_overwrites(evidence: Evidence) -> Verdict:
-    """Check that no final read returns a value that was later overwritten at the same primary."""
-    history = evidence.history
-    verdicts = [
-        NewestWins().check(history.without(op for op in history.operations if op.action == "put" and op.node != node))
-        for node in evidence.trace.nodes
-        if node not in Timeline(evidence).permanently_crashed
-    ]
-    decided = [verdict for verdict in verdicts if not is_vacuous(verdict)]
-    return most_severe(decided or verdicts, Upheld(checker="newest-wins"))
+REFERENCE: Final = Implementation(
+    ProfileNode,
+    client=ProfileClient,
+    settings={name: SETTINGS[name] for name in ("resolver", "anti_entropy_ns", "retry_ns")},
+    ranges={"batch_max": RANGES["batch_max"]},
+    features=("read-your-writes", "monotonic-reads"),
+    budget=replace(BUDGET, torn=True),
+    mutants=MUTANTS,
+)
+"""The reference of the suite `available-store`."""
 
 
 def check_applied_once(evidence: Evidence) -> Verdict:
@@ -163,14 +130,6 @@ def check_applied_once(evidence: Evidence) -> Verdict:
         if stamps > len(puts):
             return refute("applied-once", "applied-twice", f"{node} applied {stamps} writes, but got only:", *puts)
     return conclude(checker="applied-once")
-
-
-def check_no_lost_writes(evidence: Evidence) -> Verdict:
-    """Check that no field that was written at a surviving primary is empty at the end."""
-    verdict = _check_final_reads(_without_stranded_writes(evidence))
-    if isinstance(verdict, Refuted) and verdict.anomaly.kind == "divergent-finals":
-        return Undecided("the primaries diverge, so lost writes cannot be identified", checker=verdict.checker)
-    return verdict
 
 
 def check_durability(evidence: Evidence) -> Verdict:
@@ -258,11 +217,10 @@ GUIDE: Final = "guide, chapter 3, Master-Master Replication"
 _claim: Final = partial(Claim, chapter="replication")
 
 CLAIMS: Final = (
-    _claim(
-        id="profiles.any_primary_writes",
-        statement="Every primary of the profile store accepts writes itself.",
+    local_claim("profiles", trials, "profile store").in_chapter(
+        "replication",
         source=f"{GUIDE}: 'Multiple Masters: Each can handle writes'",
-        by=trials(on_history(HandledLocally(actions=("put",)))),
+        variants=tuple(SYSTEM.variants),
         must_kill=("first-only",),
     ),
     _claim(
@@ -274,15 +232,15 @@ CLAIMS: Final = (
         variants=("as-stated",),
         required=False,
     ),
-    _claim(
-        id="profiles.converges",
-        kind="eventually",
+    convergence_claim(
+        "profiles", trials, BOUND_NS, "10 anti-entropy periods plus 4 maximum message delays after the heal"
+    ).in_chapter(
+        "replication",
         statement="Convergence: all primaries of the profile store reach the same state, with either conflict "
         "resolver.",
         source=f"{GUIDE}: 'Eventual Consistency: All masters eventually agree'",
-        by=trials(check_convergence),
         antecedent=unseen_writes,
-        bound="10 anti-entropy periods plus 4 maximum message delays after the heal",
+        variants=tuple(SYSTEM.variants),
         must_kill=("tie-takes-second",),
     ),
     _claim(

@@ -58,6 +58,12 @@ def _prepare(plan: Plan, defaults: Defaults) -> Plan:
     return fit_to_timeouts(replace(plan, settings={**defaults(plan), **plan.settings}))
 
 
+def with_jitter(plan: Plan, kinds: Sequence[str]) -> Plan:
+    """Return the plan, in every other run with the fault `JITTER`."""
+    is_added = JITTER.fault in kinds and SeededRng(stream(plan.seed, "jitter")).happens(1, 2)
+    return replace(plan, faults=(JITTER, *plan.faults)) if is_added else plan
+
+
 def _probes(plan: Plan, clients: Mapping[str, int], at_ns: int, values: Iterator[int]) -> Iterator[PlannedOperation]:
     """Yield the writes and reads that test availability. Each node gets its own key and start, to avoid contention."""
     for number, (node, client) in enumerate(clients.items()):
@@ -133,8 +139,7 @@ class RandomOperations:
 
     def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """Fit the plan to the timeouts, and add the final reads and the probes."""
-        if JITTER.fault in kinds and SeededRng(stream(plan.seed, "jitter")).happens(1, 2):
-            plan = replace(plan, faults=(JITTER, *plan.faults))
+        plan = with_jitter(plan, kinds)
         values = count(FIRST_PROBE_VALUE)
         may_interrupt = plan.nodes >= 3 and {"crash", "partition"}.issubset(kinds)
         if may_interrupt and plan.seed % INTERRUPTED_EVERY == INTERRUPTED_EVERY - 1:

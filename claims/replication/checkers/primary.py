@@ -1,4 +1,4 @@
-"""Checkers for primary-backup replication: consistent prefix, convergence to the primary, and local writes.
+"""Checkers for primary-backup replication: consistent prefix, and convergence to the primary.
 
 They read the `state` and `leads` notes. Two states are equal if their digests are. A node is a primary from its
 `leads` note until it notes a higher term or crashes.
@@ -7,18 +7,15 @@ They read the `state` and `leads` notes. Two states are equal if their digests a
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Collection, Hashable, Mapping
-from dataclasses import dataclass
-from typing import Any, ClassVar, NamedTuple
+from collections.abc import Hashable, Mapping
+from typing import ClassVar, NamedTuple
 
 from ....checkers.runs.deadline import BoundedLiveness
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import anomaly_from_notes, number
 from ....checkers.runs.timeline import Timeline
-from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
-from ....histories.event import Kind, Operation
+from ....checkers.verdict import Anomaly, Undecided, Verdict
 from ....histories.evidence import Evidence
-from ....histories.history import History
 from ....histories.trace import LIFECYCLE, Note, Trace
 from ....histories.values import identity
 
@@ -158,49 +155,3 @@ def last_states(trace: Trace, until_ns: int | None = None) -> tuple[str | None, 
             if previous is None or not is_same:
                 states[note.node] = _State(note, note.time)
     return primaries.latest, states
-
-
-@dataclass(frozen=True, kw_only=True)
-class HandledLocally:
-    """Checks that a node handles the operations sent to it, without rejecting or forwarding them. Takes O(n) time.
-
-    Pending operations are ignored, because the node may have been down.
-
-    Attributes:
-        actions: The actions that every node must accept.
-    """
-
-    actions: Collection[str]
-
-    def check(self, history: History, /) -> Verdict:
-        """Check the history. Return Refuted for the first operation that was rejected or forwarded."""
-        requests = [
-            (operation, node)
-            for operation in history.operations
-            if operation.action in self.actions and (node := history[operation.invocation].node) is not None
-        ]
-        details: dict[str, Any] = {
-            "checker": "taken-where-asked",
-            "method": "comparison of the requested and responding nodes",
-            "operations": len(requests),
-            "evidence": {"nodes": len({node for _, node in requests})},
-        }
-        for operation, node in requests:
-            if operation.outcome is Kind.FAIL:
-                return Refuted(_explain_not_local("refused", operation, node, f"{node} rejected it"), **details)
-            if operation.outcome is Kind.OK and operation.node != node:
-                return Refuted(
-                    _explain_not_local("taken-elsewhere", operation, node, f"{operation.node} responded instead"),
-                    **details,
-                )
-        if all(operation.is_pending for operation, _ in requests):
-            return Undecided("no operation sent to a specific node completed", is_vacuous=True, **details)
-        return Upheld(**details)
-
-
-def _explain_not_local(kind: str, operation: Operation, node: str, outcome: str) -> Anomaly:
-    return Anomaly(
-        kind=kind,
-        explanation=(f"This operation was sent to {node}:", f"  {operation}", outcome),
-        operations=(operation,),
-    )

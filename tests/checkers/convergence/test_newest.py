@@ -7,7 +7,7 @@ import pytest
 from upheld.checkers.convergence.quiescence import AfterSettling
 from upheld.checkers.convergence.registers import NewestWins
 from upheld.checkers.verdict import Refuted, Undecided, Upheld, Verdict, on_history
-from upheld.claims.replication.checkers.primary import HandledLocally
+from upheld.claims.clients import HandledLocally
 from upheld.histories.event import Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History, HistoryBuilder

@@ -1,0 +1,7 @@
+"""The suite for a store that stays available during a partition."""
+
+from __future__ import annotations
+
+from .suites import SUITES
+
+__all__ = ["SUITES"]

@@ -1,0 +1,44 @@
+"""The suite `available-store` accepts correct stores, and finds their bugs and the guarantees that they lack."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from naive_available import GOSSIP
+from suite_checks import assert_upheld, claims_of, refutes
+
+from upheld import UsageError
+from upheld.claims.replication.profiles import REFERENCE
+
+SUITE = "available-store"
+FOLLOWING = replace(GOSSIP, features=("monotonic-reads", "writes-follow-reads"))
+
+
+@pytest.mark.parametrize("target", [GOSSIP, REFERENCE], ids=["gossip", "reference"])
+@pytest.mark.slow
+def test_a_correct_store_is_not_refuted(target):
+    assert_upheld(SUITE, target, range(2))
+
+
+@pytest.mark.parametrize(
+    ("target", "mutant", "claim"),
+    [
+        (GOSSIP, "keeps-own-on-ties", "converges"),
+        (GOSSIP, "never-syncs", "durable"),
+        (GOSSIP, "never-syncs", "read_your_writes"),
+        (GOSSIP, "never-syncs", "monotonic_reads"),
+        (GOSSIP, "pushes-single-writes", "monotonic_writes"),
+        (FOLLOWING, "pushes-single-writes", "writes_follow_reads"),
+        (GOSSIP, "waits-for-majority", "available"),
+        (REFERENCE, "first-only", "any_primary_writes"),
+    ],
+)
+@pytest.mark.sampled
+def test_a_planted_bug_is_found(target, mutant, claim):
+    assert refutes(SUITE, target, mutant, claim, range(60))
+
+
+def test_a_guarantee_that_no_client_could_observe_is_an_error():
+    with pytest.raises(UsageError, match="monotonic-reads"):
+        claims_of(SUITE, replace(GOSSIP, features=("monotonic-writes",)))
