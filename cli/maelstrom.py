@@ -96,28 +96,32 @@ class MaelstromOptions:
         Raises:
             UsageError: An option is invalid.
         """
+        from msgspec.structs import replace
+
         from ..checkers.maelstrom import consistency_ids
         from ..harness.fault_names import split_faults
         from ..harness.maelstrom.operations import KeyLimits
         from ..harness.maelstrom.plans import NEMESES, MaelstromSettings, Setup
         from ..harness.plan import Program
+        from ..harness.programs.go.package import find_package
 
         consistency = consistency_ids(self.consistency_models) if self.consistency_models else None
         is_count = re.fullmatch(r"\s*\d{1,9}\s*", self.nodes)
         names = () if self.node_count or is_count else tuple(self.nodes.replace(",", " ").split())
         if not (nodes := self.node_count or (int(self.nodes) if is_count else len(names))):
             raise UsageError("--nodes is empty; give a number of at least 1, or names such as n1,n2,n3")
+        program = Program(
+            (*self._command(), *arguments),
+            "real",
+            str(Path.cwd()),
+            _finite("--step-timeout", self.step_timeout),
+            self.events_max,
+            names=names,
+            revision=1,
+        )
         return Setup(
             workload=self.workload,
-            program=Program(
-                (*self._command(), *arguments),
-                "real",
-                str(Path.cwd()),
-                _finite("--step-timeout", self.step_timeout),
-                self.events_max,
-                names=names,
-                revision=1,
-            ),
+            program=replace(program, interleaves=True) if find_package(program) else program,
             nodes=nodes,
             clients=self._clients(nodes),
             limit_ns=nanoseconds("--time-limit", self.time_limit),

@@ -253,6 +253,8 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
         names: The names of the nodes, if they are not n0, n1, ... A plan with fewer nodes uses the first ones.
         revision: The version of the behavior that the program sees, so that a saved plan keeps its meaning. From 1 on,
             addresses, message IDs, reply schemas and services are those of Maelstrom.
+        interleaves: Whether the seed switches the goroutines of a Go package at synchronization operations, and delivers
+            messages together. This has no effect in real time.
     """
 
     command: tuple[str, ...]
@@ -262,6 +264,7 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
     events_max: int = 5_000_000
     names: tuple[str, ...] = ()
     revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+    interleaves: bool = False
 
 
 class Interpreter(msgspec.Struct, frozen=True):

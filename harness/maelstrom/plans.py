@@ -17,6 +17,7 @@ from ...impl.node import MS, SECOND, Invocation
 from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Delay, Expectation, Fault, Link, Phases, Plan, PlannedOperation, Program
+from ..programs.go.bursts import in_bursts
 from ..randomness import SeededRng, stream
 from ..shrinking.edits import rename_nodes
 from .operations import KeyLimits, KeyPool
@@ -120,6 +121,8 @@ class Setup:
         rng = SeededRng(stream(seed, "operations"))
         invocations = list(zip(self._times(rng), workload.generator(KeyPool(self.keys, rng)), strict=False))
         operations = [_plan_operation(rng.below(clients), at_ns, each, nodes) for at_ns, each in invocations]
+        if self.program.interleaves:
+            operations = in_bursts(operations, SeededRng(stream(seed, "bursts")))
         final_invocations = workload.final([each for _, each in invocations]) if workload.final else []
         final_ns = self.limit_ns + (self.recovery_ns if final_invocations else 0)
         operations += [

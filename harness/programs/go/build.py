@@ -18,7 +18,7 @@ from tempfile import mkdtemp
 
 from ....histories.errors import UsageError
 from ..time_control import UncontrolledTime
-from .overlay import OverlayMismatch, write_overlay
+from .overlay import INTERLEAVING_FLAGS, OverlayMismatch, write_overlay
 from .package import GoPackage
 
 
@@ -35,7 +35,7 @@ def build_ordinary(package: GoPackage) -> Path:
 
 
 @cache
-def build_virtual(package: GoPackage) -> Path:
+def build_virtual(package: GoPackage, *, interleaves: bool) -> Path:
     """Return an executable that runs in virtual time, which is reused until `forget_builds` is called.
 
     Raises:
@@ -49,10 +49,12 @@ def build_virtual(package: GoPackage) -> Path:
     goroot, executable = folder / "goroot", folder / "node"
     goroot.symlink_to(settings["GOROOT"])
     try:
-        overlay = write_overlay(goroot, folder)
+        overlay = write_overlay(goroot, folder, interleaves=interleaves)
     except OverlayMismatch as error:
         raise UncontrolledTime(f"{problem} ({error}); it is tested with Go 1.24 to 1.26") from error
-    flags = ("-buildmode=exe", "-trimpath", "-buildvcs=false", f"-overlay={overlay}", "-o", str(executable))
+    flags = ["-buildmode=exe", "-trimpath", "-buildvcs=false", f"-overlay={overlay}", "-o", str(executable)]
+    if interleaves:
+        flags += INTERLEAVING_FLAGS
     toolchain = {
         "GOROOT": str(goroot),
         "GOTOOLCHAIN": "local",

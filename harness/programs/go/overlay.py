@@ -2,11 +2,16 @@
 
 The patched runtime has one thread and never preempts a goroutine, like Go's port to WebAssembly. Its clocks come from
 standard input and its random numbers from the seed (see `runtime.go`), so a run is a function of the two.
+
+A plan that interleaves goroutines gets further patches (see `interleaving.go`). They change what a program allocates and
+draws, so other plans must be built without them to keep their digests.
 """
 
 from __future__ import annotations
 
 import json
+from collections.abc import Iterable, Iterator
+from itertools import product
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -59,14 +64,55 @@ PATCHES: Final = (
     ),
 )
 
+
+def _remove_atomic_functions() -> Iterator[Patch]:
+    """Rename the functions that `atomic.go` replaces."""
+    for action, number in product(
+        ("Load", "Store", "Add", "Swap", "CompareAndSwap"), ("Int32", "Int64", "Uint32", "Uint64")
+    ):
+        name = action + number
+        yield Patch(f"sync/atomic/{'doc_64' if '64' in number else 'doc'}.go", f"func {name}(", f"func unused{name}(")
+        yield Patch("sync/atomic/asm.s", f"TEXT ·{name}(", f"TEXT ·unused{name}(")
+
+
+_AT_CHANNEL: Final = "upheldSwitch(upheldChannel)"
+_AT_LOCK: Final = "atomic.UpheldSwitch(atomic.UpheldLock)"
+_AT_ATOMIC: Final = "UpheldSwitch(upheldAtomic)"
+
+INTERLEAVING_PATCHES: Final = (
+    Patch("runtime/proc.go", "upheldStart()", "upheldStart(); upheldSwitching.start = upheld.stepStart"),
+    Patch("runtime/proc.go", "upheldIdle(", "upheldIdleOrStall("),
+    # Before each operation on a channel, and after those that may release a channel that serves as a lock.
+    _append("runtime/chan.go", "block bool, callerpc uintptr) bool {", _AT_CHANNEL),
+    _append("runtime/chan.go", "block bool) (selected, received bool) {", _AT_CHANNEL),
+    _append("runtime/chan.go", "func closechan(c *hchan) {", _AT_CHANNEL),
+    _append("runtime/select.go", "nsends, nrecvs int, block bool) (int, bool) {", _AT_CHANNEL),
+    Patch("runtime/chan.go", "true, sys.GetCallerPC())", f"true, sys.GetCallerPC()); {_AT_CHANNEL}"),
+    Patch("runtime/chan.go", "\tchanrecv(c, elem, true)", f"\tchanrecv(c, elem, true); {_AT_CHANNEL}"),
+    # Before locking and after unlocking. The writers of an RWMutex, sync.Map and sync.Once use this mutex too.
+    _append("internal/sync/mutex.go", "func (m *Mutex) Lock() {", _AT_LOCK),
+    _append("internal/sync/mutex.go", "func (m *Mutex) Unlock() {", f"defer {_AT_LOCK}"),
+    _append("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", _AT_LOCK),
+    _append("sync/rwmutex.go", "func (rw *RWMutex) RUnlock() {", f"defer {_AT_LOCK}"),
+    # Before atomic operations.
+    *_remove_atomic_functions(),
+    _append("sync/atomic/type.go", "func (x *Pointer[T]) Store(val *T) {", _AT_ATOMIC),
+    _append("sync/atomic/value.go", "func (v *Value) Store(val any) {", _AT_ATOMIC),
+)
+
+INTERLEAVING_FLAGS: Final = ("-gcflags=all=-d=ssa/intrinsics/off", "-gcflags=std=")
+"""Keeps the compiler from replacing the calls of `atomic.go` with instructions, except in the standard library."""
+
 REMOVED: Final = ("runtime/time_nofake.go", "runtime/timeasm.go", "runtime/timestub.go", "runtime/time_linux_amd64.s")
 """The files that read the real clocks."""
 
-EXTENDED: Final = ("runtime", "syscall")
-"""The packages that gain the file of the same name in this directory."""
+ADDED: Final = {"runtime/upheld.go": "runtime.go", "syscall/upheld.go": "syscall.go"}
+"""The new files of the standard library, and their names in this directory."""
+
+INTERLEAVING_ADDED: Final = {"runtime/upheld_interleaving.go": "interleaving.go", "sync/atomic/upheld.go": "atomic.go"}
 
 
-def write_overlay(goroot: Path, folder: Path) -> Path:
+def write_overlay(goroot: Path, folder: Path, *, interleaves: bool) -> Path:
     """Write the overlay for the toolchain in `goroot` into `folder`, and return the path of its JSON file.
 
     Raises:
@@ -74,9 +120,10 @@ def write_overlay(goroot: Path, folder: Path) -> Path:
     """
     source = goroot / "src"
     replacements = {str(source / name): "" for name in REMOVED}
-    for package in EXTENDED:
-        replacements[str(source / package / "upheld.go")] = str(Path(__file__).absolute().with_name(f"{package}.go"))
-    for name, text in _patch_files(source).items():
+    added, patches = (ADDED | INTERLEAVING_ADDED, PATCHES + INTERLEAVING_PATCHES) if interleaves else (ADDED, PATCHES)
+    for name, own_name in added.items():
+        replacements[str(source / name)] = str(Path(__file__).absolute().with_name(own_name))
+    for name, text in _patch_files(source, patches).items():
         copy = folder / name.replace("/", "_")
         copy.write_text(text, encoding="utf-8")
         replacements[str(source / name)] = str(copy)
@@ -85,9 +132,9 @@ def write_overlay(goroot: Path, folder: Path) -> Path:
     return overlay
 
 
-def _patch_files(source: Path) -> dict[str, str]:
+def _patch_files(source: Path, patches: Iterable[Patch]) -> dict[str, str]:
     texts: dict[str, str] = {}
-    for name, old, new in PATCHES:
+    for name, old, new in patches:
         try:
             text = texts.get(name) or (source / name).read_text(encoding="utf-8")
         except OSError as error:

@@ -12,6 +12,7 @@ import pytest
 from upheld.harness.programs.go import overlay
 
 GOSSIP = str(Path(__file__).parent / "nodes" / "gossip")
+RACY = str(Path(__file__).parent / "nodes" / "racy")
 
 pytestmark = [
     pytest.mark.long,
@@ -52,8 +53,35 @@ def test_planted_bug_is_found_and_shrunk(maelstrom, replayed):
     assert replayed(result) == result["digest"]
 
 
-def test_runtime_that_cannot_be_patched_runs_in_real_time(upheld, monkeypatch):
-    monkeypatch.setattr(overlay, "PATCHES", (overlay.Patch("runtime/proc.go", "no such text", ""),))
+@pytest.mark.parametrize(
+    "race",
+    ["mutex", "read-after-unlock", "rwmutex", "semaphore", "channel", "load-store", "add-load", "pointer", "map"],
+)
+def test_race_is_found_and_shrunk(maelstrom, replayed, race):
+    options = "--concurrency 2n --time-limit 60 --rate 5 --shrink-starts 300"
+    result = maelstrom("unique-ids", f"{RACY} {race}", options)
+    assert (result["verdict"], result["time"], result["repeats"]) == ("refuted", "says", True)
+    assert result["plan_operations"] <= 20
+    assert replayed(result) == result["digest"]
+
+
+def test_node_without_a_race_is_upheld(maelstrom):
+    result = maelstrom("unique-ids", f"{RACY} correct", "--concurrency 5n --rate 500 --availability total")
+    assert (result["verdict"], result["time"]) == ("upheld", "says")
+
+
+def test_plan_that_does_not_interleave_runs_each_goroutine_until_it_blocks(maelstrom, upheld):
+    path = Path(maelstrom("unique-ids", f"{RACY} mutex", "--concurrency 5n")["plan"])
+    plan = json.loads(path.read_text())
+    assert plan["expect"]["anomaly"]
+    del plan["program"]["interleaves"], plan["expect"]
+    path.write_text(json.dumps(plan))
+    assert upheld("replay", str(path)).status == 0
+
+
+@pytest.mark.parametrize("patches", ["PATCHES", "INTERLEAVING_PATCHES"])
+def test_runtime_that_cannot_be_patched_runs_in_real_time(upheld, monkeypatch, patches):
+    monkeypatch.setattr(overlay, patches, (overlay.Patch("runtime/proc.go", "no such text", ""),))
     options = "--node-count 1 --time-limit 1 --rate 20 --recovery 0.1"
     result = upheld("maelstrom", "-w", "broadcast", "--bin", GOSSIP, *options.split())
     assert result.status == 0
