@@ -64,7 +64,7 @@ class ProgramAdapter(CrdtAdapter):
         wall_ns = time.time_ns()  # simulated by the guards
         event = {"event": "call", "handle": self.handle, "method": method, "args": arguments, "wall_ns": wall_ns}
         try:
-            return self.connection.ask(event | fields)
+            return self.connection.ask(event | fields, may_vary=method != "value")
         except ProgramError as error:
             self.errors.append(error)
             raise

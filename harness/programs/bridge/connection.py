@@ -153,8 +153,8 @@ class Connection:
 
     # --- events
 
-    def ask(self, event: dict[str, Any]) -> Any:
-        """Send an event, and return the `ok` of its answer.
+    def ask(self, event: dict[str, Any], *, may_vary: bool = False) -> Any:
+        """Send an event, and return the `ok` of its answer. With `may_vary`, the transcript has `{}` as the answer.
 
         Raises:
             ProgramError: The program reported an error or exited.
@@ -172,7 +172,7 @@ class Connection:
         except ProgramError:
             self.transcript.append((request, b""))
             raise
-        self.transcript.append((request, line))
+        self.transcript.append((request, b"{}" if may_vary else line))
         return self._decode(line, number)
 
     def mistake(self, problem: str) -> UsageError:
