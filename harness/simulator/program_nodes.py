@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import json
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Final
@@ -15,7 +14,7 @@ from ...histories.values import freeze
 from ...impl.node import Context, Message, NodeId, Outbox, Reply
 from ..plan import Plan
 from ..programs.bridge.arguments import Parameters
-from ..programs.bridge.connection import Connection, ProgramError, show_line
+from ..programs.bridge.connection import Connection, ProgramError, show_json
 from ..programs.bridge.packets import Packet, packet_class
 from .checks import CLIENT_ADDRESS
 from .node_errors import MESSAGE_MAX, NodeError, ReportedError
@@ -118,9 +117,9 @@ class ProgramNode:
     def on_start(self, out: Outbox, /) -> None:
         """Send the event `start`."""
         context = self._context
-        identity = {"id": context.id, "peers": context.peers, "seed": context.rng.below(SEEDS)}
+        cluster = {"peers": context.peers, "seed": context.rng.below(SEEDS)}
         disk = {"stored": context.stored, "damaged": sorted(context.damaged)}
-        self._step({"event": "start", **identity, "settings": context.settings, **disk}, out)
+        self._step({"event": "start", **cluster, "settings": context.settings, **disk}, out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:
         """Send the event `message`."""
@@ -133,7 +132,8 @@ class ProgramNode:
 
     def _step(self, event: dict[str, Any], out: Outbox) -> None:
         nodes, clock = self._nodes, self._context.clock
-        event["handle"], event["monotonic_ns"], event["wall_ns"] = self._handle, clock.monotonic_ns(), clock.wall_ns()
+        event["handle"], event["id"] = self._handle, self._context.id
+        event["monotonic_ns"], event["wall_ns"] = clock.monotonic_ns(), clock.wall_ns()
         try:
             effects = nodes.connection.ask(event)
         except ProgramError as error:
@@ -142,14 +142,14 @@ class ProgramNode:
                 NodeError(self._context.id, error.kind, text, error.where, details=error.details)
             ) from None
         if not isinstance(effects, list | None):
-            raise nodes.connection.mistake(f"answered with {_show(effects)}, which is not a list of effects")
+            raise nodes.connection.mistake(f"answered with {show_json(effects)}, which is not a list of effects")
         if self._state is not None:
             self._read_state()  # before an effect triggers a crash
         for effect in effects or ():
             try:
                 nodes.apply(effect, out)
             except (ValueError, TypeError, MalformedHistory) as error:
-                raise nodes.connection.mistake(f"answered with the effect {_show(effect)}: {error}") from None
+                raise nodes.connection.mistake(f"answered with the effect {show_json(effect)}: {error}") from None
 
     def _read_state(self) -> None:
         try:
@@ -157,7 +157,3 @@ class ProgramNode:
         except ProgramError as error:  # the other runs do not ask, so it must not crash the node
             state = {"error": str(error)}
         self._state.__dict__ = state if isinstance(state, dict) else {} if state is None else {"state": state}
-
-
-def _show(value: Any) -> str:
-    return show_line(json.dumps(value).encode())

@@ -99,11 +99,13 @@ def test_the_program_learns_that_a_node_is_gone() -> None:
     ],
 )
 def test_a_panic_or_an_exit_crashes_only_its_node(mistake: str, summary: str) -> None:
-    result = run(mistake)
+    plan, system, _ = prepare(mistake)
+    result = run_plan(plan, system)
     (finding,) = result.findings
     assert summary in finding
     assert '"message":{"type":"put","msg_id":1,"key":"x","value":1}' in finding
     assert "handling a put" in finding
+    assert run_plan(plan, system).findings == result.findings
     assert [note.node for note in result.evidence.trace.of_kind("crash")] == ["n1"]
     assert any(event.process == "retries" for event in result.evidence.history)  # n2 still redirects the get
 
@@ -120,7 +122,7 @@ def test_an_error_that_upheld_raises_is_located_in_the_program(mistake: str) -> 
         ("stray-output", "wrote 'debug: put', which is not an answer"),
         ("second-answer", "answer each event once"),
         ("unknown-effect", 'the effect ["flush"]: the effects are'),
-        ("untyped-message", '{"term": 1}]: the effects are'),
+        ("untyped-message", '{"term":1}]: the effects are'),
         ("fractional-delay", "DELAY_NS is a non-negative integer"),
         ("unknown-reply", "the `type` of a reply to a client is one of"),
         ("incomplete-reply", "`in_reply_to` is missing"),
@@ -144,7 +146,7 @@ def test_nondeterminism_is_reported_with_the_first_effect_that_differs(mistake: 
     with pytest.raises(NondeterministicRun) as raised:
         check_program(*prepare(mistake))
     assert cause in str(raised.value)
-    assert str(raised.value).count('["set_timer", "election", ') == 2
+    assert str(raised.value).count('["set_timer","election",') == 2
 
 
 def test_a_deterministic_program_passes_the_check() -> None:

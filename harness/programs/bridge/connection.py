@@ -30,7 +30,7 @@ PROTOCOL: Final = 1
 STARTUP_TIMEOUT_S: Final = 30.0
 """The time limit for the answer to `hello`, which may include compiling the program."""
 
-EVENT_WIDTH: Final = 400
+JSON_WIDTH: Final = 400
 
 ADVICE: Final = (
     "The program must speak the protocol in docs/languages.md; `upheld examples` writes a host for Go, Rust, JavaScript "
@@ -45,7 +45,7 @@ class ProgramError(Exception):
         kind: `panic` if the program reported the error, and `exit` if its process ended.
         text: Its message, or how it ended.
         where: The location that it reported, or else the name of the program.
-        event: The start of the event's line.
+        event: The event, as text.
         stderr: A few lines of its standard error during the event.
     """
 
@@ -178,7 +178,7 @@ class Connection:
     def mistake(self, problem: str) -> UsageError:
         """End the process, and return the error for a violation of the protocol at the latest event."""
         run = "" if self._seed is None else f" (seed {self._seed})"
-        lines = (f"`{self.name}`{run} {problem}", *_details(show_line(self._request), self._standard_error()))
+        lines = (f"`{self.name}`{run} {problem}", *_details(show_event(self._request), self._standard_error()))
         self.close()
         return UsageError("\n".join(lines))
 
@@ -222,7 +222,7 @@ class Connection:
         text, where = (
             each.encode(errors="backslashreplace").decode() for each in (text, where or self.executable.stem)
         )
-        return ProgramError(kind, text, where, show_line(self._request), self._standard_error())
+        return ProgramError(kind, text, where, show_event(self._request), self._standard_error())
 
     def _standard_error(self) -> list[str]:
         return [] if self._process is None else self._log.read_lines(self._log_start)
@@ -304,9 +304,15 @@ def forget_programs() -> None:
     forget_builds()
 
 
-def show_line(line: bytes) -> str:
-    """Return the start of a line of the protocol."""
-    return line[:EVENT_WIDTH].decode(errors="replace") + "..." * (len(line) > EVENT_WIDTH)
+def show_event(line: bytes) -> str:
+    """Return the start of an event, without the numbers that depend on the earlier runs of the process."""
+    return show_json({key: value for key, value in json.loads(line).items() if key not in {"seq", "handle", "free"}})
+
+
+def show_json(value: Any) -> str:
+    """Return the start of a value, for a message."""
+    text = json.dumps(value, separators=(",", ":"))
+    return text[:JSON_WIDTH] + "..." * (len(text) > JSON_WIDTH)
 
 
 def _details(event: str, stderr: list[str]) -> tuple[str, ...]:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from itertools import zip_longest
 from typing import Any, Final
 
-from .connection import EVENT_WIDTH, Connection, show_line
+from .connection import Connection, show_event, show_json
 
 USUAL_CAUSES: Final = (
     "The usual causes are iteration over a hash map, a library's own random number generator, the system clock and "
@@ -43,18 +43,18 @@ def explain_difference(connection: Connection, run: Callable[[], object]) -> str
 
 def _first_difference(first: list[tuple[bytes, bytes]], second: list[tuple[bytes, bytes]]) -> str:
     for (event, one), (_, other) in zip(first, second, strict=False):  # equal answers lead to equal events
-        for left, right in zip_longest(_effects(one), _effects(other), fillvalue="nothing more"):
-            if left != right:
+        for pair in zip_longest(_effects(one), _effects(other)):
+            if pair[0] != pair[1]:
+                left, right = ("nothing more" if each is None else show_json(each) for each in pair)
                 return (
-                    f"The event: {show_line(event)}\n"
-                    f"The first effect that differs:\n  in one run:   {left:.{EVENT_WIDTH}}\n  in the other: {right:.{EVENT_WIDTH}}"
+                    f"The event: {show_event(event)}\n"
+                    f"The first effect that differs:\n  in one run:   {left}\n  in the other: {right}"
                 )
     return ""
 
 
-def _effects(line: bytes) -> list[str]:
-    """Return the effects of an answer, or else its value or its error. The order of keys does not matter."""
+def _effects(line: bytes) -> list[Any]:
+    """Return the effects of an answer, or else its value or its error."""
     answer = json.loads(line) if line else {"error": "the program exits"}
     value = answer.get("ok") if answer.get("error") is None else {"error": answer["error"]}
-    parts: list[Any] = value if isinstance(value, list) else [value]
-    return [json.dumps(part, sort_keys=True) for part in parts if part is not None]
+    return value if isinstance(value, list) else [value]
