@@ -15,6 +15,7 @@ from .impl.conformance.crdts.adapter import (
     SetAdapter,
     TextAdapter,
 )
+from .impl.conformance.partitioning import Locate, Partitioner
 from .impl.conformance.paxos import Learn, MultiPaxosNotes, PaxosNotes, Propose, ProposerClient
 from .impl.conformance.primary_backup import GetLocal, PrimaryBackupClient, PrimaryBackupNotes
 from .impl.conformance.raft import Join, Leave, RaftNotes
@@ -43,10 +44,12 @@ __all__ = [
     "Learn",
     "Leave",
     "ListAdapter",
+    "Locate",
     "MapAdapter",
     "MoveShard",
     "MultiPaxosNotes",
     "MultiValueRegisterAdapter",
+    "Partitioner",
     "PaxosNotes",
     "PinnedClient",
     "PrimaryBackupClient",

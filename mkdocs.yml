@@ -61,6 +61,7 @@ nav:
           - suites/quorum-store.md
           - suites/available-store.md
           - suites/sharded-store.md
+          - suites/partitioning.md
           - suites/transactions.md
           - suites/causal-broadcast.md
           - suites/crdts.md

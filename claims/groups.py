@@ -47,6 +47,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     loader = partial(_load_group, origin, origins, tuple(options.mutants))
     system, properties = loader()
     check_definition(system, options.variant)
+    records_lines = options.records_lines and system.variant(options.variant).records_lines
     return RunGroup(
         system=system,
         properties=properties,
@@ -57,7 +58,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         beyond_budget=options.beyond_budget,
         fences=options.fences,
         store=options.store.root if options.store else None,
-        records_lines=options.records_lines and not names_service(origin) and bool(user_sources(origin)),
+        records_lines=records_lines and not names_service(origin) and bool(user_sources(origin)),
         **setup,
     )
 

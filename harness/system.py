@@ -141,6 +141,7 @@ class Variant:
         never_crash: The nodes that plan styles must not crash.
         short_recovery_ns: The length of the recovery phase in short runs, or 0 for the usual length. Set it only if
             every claim is undecided, and not refuted, by a run that ends too early. Such a run is then extended.
+        records_lines: Whether the user's code runs in the simulator's process, so that its executed lines can be recorded.
     """
 
     nodes: NodeFactory
@@ -165,6 +166,7 @@ class Variant:
     fault_kinds: Callable[[str], tuple[str, ...]] | None = None
     never_crash: tuple[str, ...] = ()
     short_recovery_ns: int = 0
+    records_lines: bool = True
 
 
 @renamed_fields(forsaken="permanent_crashes")

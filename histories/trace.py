@@ -82,6 +82,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     "scanned": ("first", "last", "begin", "end"),
     "moving": ("first", "last", "to"),
     "moved": ("first", "last", "to"),
+    "located": ("owners",),
     "serves": ("shard",),
     "releases": ("shard",),
     # transactions across shards
@@ -149,6 +150,7 @@ Shards:
 - `scanned`: the shard with the keys `begin` to `end` is scanned for the keys `first` to `last`.
 - `moving`: a node starts to hand over keys, or resumes after a restart.
 - `moved`: the node learns that the recipient has the keys.
+- `located`: the client of the suite `partitioning` got these owners for its keys.
 - `serves` and `releases`: see `ShardNotes` in `upheld.conformance`.
 
 Transactions:

@@ -19,6 +19,7 @@ MODULES: Final = (
     "quorum",
     "available",
     "sharding",
+    "partitioning.suites",
     "transactions",
     "broadcast",
     "crdts",

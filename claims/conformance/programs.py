@@ -51,7 +51,9 @@ def build_for_program(suite: Suite, name: str, connection: Connection) -> tuple[
         return suite.build(name, suite.from_program(connection))
     nodes = ProgramNodes(connection, (*_replies(Reply), Error), suite.notes)
     system, claims = suite.build(name, suite.prepare(_describe(nodes)))
-    return replace(system, variants={key: replace(each, host=nodes) for key, each in system.variants.items()}), claims
+    return replace(
+        system, variants={key: replace(each, host=each.host or nodes) for key, each in system.variants.items()}
+    ), claims
 
 
 def _describe(nodes: ProgramNodes) -> Implementation:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from itertools import islice, permutations
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -18,6 +17,7 @@ from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import drawn, spread
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
+from ...impl.conformance.partitioning import KEY_FAMILIES, key_family
 from ...impl.node import MS, SECOND, Invocation, Rng
 from ...impl.sharding.cache.as_written import CacheShard, DistributedCache, hash_func
 from ...impl.sharding.cache.client import CacheClient
@@ -167,13 +167,9 @@ def entry_losses(evidence: Evidence) -> int:
 KEYS_MAX: Final = 20_000
 
 
-def keys() -> dict[str, list[str]]:
+def keys() -> dict[str, Sequence[str]]:
     """Return three families of realistic keys, with `KEYS_MAX` keys in each."""
-    return {
-        "sequential": [f"user:{number}" for number in range(KEYS_MAX)],
-        "anagrams": ["".join(letters) for letters in islice(permutations("calmfruit"), KEYS_MAX)],
-        "shared prefix": [f"shop/eu/orders/2026/{number:06}/open" for number in range(KEYS_MAX)],
-    }
+    return {name: key_family(name, KEYS_MAX) for name in KEY_FAMILIES}
 
 
 def on_placement(examine: Callable[[Placement], Verdict]) -> Examination:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import Any
 
 from ..node import Invocation, NodeId, Outbox, Request, Value
@@ -60,7 +60,7 @@ class CommitNotes:
     def __init__(self, out: Outbox) -> None:
         self._out = out
 
-    def enlisted(self, transaction: str, participants: Iterable[NodeId]) -> None:
+    def enlisted(self, transaction: str, participants: Sequence[NodeId]) -> None:
         """Record that the coordinator first asks these nodes for their votes."""
         self._out.note("enlisted", transaction, tuple(participants))
 

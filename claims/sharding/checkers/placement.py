@@ -16,6 +16,7 @@ from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, c
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.trace import Note
+from ...conformance.partitioning.measures import chi_square, find_excess_movement, find_imbalance
 
 
 class LocalScans(SafetyProperty):
@@ -211,26 +212,15 @@ def _crashes_between(first: Operation, second: Operation, down: Sequence[Period]
     return any((first.invoked_ns or 0) <= time.begin_ns <= (second.completed_ns or 0) for time in down)
 
 
-CHI_SQUARE_MAX: Final = 40.52
-"""The critical value of chi-square with seven degrees of freedom at p = 1e-6."""
-
-
 def spreads_evenly(place: Placement, keys: Mapping[str, Sequence[str]]) -> Verdict:
     """Check that each key set is distributed uniformly over eight shards, by Pearson's chi-square test at p = 1e-6."""
     shards = [f"n{number}" for number in range(1, 9)]
     worst = 0.0
     for name, key_set in keys.items():
-        counts = Counter(place(key, shards) for key in key_set)
-        expected = len(key_set) / len(shards)
-        chi_square = sum((counts[shard] - expected) ** 2 for shard in shards) / expected
-        worst = max(worst, chi_square)
-        if chi_square > CHI_SQUARE_MAX:
-            explanation = (
-                f"Each of {len(shards)} shards should get about {expected:,.0f} of {len(key_set):,} keys ({name}: {key_set[0]}, {key_set[1]}, ...).",
-                "They get " + ", ".join(f"{counts[shard]:,}" for shard in shards) + ".",
-                f"Chi-square is {chi_square:,.0f}; a uniform hash exceeds {CHI_SQUARE_MAX} with probability 1e-6.",
-            )
-            return Refuted(Anomaly("uneven", explanation), checker="spreads-evenly")
+        counts = dict.fromkeys(shards, 0) | Counter(place(key, shards) for key in key_set)
+        if anomaly := find_imbalance(counts, name, key_set):
+            return Refuted(anomaly, checker="spreads-evenly")
+        worst = max(worst, chi_square(counts))
     evidence: dict[str, Any] = {"chi_square_max": round(worst, 2)}
     return Upheld(checker="spreads-evenly", operations=sum(map(len, keys.values())), evidence=evidence)
 
@@ -244,16 +234,9 @@ def remaps_few_keys(place: Placement, keys: Sequence[str], *, shards_max: int = 
     before = [place(key, shards[:1]) for key in keys]
     for size in range(2, shards_max + 1):
         after = [place(key, shards[:size]) for key in keys]
-        moved = [(key, old, new) for key, old, new in zip(keys, before, after, strict=True) if old != new]
-        unnecessary_move = next((each for each in moved if each[2] != shards[size - 1]), None)
-        if unnecessary_move is not None or len(moved) > slack * len(keys) / size:
-            explanation = [
-                f"Adding {shards[size - 1]} to {size - 1} shards moves {len(moved):,} of {len(keys):,} keys."
-            ]
-            if unnecessary_move is not None:
-                explanation.append(
-                    f"{unnecessary_move[0]} moves from {unnecessary_move[1]} to {unnecessary_move[2]}, which are both existing shards."
-                )
-            return Refuted(Anomaly("moves-much", tuple(explanation)), checker="moves-little")
+        node, moved_max = shards[size - 1], slack * len(keys) / size
+        change = f"Adding {node} to {size - 1} shards"
+        if anomaly := find_excess_movement(keys, before, after, change=change, node=node, moved_max=moved_max):
+            return Refuted(anomaly, checker="moves-little")
         before = after
     return Upheld(checker="moves-little", operations=len(keys) * shards_max)

@@ -13,7 +13,7 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import count
-from typing import Annotated, Any, Final, Literal
+from typing import Annotated, Any, Final, Literal, TypeAlias
 
 import msgspec
 
@@ -36,6 +36,10 @@ ADVICE: Final = (
     "The program must speak the protocol in docs/languages.md; `upheld examples` writes a host for Go, Rust, JavaScript "
     "and Python to examples/hosts/. Test a Maelstrom node with `upheld maelstrom`"
 )
+
+
+Environment: TypeAlias = tuple[tuple[str, str], ...]
+"""The names and values of further environment variables."""
 
 
 class ProgramError(Exception):
@@ -101,7 +105,8 @@ class Connection:
         transcript: The events of the latest run and their answers, as lines. The answer to a fatal event is empty.
     """
 
-    def __init__(self, origin: ProgramOrigin) -> None:
+    def __init__(self, origin: ProgramOrigin, environment: Environment = ()) -> None:
+        self.origin, self._environment = origin, dict(environment)
         self.executable = find_executable(origin)
         self.name, self._suite = self.executable.name, origin.suite
         self.description: dict[str, Any] = {}
@@ -236,7 +241,7 @@ class Connection:
         atexit.register(self.close)
         launch = Launch(command=self.executable.command, folder=self.executable.home, log=self._log.writer, seed=0)
         try:
-            self._process.start(launch, {})
+            self._process.start(launch, self._environment)
             self._greet()
         except BaseException:
             self.close()
@@ -279,21 +284,21 @@ class Connection:
             process.end()
 
 
-_CONNECTIONS: Final[dict[ProgramOrigin, Connection]] = {}
+_CONNECTIONS: Final[dict[tuple[ProgramOrigin, Environment], Connection]] = {}
 
 _INHERITED: Final[list[LineProcess | None]] = []
 """The processes of a parent, which would be killed if these objects were collected."""
 
 
-def connect(origin: ProgramOrigin) -> Connection:
-    """Return this process's connection to a program.
+def connect(origin: ProgramOrigin, environment: Environment = ()) -> Connection:
+    """Return this process's connection to a program. Each `environment` gets its own child.
 
     Raises:
         UsageError: The program cannot be started, or does not speak the protocol.
     """
-    if origin not in _CONNECTIONS:
-        _CONNECTIONS[origin] = Connection(origin)
-    return _CONNECTIONS[origin]
+    if (origin, environment) not in _CONNECTIONS:
+        _CONNECTIONS[origin, environment] = Connection(origin, environment)
+    return _CONNECTIONS[origin, environment]
 
 
 def forget_programs() -> None:
