@@ -134,7 +134,9 @@ def forward_typed_notes(notes: type) -> None:
                 return
             bound = inspect.signature(method).bind(self, *arguments, **keywords)
             bound.apply_defaults()
-            self._out.note(method.__name__, *list(bound.arguments.values())[1:])
+            _, *named = bound.arguments.items()
+            values = (list(value) if "Iterable" in method.__annotations__[name] else value for name, value in named)
+            self._out.note(method.__name__, *values)
 
         return record
 

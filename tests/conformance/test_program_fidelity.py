@@ -34,9 +34,12 @@ WITH_TYPED_NOTES = [
     ("primary-backup", "naive_stores:SYNCHRONOUS"),
     ("quorum-store", "naive_stores:DYNAMO"),
     ("causal-broadcast", "naive_chat:CHAT"),
+    ("available-store", "naive_available:GOSSIP"),
+    ("sharded-store", "naive_shards:HANDOVER"),
+    ("transactions", "naive_transactions:TWO_PHASE"),
 ]
-# The replies of the reference for causal broadcast hold objects that JSON cannot restore.
-REFERENCES = [(name, suite_named(name).reference) for name, _ in WITH_TYPED_NOTES if name != "causal-broadcast"]
+# A reference has its own client protocol. That of causal broadcast, for one, has objects that JSON cannot restore.
+REFERENCES = [(name, suite_named(name).reference) for name, _ in WITH_TYPED_NOTES[:6]]
 CASES = [*WITH_TYPED_NOTES, *REFERENCES]
 
 
@@ -64,12 +67,13 @@ def test_a_program_makes_the_same_run_as_its_nodes_in_python(name: str, source: 
         variant = dataclasses.replace(system.variant("reference"), **changes)
         return dataclasses.replace(system, variants={"reference": variant})
 
-    plan = generate_plan(system, workload=claims[0].by.workload, profile=claims[0].by.faults, seed=1, nodes=3)
+    nodes = 3 if 3 in system.sizes else None
+    plan = generate_plan(system, workload=claims[0].by.workload, profile=claims[0].by.faults, seed=1, nodes=nodes)
     expected = run_plan(plan, with_variant(nodes=with_seeded_rng))
     run = run_plan(plan, with_variant(nodes=hosted, host=hosted))
     assert plan.faults
     assert any(each.outcome == "ok" for each in run.evidence.history.operations)
-    assert {note.kind for note in run.evidence.trace} & {kind for claim in claims for kind in claim.notes}
+    assert not suite.notes or any(run.evidence.trace.of_kind(*claim.notes) for claim in claims if claim.notes)
     assert run.findings == ()
     assert list(run.evidence.history) == list(expected.evidence.history)
     assert run.digest == expected.digest

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from upheld.claims.conformance.catalog import suite_named
+from upheld.claims.conformance.catalog import all_suites, suite_named
 from upheld.claims.conformance.loading import program_origin, suite_module
 from upheld.harness.campaigns.determinism import check_program
 from upheld.harness.modules import ProgramOrigin, program_of
@@ -178,6 +178,12 @@ def test_a_program_that_changes_during_a_test_is_not_started_again() -> None:
 # --- the first exchange
 
 
+@pytest.mark.parametrize("name", [name for name, suite in all_suites().items() if not suite.from_program])
+def test_every_suite_of_nodes_takes_a_program(name: str) -> None:
+    system = suite_module(program_origin(suite_named(name), answering(greeting()))).SYSTEM
+    assert system.variant("reference").host is system.variant("reference").nodes
+
+
 def test_the_program_describes_itself() -> None:
     budget = {"faults": ["crash", "delay"], "crashed_max": "minority"}
     line = greeting(
@@ -278,15 +284,6 @@ def test_a_failure_replays_elsewhere_and_notices_a_fix(
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("few_replays")
-def test_a_panic_refutes_the_suite_and_shows_the_event(upheld: Command) -> None:
-    result = upheld("conform", SUITE, "--bin", faulty("panic"), "--claim=no_exceptions", "--faults=delay")
-    assert result.status == 1
-    for text in ("index out of range", "The event: {", "The program's standard error:", "handling a put"):
-        assert text in result.out
-
-
-@pytest.mark.slow
-@pytest.mark.usefixtures("few_replays")
 def test_a_failure_that_needs_earlier_runs_is_not_a_refutation(upheld: Command) -> None:
     result = upheld("conform", SUITE, "--bin", faulty("late-failure"), "--claim=no_exceptions", "--faults=delay")
     assert result.status == 2
@@ -313,7 +310,9 @@ def test_workers_give_the_result_of_one_process(upheld: Command) -> None:
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("one_process", "few_replays")
-def test_the_fixture_takes_a_command(conform: Command, project: Path) -> None:
+def test_the_fixture_takes_a_command_and_shows_a_panic(conform: Command, project: Path) -> None:
     command = [*PYTHON, str(project / "faulty_program.py"), "panic"]
     result = conform(SUITE, bin=command, claims="no_exceptions", faults="delay", expect="refuted")
     assert (result.verdict, result.is_program) == ("refuted", True)
+    for text in ("index out of range", "The event: {", "The program's standard error:", "handling a put"):
+        assert any(text in line for line in result.claims[0].story)

@@ -30,7 +30,7 @@ def build_ordinary(package: GoPackage) -> Path:
         UsageError: Go is not installed, or the package does not compile.
     """
     executable = _make_folder() / "node"
-    _run_go(package, "build", "-buildmode=exe", "-o", str(executable), *package.targets)
+    _run_go(package, "build", "-buildmode=exe", "-buildvcs=false", "-o", str(executable), *package.targets)
     return executable
 
 
