@@ -59,16 +59,19 @@ def find_protocol_violation(evidence: Evidence) -> Refuted | None:
     return None
 
 
-def _category(operation: Operation) -> str:
+def category_of(operation: Operation) -> str:
     """Return the action. Writing transactions count separately, because successful reads say nothing about them."""
     steps = operation.argument if operation.action == "txn" and isinstance(operation.argument, tuple) else ()
     return "txn that writes" if any(isinstance(step, tuple) and step[0] != "r" for step in steps) else operation.action
 
 
-def with_availability(verdict: Verdict, history: History, share: float, accept: Collection[str] = ()) -> Verdict:
+def with_availability(
+    verdict: Verdict, history: History, share: float, accept: Collection[str] = (), *, is_short: bool = False
+) -> Verdict:
     """Return `verdict`, or a refutation if less than `share` of the completed operations were ok.
 
-    An upheld verdict becomes undecided if some action never succeeded, unless `accept` has its name or `all`.
+    An upheld verdict becomes undecided if some action never succeeded, unless `accept` has its name or `all`. If the run
+    `is_short`, faults can explain that, so it is vacuous and leaves the verdict to other runs.
     """
     if isinstance(verdict, Refuted):
         return verdict
@@ -83,13 +86,14 @@ def with_availability(verdict: Verdict, history: History, share: float, accept: 
         return Refuted(
             Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(completed)
         )
-    succeeded_categories = {_category(each) for each in completed if each.outcome is Kind.OK}
-    unchecked = (each for each in unsuccessful if _category(each) not in succeeded_categories)
+    succeeded_categories = {category_of(each) for each in completed if each.outcome is Kind.OK}
+    unchecked = (each for each in unsuccessful if category_of(each) not in succeeded_categories)
     never_succeeded = next((each for each in unchecked if {each.action, "all"}.isdisjoint(accept)), None)
     if never_succeeded is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
         return undecided_on(
             history,
-            f"no {_category(never_succeeded)} ever succeeded; the first: {quote(never_succeeded)}",
+            f"no {category_of(never_succeeded)} ever succeeded; the first: {quote(never_succeeded)}",
             checker=verdict.checker,
+            is_vacuous=is_short,
         )
     return replace(verdict, evidence={**verdict.evidence, "ok": ok_count})

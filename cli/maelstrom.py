@@ -9,7 +9,7 @@ import sys
 from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, get_args
+from typing import TYPE_CHECKING, Annotated, Final, get_args
 
 from ..histories.errors import UsageError
 from ..platforms import shell
@@ -21,6 +21,12 @@ from .status import Status
 if TYPE_CHECKING:
     from ..harness.maelstrom.plans import Setup
     from ..harness.maelstrom.world import MaelstromResult
+
+SEARCH_RUNS: Final = 200
+SEARCH_ADVICE: Final = (
+    "one run finds few bugs; to search, repeat this `upheld maelstrom` command with "
+    f"--faults partition,loss,delay --runs {SEARCH_RUNS}"
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,9 +51,14 @@ class MaelstromOptions:
     nodes: Annotated[str, Option(metavar="NAMES", help="Names of the nodes, comma-separated, or their number.")] = (
         "n1,n2,n3,n4,n5"
     )
-    time_limit: Annotated[float, Option(min=0.001, unit="s", help="Duration of the workload; see --max-time.")] = 60
+    time_limit: Annotated[
+        float, Option(min=0.001, unit="s", help="Duration of the workload, except in a search; see --max-time.")
+    ] = 60
     rate: Annotated[float, Option(min=0, metavar="R", help="Total requests per second.")] = 5
     concurrency: Annotated[str, Option(metavar="N", help="Number of clients; 2n means two per node.")] = "1n"
+    nemesis: Annotated[
+        str, Option(metavar="A,B", help="Faults on Maelstrom's schedule: partition, kill, pause, wipe.")
+    ] = ""
     nemesis_interval: Annotated[float, Option(min=0.001, unit="s", help="Mean duration of a fault.")] = 10
     latency: Annotated[float, Option(min=0, unit="ms", help="Mean delay between nodes; a bare number is in ms.")] = 0
     latency_dist: Annotated[
@@ -57,7 +68,11 @@ class MaelstromOptions:
         str, Option(metavar="T", help="Broadcast topology: grid, line, total, tree2, tree3 or tree4.")
     ] = "grid"
     availability: Annotated[
-        str, Option(metavar="A", help="Fraction of operations that must succeed (0 to 1); total means all.")
+        str,
+        Option(
+            metavar="A",
+            help="Fraction of operations that must succeed (0 to 1); total means all. With majority, a majority of the nodes must serve after the faults.",
+        ),
     ] = "0"
     consistency_models: Annotated[
         str,
@@ -102,6 +117,7 @@ class MaelstromOptions:
         from ..harness.fault_names import split_faults
         from ..harness.maelstrom.operations import KeyLimits
         from ..harness.maelstrom.plans import NEMESES, MaelstromSettings, Setup
+        from ..harness.maelstrom.search import Search, search_kinds
         from ..harness.plan import Program
         from ..harness.programs.go.package import find_package
 
@@ -119,22 +135,32 @@ class MaelstromOptions:
             names=names,
             revision=1,
         )
-        return Setup(
+        faults = split_faults(f"{self.nemesis} {shared.faults or ''}".replace(",", " ").split(), NEMESES)
+        setup = Setup(
             workload=self.workload,
             program=replace(program, interleaves=True) if find_package(program) else program,
             nodes=nodes,
             clients=self._clients(nodes),
             limit_ns=nanoseconds("--time-limit", self.time_limit),
             rate=_finite("--rate", self.rate),
-            nemeses=split_faults((shared.faults or "").replace(",", " ").split(), NEMESES),
+            nemeses=faults,
             interval_ns=nanoseconds("--nemesis-interval", self.nemesis_interval),
             latency_ns=nanoseconds("--latency", self.latency) // 1000,
             latency_shape=self.latency_dist,
             recovery_ns=nanoseconds("--recovery", self.recovery),
             timeout_ns=nanoseconds("--client-timeout", self.client_timeout or 0),
             keys=KeyLimits(count=self.key_count, writes_max=self.max_writes_per_key, steps_max=self.max_txn_length),
-            settings=MaelstromSettings(self.topology, self._share(), consistency, accept=shared.accept),
+            settings=MaelstromSettings(
+                self.topology,
+                self._share(),
+                consistency,
+                accept=shared.accept,
+                needs_majority=self.availability == "majority",
+            ),
         )
+        if not shared.faults or (shared.runs is None and NEMESES.keys() >= {*faults}):
+            return setup
+        return Search(**vars(setup) | {"nemeses": ()}, kinds=search_kinds(faults))
 
     def _command(self) -> list[str]:
         try:
@@ -149,8 +175,10 @@ class MaelstromOptions:
         return int(match[1]) * (nodes if match[2] else 1)
 
     def _share(self) -> float:
+        if self.availability == "majority":
+            return 0.0
         if not re.fullmatch(r"total|0|0?\.\d+|1(\.0*)?", self.availability):
-            raise UsageError(f"--availability {self.availability}: give a fraction from 0 to 1, or total")
+            raise UsageError(f"--availability {self.availability}: give a fraction from 0 to 1, total or majority")
         return 1.0 if self.availability == "total" else float(self.availability)
 
 
@@ -170,11 +198,11 @@ def nanoseconds(option: str, seconds: float) -> int:
 
 
 @takes_shared_options(
-    runs=Use("Also --test-count.", default=1, aliases=("--test-count",)),
+    runs=Use(f"Also --test-count. Default: 1; {SEARCH_RUNS} in a search.", aliases=("--test-count",)),
     max_time=Use(without="--time-limit"),
     jobs=Use("Default: one for each core; 1 in real time."),
-    faults=Use("Also --nemesis: partition, kill, pause, wipe.", aliases=("--nemesis",)),
-    accept=Use("`undecided` accepts undecided runs."),
+    faults=Use("With --runs, or with a fault that --nemesis lacks, search in many short runs."),
+    accept=Use("`undecided` accepts undecided runs, and `stall` a cluster that stops serving."),
 )
 def maelstrom(
     output: Output,
@@ -211,6 +239,7 @@ def maelstrom(
     require_platform(Feature.MAELSTROM)
     from ..harness.campaigns.store import Store
     from ..harness.maelstrom.campaign import run_campaign
+    from ..harness.maelstrom.search import Search
     from ..harness.plan import Timing
     from ..harness.programs.command import time_modes
     from ..harness.programs.time_control import time_mode_name
@@ -220,6 +249,7 @@ def maelstrom(
     setup = options.setup(node_arguments[1:] if node_arguments[:1] == ["test"] else node_arguments, shared)
     modes: dict[str, Timing] = {time_mode_name(mode): mode for mode in get_args(Timing)}
     is_forced = one_of("--time", time_mode_name(time), ("auto", *modes)) != "auto"
+    runs = shared.runs or (SEARCH_RUNS if isinstance(setup, Search) else 1)
     with output.progress(f"running {options.bin}") as line:
 
         def show_progress(text: str) -> None:
@@ -230,7 +260,7 @@ def maelstrom(
             [modes[time_mode_name(time)]] if is_forced else time_modes(setup.program),
             Store(shared.store),
             is_forced=is_forced,
-            seeds=range(seed, seed + (shared.runs or 1)),
+            seeds=range(seed, seed + runs),
             starts_max=shrink_starts,
             progress=show_progress,
             trace="full" if log_net_send or log_net_recv else "notes",
@@ -245,13 +275,14 @@ def maelstrom(
         messages = message_lines(result.checked.run.evidence.trace, sent=log_net_send, received=log_net_recv)
         for text in chain(messages, error_lines(result.checked.logs if log_stderr else {})):
             sys.stderr.write(f"{text}\n")
-    return print_maelstrom_result(output, result)
+    return print_maelstrom_result(output, result, SEARCH_ADVICE if runs == 1 and result.verdict == "upheld" else "")
 
 
-def print_maelstrom_result(output: Output, result: MaelstromResult) -> Status:
+def print_maelstrom_result(output: Output, result: MaelstromResult, advice: str = "") -> Status:
     from ..reports.programs import describe_result, render_result
 
     fields = describe_result(result)
+    fields["notes"] += [advice] if advice else []
     output.show(lambda: render_result(result, fields))
     return output.conclude(fields["verdict"], fields)
 

@@ -128,6 +128,7 @@ class Variant:
             `quiet_ns`.
         duplicates_requests: Whether the duplication fault also applies to the messages that clients send. Use False
             for nodes that would execute a repeated request twice.
+        spares_clients: Whether network faults affect only the links between nodes, and not those of clients and services.
         checks_message_values: Whether a run with a full trace rejects a message that holds a mutable collection in a
             field of an immutable type.
         ordered_links: Whether every link delivers messages in order and at most once, as TCP does, whatever the plan
@@ -158,6 +159,7 @@ class Variant:
     host: Host | None = None
     drops_late: bool = False
     duplicates_requests: bool = True
+    spares_clients: bool = False
     checks_message_values: bool = False
     ordered_links: bool = False
     keeps_clients: bool = False

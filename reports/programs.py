@@ -78,6 +78,8 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
         )
     elif result.repeats is False:
         yield "the same plan gave a different run: the program is nondeterministic, so a replay may differ"
+    if checked.anomaly and "duplication" in checked.run.fired:
+        yield "this run duplicates messages between nodes, which Maelstrom never does"
     for word in checked.program.command:
         if word.startswith(("\N{EN DASH}", "\N{EM DASH}")):
             yield f"{word!r} starts with a long dash and was passed to the node; if it is an option, retype it with --"

@@ -30,11 +30,16 @@ from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
+from ..simulator.triggers import Observer
 from ..stopped_runs import check_after_stop, stopped_verdict
+from ..timing import UNIT_NS
 from ..transactions import FRONTIER, with_levels
 from ..world import ReplayOptions
-from .plans import Setup, read_settings
+from .coverage import with_search_gaps
+from .plans import MAX_START_NS, Setup, read_settings
 from .runs import ProgramRun
+from .search import Search, calibrate
+from .stalls import may_have_stalled, with_calm_period
 from .workloads import workload_named
 from .world import MaelstromResult, MaelstromWorld
 
@@ -59,8 +64,9 @@ def run_campaign(
     keep_going: bool = False,
     accepts_undecided: bool = False,
 ) -> MaelstromResult | None:
-    """Run the plan of each seed until one fails, using the first time mode that works. Every run is saved.
+    """Run the plan of each seed until one fails, using the first time mode that works.
 
+    Every run is saved, except that a search saves only its failures and the run that decides it.
     Unless `is_forced` is set, the program may request another time mode. If `jobs` is None, runs in virtual time use
     all cores. Return None if `control` stopped it before there was anything to check.
 
@@ -77,9 +83,10 @@ def run_campaign(
         if sys.platform != "linux" and not is_forced:
             chooser.rejected_modes.append(VIRTUAL_TIME_NEEDS_LINUX)
         runner = _SeedRunner(setup, chooser, lookahead, Path(temporary), delegates_real_time=bool(jobs))
-        tally = _Tally(store, control, accepts_undecided)
+        tally = _Tally(setup, store, control, accepts_undecided)
         runs = (runner.run(seed) for seed in takewhile(lambda _: not control.should_stop(), seeds))
         with control.stoppable():
+            runner.calibrate()
             for checked in runs:
                 tally.add(checked)
                 if checked.anomaly:
@@ -101,19 +108,23 @@ def run_campaign(
 class _Tally:
     """Saves and counts the runs of a campaign, and keeps the result of the one that decides it."""
 
+    setup: Setup
     store: Store
     control: RunControl
     accepts_undecided: bool
     result: MaelstromResult | None = None
     outcomes: Counter[type[Verdict]] = dataclasses.field(default_factory=Counter)
+    fired: set[str] = dataclasses.field(default_factory=set)
 
     def add(self, checked: ProgramRun) -> None:
         self.outcomes[type(checked.verdict)] += 1
+        self.fired.update(checked.run.fired)
+        saves = bool(checked.anomaly) or not isinstance(self.setup, Search)
         earlier = self.result.checked.verdict if self.result else None
         if earlier is None or _replaces(checked.verdict, earlier, accepts_undecided=self.accepts_undecided):
             self.result = MaelstromResult(checked, None)  # kept even if saving is interrupted
-            self.result = MaelstromResult(checked, self._save(checked))
-        else:
+            self.result = MaelstromResult(checked, self._save(checked) if saves else None)
+        elif saves:
             self._save(checked)
 
     def add_stopped(self, checked: ProgramRun) -> None:
@@ -131,6 +142,10 @@ class _Tally:
         result, control, outcomes = self.result, self.control, self.outcomes
         if result is None:
             return None
+        if isinstance(self.setup, Search) and not result.checked.anomaly:
+            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.fired)
+            checked = dataclasses.replace(result.checked, verdict=verdict)
+            result = MaelstromResult(checked, self._save(checked))
         if result.checked.anomaly:
             result = dataclasses.replace(result, folder=self._save(result.checked))  # it becomes `latest`
         elif control.stopped_by or control.store_error:
@@ -163,7 +178,26 @@ class _SeedRunner:
     temporary: Path
     delegates_real_time: bool
 
+    def calibrate(self) -> None:
+        """Make the runs that a search needs before it can draw plans."""
+        if isinstance(self.setup, Search):
+            self.setup = calibrate(self.setup, partial(self._run_here, title="measuring the timeouts"))
+
     def run(self, seed: int) -> ProgramRun:
+        """Run the plan of a seed. Repeat it with more time if the nodes start slowly or may have stalled."""
+        setup = self.setup
+        checked = self._run_first(seed)
+        if not isinstance(setup, Search) and (start_ns := _slow_start_ns(checked)):
+            setup = dataclasses.replace(setup, start_ns=start_ns)
+            checked = self._run_here(replace(setup.plan(seed), expect=setup.expectation(seed)))
+        could_get_worse = _is_harmless(checked.verdict) or (setup.settings.needs_majority and not checked.anomaly)
+        if could_get_worse and may_have_stalled(checked.run):
+            longer = self._run_here(replace(with_calm_period(setup, seed), expect=setup.expectation(seed)))
+            if not _is_harmless(longer.verdict):
+                return longer
+        return checked
+
+    def _run_first(self, seed: int) -> ProgramRun:
         chooser, checked = self.chooser, None
         program = replace(self.setup.program, time=chooser.modes[0])
         plan = replace(self.setup.plan(seed), program=program, expect=self.setup.expectation(seed))
@@ -173,15 +207,12 @@ class _SeedRunner:
             work = _Work(self.setup, program, plan.settings, world, self.temporary)
             checked = self.lookahead.result(work, seed)
         if checked is None or checked.is_stopped:
-            checked = chooser.run(plan)
-        else:  # msgspec recognizes defaults by identity, so an unpickled plan would be saved with other bytes
-            checked = dataclasses.replace(checked, run=dataclasses.replace(checked.run, plan=plan))
-        if _never_started(checked):
-            assert isinstance(checked.verdict, Refuted)
-            raise UsageError(
-                "\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail))
-            )
-        return checked
+            return self._run_here(plan)
+        # msgspec recognizes defaults by identity, so an unpickled plan would be saved with other bytes
+        return _require_start(dataclasses.replace(checked, run=dataclasses.replace(checked.run, plan=plan)))
+
+    def _run_here(self, plan: Plan, observers: Mapping[str, Observer] | None = None, title: str = "") -> ProgramRun:
+        return _require_start(self.chooser.run(plan, observers, title or f"seed {plan.seed}"))
 
     def check_stopped_runs(self) -> list[ProgramRun]:
         """Return the runs that were in progress in any process, and the failures of workers that were ahead."""
@@ -214,6 +245,29 @@ class _Work:
                 plan = replace(self.setup.plan(seed), program=self.program, settings=self.settings)
                 checked = dataclasses.replace(self.world, on_stop=stopped.append).run(plan)
         return stopped[0]() if stopped else checked
+
+
+def _require_start(checked: ProgramRun) -> ProgramRun:
+    if _never_started(checked):
+        assert isinstance(checked.verdict, Refuted)
+        raise UsageError("\n    ".join((f"the program does not start: {checked.verdict.anomaly}", *checked.log_tail)))
+    return checked
+
+
+def _is_harmless(verdict: Verdict) -> bool:
+    """Return whether a campaign with such a run can still be upheld."""
+    return isinstance(verdict, Upheld) or is_vacuous(verdict)
+
+
+def _slow_start_ns(checked: ProgramRun) -> int:
+    """Return the time that the nodes need in order to start, or 0 if the run stands without waiting for them."""
+    operations, checker = checked.run.evidence.history.operations, checked.verdict.checker
+    needs_time = checker == "availability" or workload_named(checked.run.plan.workload).converges
+    if not operations or checker == "protocol" or (checked.anomaly and not needs_time):
+        return 0
+    if checked.started_ns is None:
+        return MAX_START_NS
+    return checked.started_ns if checked.started_ns - (operations[0].invoked_ns or 0) > UNIT_NS else 0
 
 
 def _never_started(checked: ProgramRun) -> bool:
@@ -249,10 +303,10 @@ class _TimeModeChooser:
     rejected_modes: list[str] = dataclasses.field(default_factory=list)
     stopped: list[Callable[[], ProgramRun]] = dataclasses.field(default_factory=list)
 
-    def run(self, plan: Plan) -> ProgramRun:
+    def run(self, plan: Plan, observers: Mapping[str, Observer] | None, name: str) -> ProgramRun:
         assert plan.program is not None
         mode = self.modes[0]
-        self.progress(title := f"seed {plan.seed}, in {'real' if mode == 'real' else 'virtual'} time")
+        self.progress(title := f"{name}, in {'real' if mode == 'real' else 'virtual'} time")
         program = replace(plan.program, time=mode)
         plan = replace(plan, program=program)
         try:
@@ -266,6 +320,7 @@ class _TimeModeChooser:
                     history=history,
                     progress=lambda text: self.progress(f"{title}: {text}"),
                     on_stop=self.stopped.append,
+                    observers=observers,
                 )
                 checked = world.run(plan)
         except UsageError as error:
@@ -280,7 +335,7 @@ class _TimeModeChooser:
             self.rejected_modes = [] if error.instead == "says" else [*self.rejected_modes, str(error)]
             if self.modes[0] == "real" and is_go_binary(program):
                 self.rejected_modes.append(GO_BINARY_ADVICE)
-            return self.run(plan)
+            return self.run(plan, observers, name)
         clear_running(self.store)
         return checked
 

@@ -2,27 +2,70 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
+from typing import Final
 
 from ...checkers.invariants.log_records import transactions
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
 from ...histories.values import identity, to_json
+from ..faults.nodes import CRASHES
+from ..plan import Plan
 from ..simulator.run import Run
-from .plans import LOCAL_LINK, NEMESES
+from .plans import LOCAL_LINK, NEMESES, read_settings
+
+NOT_EXPLORED: Final = {
+    "races": "races between the threads of a node were not explored; --time real can show them",
+    "data-races": "goroutines switched only at lock, channel and atomic operations; `go test -race` finds data races",
+    "request-races": "no node had two clients, so races between requests were not explored; pass --concurrency 2n",
+    "unsynced-files": "a kill keeps the files that were not synced, so a missing fsync goes unnoticed",
+}
+"""What virtual time and a kill hide, by its name in the JSON output."""
+
+MAIN_KINDS: Final = ("partition", "loss", "delay", "duplication", "crash", "pause", "wipe")
+"""The kinds of fault that a search names if it was not asked for them."""
 
 
-def with_gaps(verdict: Verdict, run: Run) -> Verdict:
-    """Return the verdict with the faults that were not tried and the sends that were not polled, unless it refutes."""
+def with_gaps(verdict: Verdict, run: Run, *, has_threads: bool) -> Verdict:
+    """Return the verdict with what was not explored, tried or polled, unless it refutes."""
     if isinstance(verdict, Refuted):
         return verdict
+    hidden = list(_not_explored(run.plan, has_threads=has_threads))
+    notes = (*verdict.notes, *(NOT_EXPLORED[name] for name in hidden))
+    verdict = replace(verdict, notes=notes, evidence={**verdict.evidence, "not_explored": hidden})
+    if not read_settings(run.plan).is_search:  # see `with_search_gaps`
+        verdict = _with_untried(verdict, _untried(run))
+    return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
+
+
+def with_search_gaps(verdict: Verdict, kinds: Iterable[str], fired: Collection[str]) -> Verdict:
+    """Return the verdict of a search for these `kinds` with those that had no effect in any run, unless it refutes."""
+    untried = (kind for kind in dict.fromkeys((*MAIN_KINDS, *kinds)) if kind not in fired)
+    names = ("kill" if kind == "crash" else kind for kind in untried)
+    return verdict if isinstance(verdict, Refuted) else _with_untried(verdict, names)
+
+
+def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:
+    assert plan.program is not None
+    if plan.program.time == "says" and plan.program.interleaves:
+        yield "data-races"
+        if not read_settings(plan).is_search and all(each.client < plan.nodes for each in plan.operations):
+            yield "request-races"
+    elif plan.program.time != "real" and has_threads:
+        yield "races"
+    kinds = {*plan.profile.split(","), *(fault.fault for fault in plan.faults)}
+    if not kinds.isdisjoint(CRASHES):
+        yield "unsynced-files"
+
+
+def _with_untried(verdict: Verdict, names: Iterable[str]) -> Verdict:
     entries = (
         CoverageEntry(kind="fault", name=name, treatment="ignored", reason="not tried", code="untried")
-        for name in _untried(run)
+        for name in names
     )
-    verdict = replace(verdict, coverage=verdict.coverage.with_entries(entries))
-    return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
+    return replace(verdict, coverage=verdict.coverage.with_entries(entries))
 
 
 def _untried(run: Run) -> list[str]:

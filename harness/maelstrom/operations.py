@@ -120,6 +120,11 @@ def final_read(_: Sequence[Invocation]) -> list[Invocation]:
     return [Invocation("read")]
 
 
+def final_key_reads(invocations: Sequence[Invocation]) -> list[Invocation]:
+    """Return a read of each key that the operations name."""
+    return [Invocation("read", key) for key in dict.fromkeys(each.key for each in invocations) if key is not None]
+
+
 def final_polls(invocations: Sequence[Invocation]) -> list[Invocation]:
     """Return operations that read all logs from the start, with enough polls even at one message per poll."""
     sends: list[Any] = [each.argument for each in invocations if each.action == "send"]

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Any, Final, TypeAlias
 
 import msgspec
 from msgspec.structs import replace
@@ -18,8 +18,9 @@ from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Delay, Expectation, Fault, Link, Phases, Plan, PlannedOperation, Program
 from ..programs.go.bursts import in_bursts
+from ..programs.node import GREETING_NS
 from ..randomness import SeededRng, stream
-from ..shrinking.edits import rename_nodes
+from ..shrinking.edits import map_times, rename_nodes
 from .operations import KeyLimits, KeyPool
 from .services import SERVICES
 from .topologies import TOPOLOGIES
@@ -34,6 +35,11 @@ NODE_NAME: Final = re.compile(r"(?!c)\w[\w.-]{0,63}", re.ASCII)
 LOCAL_LINK: Final = Link(delay=Delay(min_ns=MS // 10, max_ns=MS), fifo=True)
 """A link with no configured latency. It has a small delay, like a pipe, so that operations can overlap."""
 
+MAX_START_NS: Final = 2 * GREETING_NS
+"""The longest time that the nodes may take to answer `init` and `topology`."""
+
+STALL_MIN_NS: Final = 10 * SECOND
+
 Duration: TypeAlias = Annotated[int, msgspec.Meta(ge=0, le=2**62)]
 
 
@@ -42,6 +48,11 @@ class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
 
     `model` names the model of a transaction workload. A `txn-rw-register` plan without it was saved when the
     linearizability search checked that workload, and is still checked that way so that its anomaly keeps its name.
+
+    Attributes:
+        needs_majority: Whether a cluster that stops serving is refuted, even if only a majority of its nodes is up.
+        is_search: Whether this is one of the short runs of a search. Network faults then affect only links between nodes.
+        stall_ns: In a plan with a calm period (see `stalls`), half of its length. Otherwise 0.
     """
 
     topology: str = "grid"
@@ -49,6 +60,9 @@ class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     consistency: str | None = None
     model: str | None = None
     accept: tuple[str, ...] = ()
+    needs_majority: bool = False
+    is_search: bool = False
+    stall_ns: Duration = 0
 
 
 def read_settings(plan: Plan) -> MaelstromSettings:
@@ -84,7 +98,10 @@ def check_node_names(names: Sequence[str], count: int) -> None:
 
 @dataclass(frozen=True, kw_only=True)
 class Setup:
-    """The options of `upheld maelstrom`. If `clients` is 0, there is one per node."""
+    """The options of `upheld maelstrom`. If `clients` is 0, there is one per node.
+
+    Operations and faults are postponed by `start_ns`, the time that slow nodes were seen to need in order to start.
+    """
 
     workload: str
     program: Program
@@ -100,58 +117,91 @@ class Setup:
     timeout_ns: Duration = 0
     keys: KeyLimits = field(default_factory=KeyLimits)
     settings: MaelstromSettings = field(default_factory=MaelstromSettings)
+    start_ns: Duration = 0
+
+    @property
+    def full_timeout_ns(self) -> int:
+        """The timeout of a client, unless frequent faults call for a shorter one."""
+        return self.timeout_ns or max(workload_named(self.workload).timeout_ns, 10 * self.latency_ns)
+
+    @property
+    def stall_ns(self) -> int:
+        """The time that a cluster gets to recover from faults."""
+        return max(self.recovery_ns, STALL_MIN_NS)
 
     def plan(self, seed: int) -> Plan:
-        """Return the plan for `seed`: operations and faults until the time limit, then any recovery and final reads.
+        """Return the plan for `seed`.
 
         Raises:
             UsageError: The options are invalid.
         """
+        return self.after_start(self.draw(seed)[0])
+
+    def after_start(self, plan: Plan) -> Plan:
+        """Return the plan postponed until the nodes have started."""
+        return map_times(plan, lambda time_ns: time_ns + self.start_ns) if self.start_ns else plan
+
+    def empty_plan(self, seed: int) -> Plan:
+        """Return a plan without operations and faults."""
+        plan = Plan(system=SYSTEM, workload=self.workload, seed=seed, nodes=self.nodes, program=self.program)
+        check_node_names(plan.node_ids, self.nodes)
+        return replace(plan, settings=self.plan_settings(are_nodes_up=False))
+
+    def plan_settings(self, *, are_nodes_up: bool) -> dict[str, Any]:
+        """Return the `settings` of a plan. `are_nodes_up` is whether its faults affect only the network."""
+        settings, model = self.settings, workload_named(self.workload).model
+        if self.workload == "echo" and not settings.availability and are_nodes_up:
+            settings = replace(settings, availability=1.0)  # Maelstrom requires a reply to every echo
+        if model:
+            settings = replace(settings, model=model, consistency=settings.consistency or STRICT)
+        fields: dict[str, Any] = msgspec.to_builtins(settings)
+        return fields
+
+    def draw(self, seed: int) -> tuple[Plan, Iterator[Invocation]]:
+        """Draw operations and faults until the time limit, then any recovery and final reads.
+
+        Returns:
+            The plan for nodes that start at once, and the operations that would follow its own.
+        """
         workload = workload_named(self.workload)
         if self.rate * self.limit_ns / SECOND > self.program.events_max:
             raise UsageError("too many operations for one run; lower --rate or --time-limit, or raise --events-max")
-        plan = Plan(system=SYSTEM, workload=self.workload, seed=seed, nodes=self.nodes, program=self.program)
+        plan = self.empty_plan(seed)
         nodes, clients = plan.node_ids, self.clients or self.nodes
-        check_node_names(nodes, self.nodes)
         timeout_ns = workload.timeout_ns
         if {"kill", "wipe"} & {*self.nemeses}:
             # Otherwise clients would still be waiting for the old process while the new one runs.
             timeout_ns = min(timeout_ns, self._half_ns)
         timeout_ns = self.timeout_ns or max(timeout_ns, 10 * self.latency_ns)
         rng = SeededRng(stream(seed, "operations"))
-        invocations = list(zip(self._times(rng), workload.generator(KeyPool(self.keys, rng)), strict=False))
-        operations = [_plan_operation(rng.below(clients), at_ns, each, nodes) for at_ns, each in invocations]
+        generator = workload.generator(KeyPool(self.keys, rng))
+        invocations = list(zip(self._times(rng), generator, strict=False))
+        operations = [plan_operation(rng.below(clients), at_ns, each, nodes) for at_ns, each in invocations]
         if self.program.interleaves:
             operations = in_bursts(operations, SeededRng(stream(seed, "bursts")))
         final_invocations = workload.final([each for _, each in invocations]) if workload.final else []
         final_ns = self.limit_ns + (self.recovery_ns if final_invocations else 0)
-        operations += [
-            _plan_operation(client, final_ns + MS, each, nodes)
-            for client in range(self.nodes)
-            for each in final_invocations
-        ]
+        operations += plan_final_operations(final_invocations, final_ns, nodes)
         names = {f"n{number}": node for number, node in enumerate(nodes)}  # faults are drawn for numbered nodes
         drawn = [each for name in self.nemeses for each in self._faults(name, [*names], SeededRng(stream(seed, name)))]
         faults = [rename_nodes(each, names.get) or each for each in drawn]
-        settings = self.settings
-        if self.workload == "echo" and not settings.availability and {"partition"}.issuperset(self.nemeses):
-            settings = replace(settings, availability=1.0)  # Maelstrom requires a reply to every echo
-        if workload.model:
-            settings = replace(settings, model=workload.model, consistency=settings.consistency or STRICT)
-        return replace(
+        plan = replace(
             plan,
             client_timeout_ns=timeout_ns,
-            settings=msgspec.to_builtins(settings),
+            settings=self.plan_settings(are_nodes_up={"partition"}.issuperset(self.nemeses)),
             operations=tuple(operations),
             faults=tuple(sorted(faults, key=lambda fault: fault.at_ns or 0)),
-            links=self._links(nodes),
+            links=self.links(nodes),
             phases=Phases(self.limit_ns, self.limit_ns, final_ns, final_ns + 2 * timeout_ns),
         )
+        return plan, generator
 
     def expectation(self, seed: int) -> Expectation:
         """Return what `draw_original` needs. The plan itself has the workload, the program and the settings."""
         fields = msgspec.to_builtins(self)
         del fields["workload"], fields["program"], fields["settings"]
+        if not self.start_ns:
+            del fields["start_ns"]
         return Expectation(original_seed=seed, setup=fields)
 
     @property
@@ -185,8 +235,8 @@ class Setup:
                 )
             at_ns += lasts_ns
 
-    def _links(self, nodes: Sequence[str]) -> dict[str, Link]:
-        """Return the links. Latency applies between nodes and services, not to clients."""
+    def links(self, nodes: Sequence[str], default: Link | None = None) -> dict[str, Link]:
+        """Return the links. The latency, or else `default`, applies between nodes and services, not to clients."""
         mean_ns = self.latency_ns
         delays = {
             "constant": Delay("constant", mean_ns, mean_ns),
@@ -198,12 +248,11 @@ class Setup:
         remote_links = [
             f"{one}>{other}" for one, other in permutations((*nodes, *SERVICES), 2) if one in nodes or other in nodes
         ]
-        return {"*": LOCAL_LINK} | dict.fromkeys(
-            remote_links if mean_ns else (), Link(delay=delays[self.latency_shape])
-        )
+        remote = Link(delay=delays[self.latency_shape]) if mean_ns else default
+        return {"*": LOCAL_LINK} | (dict.fromkeys(remote_links, remote) if remote else {})
 
 
-def draw_original(plan: Plan) -> Plan | None:
+def draw_original(plan: Plan, kind: type[Setup] = Setup) -> Plan | None:
     """Draw the plan before shrinking again. Return None if the plan was saved without its options.
 
     Raises:
@@ -211,15 +260,22 @@ def draw_original(plan: Plan) -> Plan | None:
     """
     if not plan.expect.setup:
         return None
-    shared = {"workload": plan.workload, "program": plan.program, "settings": plan.settings}
+    shared = {"workload": plan.workload, "program": plan.program, "settings": plan.settings | {"stall_ns": 0}}
     try:
-        setup = msgspec.convert(plan.expect.setup | shared, Setup)
+        setup = msgspec.convert(plan.expect.setup | shared, kind)
     except msgspec.ValidationError as error:
         raise UsageError(f"invalid `expect.setup` in the plan: {error}; correct or remove it") from error
     return setup.plan(plan.original_seed)
 
 
-def _plan_operation(client: int, at_ns: int, invocation: Invocation, nodes: Sequence[str]) -> PlannedOperation:
+def plan_final_operations(
+    invocations: Sequence[Invocation], final_ns: int, nodes: Sequence[str]
+) -> list[PlannedOperation]:
+    """Return these operations for each node."""
+    return [plan_operation(client, final_ns + MS, each, nodes) for client in range(len(nodes)) for each in invocations]
+
+
+def plan_operation(client: int, at_ns: int, invocation: Invocation, nodes: Sequence[str]) -> PlannedOperation:
     """Return the planned operation. Each client always uses the same node."""
     return PlannedOperation(
         client, at_ns, invocation.action, invocation.key, invocation.argument, nodes[client % len(nodes)]

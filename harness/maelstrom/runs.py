@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import cached_property, partial
 from pathlib import Path
@@ -24,10 +24,12 @@ from ...histories.values import identity
 from ..campaigns.store import Store, write_atomically
 from ..plan import Plan, Program
 from ..simulator.run import Run, Simulator
+from ..simulator.triggers import Observer
 from ..transactions import asking_for_levels, with_levels, with_transaction_counts
 from .coverage import with_gaps
 from .figures import measure_run
 from .plans import MaelstromSettings, read_settings
+from .stalls import find_stall
 from .systems import build_system
 from .workloads import workload_named
 
@@ -39,12 +41,16 @@ TRACED_MESSAGES_MAX: Final = 2_000
 
 @dataclass(frozen=True)
 class ProgramRun:
-    """A run, its verdict, each node's standard error, and the number of processes started."""
+    """A run, its verdict, each node's standard error, and the number of processes started.
+
+    `started_ns` is that of `ProgramHost`.
+    """
 
     run: Run
     verdict: Verdict
     logs: dict[str, bytes]
     starts: int
+    started_ns: int | None = None
 
     @property
     def program(self) -> Program:
@@ -85,6 +91,7 @@ def run_program(
     history: HistoryBuilder | None = None,
     progress: Callable[[str], None] | None = None,
     on_stop: Callable[[Callable[[], ProgramRun]], None] | None = None,
+    observers: Mapping[str, Observer] | None = None,
 ) -> ProgramRun:
     """Run a plan up to the first protocol violation and check it. The options are passed to `run_plan` and the host.
 
@@ -97,6 +104,7 @@ def run_program(
     workload, settings = workload_named(plan.workload), read_settings(plan)
     system, host = build_system(plan, prefers_cooperative=prefers_cooperative)
     host.progress = progress
+    can_trace_later = settings.is_search and plan.program is not None and plan.program.time != "real"
 
     def check_prefix(result: Callable[[], Run]) -> ProgramRun:
         run = dataclasses.replace(result(), digest="")  # a replay runs the whole plan
@@ -107,8 +115,9 @@ def run_program(
         trace=trace,
         watch=lambda note: note.kind == "misbehaved",
         history=history,
-        traced_messages=TRACED_MESSAGES_MAX,
+        traced_messages=0 if can_trace_later else TRACED_MESSAGES_MAX,
         on_stop=on_stop and (lambda result: on_stop(partial(check_prefix, result))),
+        observers=observers or {},
     ).run(plan)
     verdict: Verdict | None = find_protocol_violation(run.evidence)
     if verdict is None and run.findings:
@@ -119,8 +128,13 @@ def run_program(
     if verdict is None:
         recorded = run.evidence.history
         checked = check_with_recheck(lambda: workload.check(recorded, settings.consistency))
-        verdict = with_availability(checked, recorded, settings.availability, settings.accept)
-    return ProgramRun(run, with_gaps(verdict, run), host.logs, host.starts)
+        verdict = with_availability(
+            checked, recorded, settings.availability, settings.accept, is_short=settings.is_search
+        )
+    if not isinstance(verdict, Refuted) and not run.findings and (stall := find_stall(run)) is not None:
+        verdict = stall
+    verdict = with_gaps(verdict, run, has_threads=host.has_threads)
+    return ProgramRun(run, verdict, host.logs, host.starts, host.started_ns)
 
 
 def _check_prefix(run: Run) -> Verdict:
@@ -141,7 +155,9 @@ def _check_transactions(history: History, settings: MaelstromSettings, plan: Pla
         history,
         asking_for_levels(Question(model=settings.model, consistency=settings.consistency, accept=settings.accept)),
     )
-    verdict = with_availability(assessment.verdict, history, settings.availability, settings.accept)
+    verdict = with_availability(
+        assessment.verdict, history, settings.availability, settings.accept, is_short=settings.is_search
+    )
     if verdict.checker == "availability":
         return verdict
     if isinstance(verdict, Refuted) and verdict.anomaly.kind == "thin-air-read":

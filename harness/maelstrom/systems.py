@@ -32,5 +32,13 @@ def build_system(plan: Plan, *, prefers_cooperative: bool) -> tuple[System, Prog
     host = ProgramHost(greetings, roster, prefers_cooperative=prefers_cooperative)
     client = partial(workload.client, ClientGroup(roster.is_strict, plan.client_timeout_ns))
     services = {name: partial(service, revision=revision) for name, service in SERVICES.items()}
-    variant = Variant(nodes=host.node, client=client, workloads={}, services=services, host=host, drops_late=True)
+    variant = Variant(
+        nodes=host.node,
+        client=client,
+        workloads={},
+        services=services,
+        host=host,
+        drops_late=True,
+        spares_clients=settings.is_search,
+    )
     return System(name=SYSTEM, variants={"reference": variant}, budget=Budget()), host

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from itertools import chain
@@ -32,7 +32,7 @@ from ..campaigns.nearby import (
 )
 from ..campaigns.store import Store
 from ..faults import FAULTS, disks
-from ..plan import Plan, read_plan
+from ..plan import Phases, Plan, read_plan
 from ..programs.command import check_platform
 from ..programs.go.build import forget_builds
 from ..programs.memory import find_out_of_memory
@@ -41,12 +41,16 @@ from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import recovery_ns
 from ..shrinking.shrink import count_events
 from ..simulator.run import Run
+from ..simulator.triggers import Observer
 from ..world import ReplayOptions, Requirements, SavedRun, World
-from .plans import draw_original, read_settings
+from .operations import final_read
+from .plans import Setup, draw_original, plan_final_operations, read_settings
 from .runs import ProgramRun, run_program, save_run
+from .search import Search
 from .workloads import workload_named
 
-PROTOCOL_ANOMALIES: Final = frozenset(SAVED_LOCATIONS)
+SERVICE_ANOMALIES: Final = frozenset({*SAVED_LOCATIONS, "unavailable"})
+"""The violations of the protocol and of availability, which no workload's checker is needed for."""
 
 
 @dataclass(frozen=True)
@@ -104,6 +108,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     history: HistoryBuilder | None = None
     progress: Callable[[str], None] | None = None
     on_stop: Callable[[Callable[[], ProgramRun]], None] | None = None
+    observers: Mapping[str, Observer] | None = None
 
     def why_unsupported(self, fault: str, /) -> str:
         if fault in FAULTS and fault not in self.faults:
@@ -120,6 +125,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             history=self.history,
             progress=self.progress,
             on_stop=self.on_stop,
+            observers=self.observers,
         )
         if line := find_out_of_memory(checked.log_tail):
             verdict = Undecided(f"a node ran out of memory: {line}", checker="protocol")
@@ -158,12 +164,11 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
 
     @classmethod
     def _search_nearby(cls, exact: ProgramRun, name: str, options: ReplayOptions) -> NearbyResult:
-        plan, original = exact.run.plan, draw_original(exact.run.plan)
+        plan = exact.run.plan
+        original = draw_original(plan, Search if read_settings(plan).is_search else Setup)
 
         def attempt(varied: Plan) -> Attempt[Plan]:
-            checked = cls().run(let_clients_finish(varied))
-            is_unshrunk = original and (varied.size, recovery_ns(varied)) == (original.size, recovery_ns(original))
-            verdict = _check_saved_failure(checked, plan, has_recovery=bool(is_unshrunk))
+            checked, verdict = check_nearby_run(cls().run(let_clients_finish(varied)), plan, original)
             return Attempt(checked.run.plan, verdict, count_events(checked.run))
 
         keeps_times = "unavailable" in plan.expect.anomaly.values()  # a correct program may not outlast longer faults
@@ -198,20 +203,41 @@ def _may_need_more_time(checked: ProgramRun) -> bool:
     return isinstance(checked.verdict, Undecided) and not (checked.verdict.is_vacuous or checked.run.is_cut_off)
 
 
-def _check_saved_failure(checked: ProgramRun, saved: Plan, *, has_recovery: bool = False) -> Verdict:
+def check_nearby_run(checked: ProgramRun, saved: Plan, original: Plan | None) -> tuple[ProgramRun, Verdict]:
+    """Return the run that decides a plan near a saved failure, and what it says about that failure.
+
+    A violation of the protocol or of availability is shrunk without regard for the time that replicas need to converge.
+    If the workload's checker objects to such a plan, it is run again with that time.
+    """
+    plan, kinds = checked.run.plan, set(saved.expect.anomaly.values())
+    is_wrong = isinstance(checked.verdict, Refuted) and checked.verdict.checker not in {"protocol", "availability"}
+    has_recovery = original is not None and (plan.size, recovery_ns(plan)) == (original.size, recovery_ns(original))
+    if is_wrong and workload_named(plan.workload).converges and kinds <= SERVICE_ANOMALIES and not has_recovery:
+        checked = MaelstromWorld().run(_with_recovery(plan, original))
+    return checked, _check_saved_failure(checked, saved)
+
+
+def _with_recovery(plan: Plan, original: Plan | None) -> Plan:
+    """Return the plan followed by the recovery time of the plan before shrinking, and by new final reads."""
+    quiet_ns = plan.phases.end_ns
+    final_ns = quiet_ns + (sum(recovery_ns(original)) if original else Setup.recovery_ns)
+    reads = plan_final_operations(final_read(()), final_ns, plan.node_ids)
+    phases = Phases(plan.phases.heal_ns, quiet_ns, final_ns, final_ns + 2 * plan.client_timeout_ns)
+    return replace(plan, operations=(*plan.operations, *reads), phases=phases)
+
+
+def _check_saved_failure(checked: ProgramRun, saved: Plan) -> Verdict:
     """Return what a run says about a saved failure, whose shrinking kept only the preconditions of its own anomaly.
 
-    After a violation of the protocol or of availability, the plan may lack the recovery and the reads that the workload's
-    checker needs, unless `has_recovery`. After any other anomaly, it may have too few operations outside of its faults to
-    be available.
+    After a violation of the protocol or of availability, the plan may lack the reads that the workload's checker needs
+    in order to decide. After any other anomaly, it may have too few operations outside of its faults to be available.
     """
     verdict, kinds = checked.verdict, set(saved.expect.anomaly.values())
     if verdict.checker == "protocol" or checked.anomaly in kinds:
         return verdict
     if checked.anomaly == "unavailable" or (isinstance(verdict, Undecided) and _lost_an_action(checked.run)):
         return NOT_AT_RISK
-    is_wrong = isinstance(verdict, Refuted) and (has_recovery or not workload_named(saved.workload).converges)
-    if is_wrong or not kinds <= {*PROTOCOL_ANOMALIES, "unavailable"}:
+    if isinstance(verdict, Refuted) or not kinds <= SERVICE_ANOMALIES:
         return verdict
     operations = checked.run.evidence.history.operations
     is_answered = any(each.outcome is Kind.OK for each in operations)

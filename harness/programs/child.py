@@ -120,6 +120,10 @@ class Child:
             log.write(pipe.read(ERROR_PIPE_BYTES) or b"")
 
     @property
+    def is_started(self) -> bool:
+        return self._process is not None
+
+    @property
     def pid(self) -> int:
         """The ID of the process and of its group."""
         assert self._process is not None

@@ -8,6 +8,7 @@ import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory, TemporaryFile
 from typing import IO, Any, Final
@@ -26,6 +27,7 @@ from .preload_time import PreloadTime
 from .real_time import Pace, RealTime
 from .roster import Roster
 from .time_control import CooperativeTime, TimeController
+from .waits import may_have_had_threads
 
 PROGRESS_MESSAGES: Final = 1_000
 """The number of delivered messages between two reports of progress."""
@@ -47,6 +49,8 @@ class ProgramHost:
 
     Attributes:
         starts: The number of processes started.
+        started_ns: The time at which all nodes had answered their greetings, or None if they never did.
+        has_threads: Whether a process may have had more than one thread.
         logs: Each node's standard error in the last run.
         progress: Receives a phrase about how far the run has come, or None.
     """
@@ -60,6 +64,8 @@ class ProgramHost:
     ) -> None:
         self._prefers_cooperative = prefers_cooperative
         self.starts = 0
+        self.started_ns: int | None = None
+        self.has_threads = False
         self.progress: Callable[[str], None] | None = None
         self.logs: dict[str, bytes] = {}
         self._greetings, self._roster = greetings, roster
@@ -105,7 +111,13 @@ class ProgramHost:
             seed=context.rng.below(2**53),
             revision=program.revision,
         )
-        return ProgramNode(context, controller, launch, self._greetings(context), self._roster, self._on_delivery)
+        greetings = list(self._greetings(context))
+        self._await_start(1 + len(greetings))
+        return ProgramNode(context, controller, launch, greetings, self._roster, self._on_delivery)
+
+    def _await_start(self, greetings: int) -> None:
+        if self.started_ns is None and self._roster.have_all_answered(greetings, partial(self._await_start, greetings)):
+            self.started_ns = self._now()
 
     def _on_delivery(self) -> None:
         self._deliveries += 1
@@ -114,7 +126,11 @@ class ProgramHost:
 
     def crash(self, node: str) -> None:
         if controller := self._controllers.pop(node, None):
-            controller.child.end()
+            child = controller.child
+            try:
+                self.has_threads |= child.is_started and may_have_had_threads(child.pid)
+            finally:
+                child.end()
 
     def pause(self, node: str, *, is_paused: bool) -> None:
         """Stop or continue the process. In virtual time no signal is needed, because it only runs when stepped."""

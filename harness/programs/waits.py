@@ -83,6 +83,21 @@ def has_timer_file(pid: int) -> bool:
         return False
 
 
+def may_have_had_threads(pid: int) -> bool:
+    """Return False if the process is known to have no child, and never to have had a second thread.
+
+    Every thread causes a page fault on its stack. The count of the process includes the threads that have ended.
+    """
+    main_thread = f"/proc/{pid}/task/{pid}"
+    try:
+        total, own = (
+            int(_read(f"{path}/stat").rpartition(b")")[2].split()[7]) for path in (f"/proc/{pid}", main_thread)
+        )
+        return not 0 < own == total or bool(_read(f"{main_thread}/children"))
+    except (OSError, IndexError):
+        return True
+
+
 def _wait_of(thread: str, cache: Mapping[tuple[str, bytes], Wait]) -> Wait | None:
     status = _read(f"{thread}/status")
     if b"\nState:\tS" not in status:

@@ -88,7 +88,7 @@ class Network:
             fifo=link.fifo,
         )
         permanent = rules_of(link, (sender.name, receiver.name), self.kernel, self.forward)
-        active = [rule for rule in self._rules if rule.hits(sender.name, receiver.name)]
+        active = [rule for rule in self._rules if self._hits(rule, route)]
         self._set_rules(route, (*permanent, *active))
         return route
 
@@ -108,7 +108,13 @@ class Network:
         rule.end()
 
     def _routes_hit_by(self, rule: Rule) -> list[Route]:
-        return [route for route in self._routes.values() if rule.hits(route.sender.name, route.receiver.name)]
+        return [route for route in self._routes.values() if self._hits(rule, route)]
+
+    def _hits(self, rule: Rule, route: Route) -> bool:
+        ends = route.sender.name, route.receiver.name
+        if self.kernel.variant.spares_clients and not set(ends).issubset(self._plan.node_ids):
+            return False
+        return rule.hits(*ends)
 
     def _set_rules(self, route: Route, rules: Sequence[Rule]) -> None:
         route.rules = tuple(sorted(rules, key=attrgetter("stage")))

@@ -71,11 +71,13 @@ def draw_plan(
     beyond_budget: bool = False,
     settings: Mapping[str, Any] | None = None,
     style: str | None = None,
+    calibration: Calibration | None = None,
 ) -> Plan:
     """Return the plan for a seed, in the given style or else in that of the seed.
 
     The other arguments and the errors are those of `generate_plan`. The plan has the default style if the faults
-    include neither partitions nor crashes, or if the workload scripts its own faults.
+    include neither partitions nor crashes, or if the workload scripts its own faults. Unless
+    `calibration` is given, a few runs of the system measure it.
     """
     options: dict[str, Any] = {"workload": workload, "profile": profile, "nodes": nodes, "settings": settings}
     generate = partial(generate_plan, system, variant=variant, beyond_budget=beyond_budget, **options)
@@ -98,7 +100,9 @@ def draw_plan(
         return draft.finish()
 
     key = repr((variant, beyond_budget, options))
-    calibration = calibrate(system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense"))
+    calibration = calibration or calibrate(
+        system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense")
+    )
     return styled(style, seed, calibration, mutants) or generate(seed=seed, mutants=mutants)
 
 

@@ -7,7 +7,7 @@ never by time, so the result is the same on every machine.
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
@@ -21,6 +21,7 @@ from ...impl.node import SECOND
 from ..plan import Phases, Plan
 from ..simulator.checks import check_generated
 from ..simulator.run import Simulator
+from ..simulator.triggers import Observer
 from ..system import System
 from ..timing import UNIT_NS, PlanningWorkload
 
@@ -99,7 +100,8 @@ def calibrate(
     """
     known = known_calibrations(system)
     if key not in known:
-        known[key] = _count_events(system, _measure_unit(system, default()), dense)
+        unit_ns = _measure_unit(system, default())
+        known[key] = count_events(lambda plan, observers: _run(system, plan, **observers), unit_ns, dense)
     return known[key]
 
 
@@ -123,7 +125,13 @@ def _measure_unit(system: System, plan: Plan) -> int:
     return min(max(UNIT_NS, unit_ns), UNIT_MAX_NS)
 
 
-def _count_events(system: System, unit_ns: int, dense: Callable[[int, Calibration], Plan | None]) -> Calibration:
+def count_events(
+    run: Callable[[Plan, Mapping[str, Observer]], object],
+    unit_ns: int,
+    dense: Callable[[int, Calibration], Plan | None],
+    names: Sequence[str] = COUNTED,
+) -> Calibration:
+    """Return the calibration with the events of these names. `run` runs a plan from `dense` with the given observers."""
     counts: Counter[str] = Counter()
 
     def count(name: str, kind: str, _: tuple[Any, ...]) -> None:
@@ -132,7 +140,7 @@ def _count_events(system: System, unit_ns: int, dense: Callable[[int, Calibratio
     node_runs = 0
     plans = filter(None, (dense(seed, Calibration(unit_ns, counts)) for seed in SEEDS))
     for runs, plan in enumerate(islice(plans, RUNS_MAX), 1):
-        _run(system, plan, **{name: partial(count, name) for name in COUNTED})
+        run(plan, {name: partial(count, name) for name in names})
         node_runs += plan.nodes
         if runs >= max(RUNS_MIN, len(counts) // KINDS_PER_RUN):
             break
@@ -142,6 +150,10 @@ def _count_events(system: System, unit_ns: int, dense: Callable[[int, Calibratio
 def _run(system: System, plan: Plan, **observers: Any) -> None:
     """Run the fault phase of a plan."""
     check_generated(plan)
+    Simulator(system, events_max=EVENTS_MAX, observers=observers).run(replace(fault_phase(plan), fences="virtual"))
+
+
+def fault_phase(plan: Plan) -> Plan:
+    """Return the plan cut off at the heal."""
     heal_ns = max(1, plan.phases.heal_ns)
-    plan = replace(plan, phases=Phases(heal_ns, heal_ns, heal_ns, heal_ns), fences="virtual")
-    Simulator(system, events_max=EVENTS_MAX, observers=observers).run(plan)
+    return replace(plan, phases=Phases(heal_ns, heal_ns, heal_ns, heal_ns))

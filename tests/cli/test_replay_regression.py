@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from upheld.checkers.verdict import verdict_name
 from upheld.claims import nearby
 from upheld.claims.exhaustive import nearby as schedules
 from upheld.claims.fingerprints import CORPUS
@@ -366,6 +367,26 @@ def test_a_refuted_plan_before_shrinking_does_not_pass(upheld: Upheld, monkeypat
     edit("assert False", "pass", "node.py")  # the nodes still do not forward messages
     replayed = upheld("replay", "latest")
     assert (replayed.status, "This may be another bug" in replayed.out) == (1, True), replayed
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs a Maelstrom node in virtual time")
+def test_a_shrunk_plan_that_the_checker_rejects_does_not_pass(upheld: Upheld) -> None:
+    Path("node.py").write_text(BROADCAST)
+    node = f"{shlex.quote(sys.executable)} -S node.py"
+    assert upheld("maelstrom", "-w", "broadcast", "--bin", node, "--node-count", 2, "--time-limit", 1).status == 1
+    edit("assert False", "pass", "node.py")  # the nodes still do not forward messages
+    saved = read_plan(Path("runs/latest/plan.json"))
+    saved = replace(saved, program=replace(saved.program, home="."), expect=replace(saved.expect, setup={}))
+    add = replace(saved.operations[0], client=0, at_ns=0, action="broadcast", argument=1, node="n0")
+    read = replace(add, client=1, at_ns=3_000_000, action="read", argument=None, node="n1")
+    phases = Phases(0, 2_500_000, 2_500_000, 9_000_000)
+    checked = maelstrom.MaelstromWorld().run(replace(saved, operations=(add, read), phases=phases))
+    assert checked.anomaly
+
+    assert maelstrom.check_nearby_run(checked, saved, None)[1].anomaly.kind == checked.anomaly
+    edit('reply["messages"] = seen', 'reply["messages"] = [1]', "node.py")  # as if the element arrived in the end
+    assert verdict_name(maelstrom.check_nearby_run(checked, saved, None)[1]) == "upheld"
 
 
 FORGETFUL = """

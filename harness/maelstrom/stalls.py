@@ -1,0 +1,104 @@
+"""Finds out whether a cluster has stopped serving for good.
+
+Requests that go unserved at the end of a run prove nothing, because a fault may be active or an election under way. Such
+a run is repeated with a long calm period after it, in which new clients send requests to every node. The cluster has
+stalled if it serves none of them, or none of one action, in the second half of that period.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import takewhile
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...checkers.invariants.invariant import quote
+from ...checkers.maelstrom import category_of
+from ...checkers.verdict import Anomaly, Refuted, Verdict, undecided_on
+from ...histories.event import Kind, Operation
+from ...impl.node import SECOND
+from ..plan import Plan
+from ..shrinking.edits import extend_until
+from ..simulator.run import Run
+from .plans import Setup, plan_operation, read_settings
+
+ACCEPT_NAME: Final = "stall"
+
+PROBES_PER_NODE: Final = 24
+"""The number of requests that each node gets in the calm period."""
+
+
+def may_have_stalled(run: Run) -> bool:
+    """Return whether the run ends with unserved requests at every node that has clients."""
+    nodes = {each.node for each in run.plan.operations}.difference(run.plan.forsaken)
+    return any(_asked_nodes(unserved, run.plan) >= nodes for _, unserved in _last_unserved(run))
+
+
+def with_calm_period(setup: Setup, seed: int) -> Plan:
+    """Return the plan of a seed with the calm period before its final phase."""
+    plan, invocations = setup.draw(seed)
+    plan, calm_ns = setup.after_start(plan), 2 * setup.stall_ns
+    nodes = [node for node in plan.node_ids if node not in plan.forsaken]
+    first, count = 1 + max((each.client for each in plan.operations), default=0), PROBES_PER_NODE * len(nodes)
+    timeout_ns = max(plan.client_timeout_ns, setup.full_timeout_ns)
+    probes = []
+    for number in range(count):
+        at_ns = plan.phases.quiet_ns + number * calm_ns // count
+        probes.append(replace(plan_operation(first + number, at_ns, next(invocations), nodes), timeout_ns=timeout_ns))
+    longer = extend_until(plan, plan.phases.final_ns + calm_ns)
+    phases = longer.phases
+    return replace(
+        longer,
+        operations=(*longer.operations, *probes),
+        settings=plan.settings | {"stall_ns": setup.stall_ns, "availability": 0.0},  # the original run had enough
+        phases=replace(phases, quiet_ns=phases.quiet_ns + calm_ns, end_ns=phases.end_ns + timeout_ns),
+    )
+
+
+def find_stall(run: Run) -> Verdict | None:
+    """Return the verdict on a run with a calm period if its cluster has stalled, or else None."""
+    settings, phases = read_settings(run.plan), run.plan.phases
+    begin_ns, nodes = phases.quiet_ns - settings.stall_ns, set(run.plan.node_ids).difference(run.plan.forsaken)
+    if not settings.stall_ns or begin_ns - phases.heal_ns < settings.stall_ns:  # shrinking may have shortened it
+        return None
+    for category, unserved in _last_unserved(run):
+        first, late = unserved[0], [each for each in unserved if (each.invoked_ns or 0) >= begin_ns]
+        if first not in late and _asked_nodes(late, run.plan) >= nodes:
+            text = (
+                f"no {category} succeeded from {(first.invoked_ns or 0) / SECOND:.1f} s to the end at "
+                f"{run.ended_ns / SECOND:.1f} s, although the faults ended at {phases.heal_ns / SECOND:.1f} s and every "
+                "node that was up was asked"
+            )
+            if settings.needs_majority:
+                anomaly = Anomaly(
+                    "unavailable", (f"The cluster stopped serving: {text}.", f"  {quote(first)}"), (first,)
+                )
+                return Refuted(anomaly, checker="availability", operations=len(run.evidence.history.operations))
+            advice = f"pass --accept {ACCEPT_NAME} to allow this, or --availability majority to refute it"
+            reason = f"the cluster stopped serving: {text}; {advice}"
+            return undecided_on(run.evidence.history, reason, checker="availability")
+    return None
+
+
+def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:
+    """Yield the requests after the last that succeeded, if any: of all actions together, and then of each action."""
+    accepted = read_settings(run.plan).accept
+    if not {ACCEPT_NAME, "all"}.isdisjoint(accepted):
+        return
+    groups: dict[str, list[Operation]] = defaultdict(list)
+    for operation in run.evidence.history.operations:
+        may_be_answer = operation.action == "cas" and operation.outcome is Kind.FAIL
+        if operation.action not in accepted and not may_be_answer:
+            groups["request"].append(operation)
+            groups[category_of(operation)].append(operation)
+    for category, operations in groups.items():
+        if unserved := list(takewhile(lambda each: each.outcome is not Kind.OK, reversed(operations))):
+            yield category, unserved[::-1]
+
+
+def _asked_nodes(operations: Sequence[Operation], plan: Plan) -> set[str]:
+    """Return the nodes that received the requests. Another node may have answered."""
+    sessions = {each.session for each in operations}
+    return {each.node for each in plan.operations if each.client in sessions}

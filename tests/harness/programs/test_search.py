@@ -1,0 +1,139 @@
+"""The search for bugs in Maelstrom programs, stalls, slow starts, and what a verdict says that it did not explore."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
+from upheld.harness.maelstrom.search import Search, search_kinds
+from upheld.harness.maelstrom.systems import build_system
+from upheld.harness.maelstrom.workloads import WORKLOADS
+from upheld.harness.plan import Program, parse_plan, read_plan, write_plan
+from upheld.harness.simulator.checks import check_plan
+from upheld.harness.styles import ROTATION
+from upheld.harness.styles.calibration import Calibration
+from upheld.histories.errors import UsageError
+from upheld.impl.node import SECOND
+
+CALIBRATION = Calibration(SECOND, {"message:vote": 9, "send:vote": 12}, 3)
+STOPS = "if time.monotonic() - globals().setdefault('began', time.monotonic()) > 1: continue"
+
+
+def search(workload, **options):
+    program = Program(("node",), "preload", names=("n2", "a", "n1"), revision=1)
+    kinds = search_kinds(["storm"])
+    return Search(workload=workload, program=program, nodes=3, kinds=kinds, calibration=CALIBRATION, **options)
+
+
+@pytest.mark.sampled
+@pytest.mark.parametrize("workload", WORKLOADS)
+def test_plans_are_valid_in_every_style_and_can_be_drawn_again(workload):
+    setup = search(workload)
+    plans = [replace(setup.plan(seed), expect=setup.expectation(seed)) for seed in range(len(ROTATION))]
+    assert tuple(plan.style for plan in plans) == ROTATION
+    for plan in plans:
+        check_plan(plan, build_system(plan, prefers_cooperative=False)[0])
+        assert 10 * SECOND <= plan.phases.heal_ns <= 40 * SECOND
+        assert len({(each.client, each.node) for each in plan.operations}) == len(
+            {each.client for each in plan.operations}
+        )
+        assert replace(draw_original(parse_plan(write_plan(plan)), Search), expect=plan.expect) == plan
+
+
+def test_a_minority_crashes_for_good_only_if_a_majority_must_serve():
+    demanding = search("lin-kv", settings=MaelstromSettings(needs_majority=True))
+    assert {len(demanding.plan(seed).forsaken) for seed in range(9)} == {0, 1}
+    assert not any(search("lin-kv").plan(seed).forsaken for seed in range(9))
+
+
+def test_faults_are_kinds_or_profiles():
+    assert search_kinds(["kill", "partitions", "loss"]) == ("loss", "partition", "crash")
+    assert "clock-step" in set(search_kinds(["clocks"])) - set(search_kinds(["storm"]))
+    for name in ("torn", "join", "los"):
+        with pytest.raises(UsageError, match=name):
+            search_kinds([name])
+
+
+@pytest.mark.slow
+def test_a_search_finds_a_message_that_is_not_sent_again(maelstrom, program, replayed):
+    single = maelstrom("g-set", program("flood.py"))
+    assert single["verdict"] == "upheld"
+    assert any("--faults partition,loss,delay --runs 200" in note for note in single["notes"])
+    found = maelstrom("g-set", program("flood.py"), "--faults loss,partition --runs 30 --jobs 1 --shrink-starts 10")
+    assert (found["verdict"], found["repeats"], replayed(found)) == ("refuted", True, found["digest"])
+
+
+@pytest.mark.slow
+def test_a_search_measures_the_timeout_and_saves_one_run_of_a_correct_program(maelstrom, program):
+    options = "--faults partition,lossy --runs 11 --jobs 1 --availability total --rate 0"
+    result = maelstrom("g-set", f"{program('flood.py')} 0.7", options)
+    assert (result["verdict"], result["runs"], result["undecided_runs"]) == ("upheld", 11, 0)
+    path = Path(result["plan"])
+    assert read_plan(path).expect.setup["calibration"]["unit_ns"] == pytest.approx(0.7 * SECOND, rel=0.01)
+    assert list(path.parents[1].glob("*/plan.json")) == [path]
+    untried = {each["name"] for each in result["coverage"]["entries"] if each["reason"] == "not tried"}
+    assert "kill" in untried
+    assert untried.isdisjoint({"partition", "loss", "delay"})
+
+
+@pytest.mark.slow
+def test_network_faults_spare_the_services(maelstrom, program):
+    result = maelstrom("unique-ids", f"{program('node.py')} unique-ids", "--faults loss,duplication --runs 2 --jobs 1")
+    assert (result["verdict"], result["fired"]) == ("upheld", {})
+
+
+@pytest.mark.slow
+def test_an_action_that_succeeds_in_no_run_is_undecided(maelstrom, script):
+    refuses_cas = "reply.update({'read': {'value': None}}.get(body['type'], {'type': 'error', 'code': 10}))"
+    result = maelstrom("lin-kv", script(refuses_cas), "--faults partition --runs 2 --jobs 1 --accept write")
+    assert (result["verdict"], result["reason"].startswith("no cas ever succeeded")) == ("undecided", True)
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        pytest.param("", "undecided", id="by default"),
+        pytest.param("--nemesis partition", "undecided", id="faults until the end", marks=pytest.mark.slow),
+        pytest.param("--faults partition --runs 1", "undecided", id="in a search", marks=pytest.mark.slow),
+        pytest.param("--accept stall", "upheld", id="accepted"),
+        pytest.param("--availability majority", "refuted", id="a majority must serve", marks=pytest.mark.slow),
+    ],
+)
+def test_a_cluster_that_stops_serving(options, expected, maelstrom, script, replayed):
+    result = maelstrom("unique-ids", script(f"reply['id'] = message['id']\n        {STOPS}"), options)
+    assert result["verdict"] == expected
+    assert ("stopped serving" in str(result)) == (expected != "upheld")
+    assert replayed(result) == result["digest"]
+
+
+def test_a_cluster_that_serves_again_has_not_stalled(maelstrom, script):
+    pauses = STOPS.replace("if", "if 12 >")
+    result = maelstrom("unique-ids", script(f"reply['id'] = message['id']\n        {pauses}"))
+    assert result["verdict"] == "upheld"
+    assert read_plan(Path(result["plan"])).phases.quiet_ns == 3 * SECOND
+
+
+@pytest.mark.parametrize(("seconds", "status"), [(9.5, 0), (10.5, 2)])
+@pytest.mark.parametrize("options", ["", pytest.param("--faults partition --runs 2", marks=pytest.mark.slow)])
+def test_clients_wait_ten_seconds_for_init(seconds, status, options, upheld, script):
+    command = script(f"pass\n    else: time.sleep({seconds})")
+    usual = f"-w echo --node-count 2 --time-limit 2 --client-timeout 1 --jobs 1 {options}"
+    assert upheld("maelstrom", "--bin", command, *usual.split()).status == status
+
+
+@pytest.mark.parametrize(
+    ("line", "options", "expected"),
+    [
+        pytest.param("pass", "", [], id="one thread"),
+        pytest.param("import threading; threading.Thread().start()", "", ["races"], id="threads that have ended"),
+        pytest.param("pass", "--nemesis kill", ["unsynced-files"], id="kill"),
+    ],
+)
+def test_a_verdict_names_what_was_not_explored(line, options, expected, maelstrom, script):
+    result = maelstrom("echo", script(line), options)
+    assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", expected)
+    assert any("--time real" in note for note in result["notes"]) == ("races" in expected)
+    assert any("not synced" in note for note in result["notes"]) == ("unsynced-files" in expected)
