@@ -52,7 +52,7 @@ def main() -> int:
         table: [entry for entry in entries if entry["protocol"] in (options.protocols or [entry["protocol"]])]
         for table, entries in tomllib.loads((SPECS / "counts.toml").read_text()).items()
     }
-    print(f"{'protocol':<18}{'bounds':<52}{'states':>9}{'depth':>7}{'CPU s':>8}{'TLC s':>8}{'ratio':>7}")
+    print(f"{'protocol':<21}{'bounds':<52}{'states':>9}{'depth':>7}{'CPU s':>8}{'TLC s':>8}{'ratio':>7}")
     counts = [entry for entry in expected["counts"] if options.long or not entry.get("long")]
     wrong = [entry for entry in counts if not is_counted(entry, with_tlc=options.tlc)]
     wrong += [entry for entry in expected["unfair"] if not is_missed(entry, with_tlc=options.tlc)]
@@ -64,7 +64,7 @@ def is_counted(entry: Mapping[str, Any], *, with_tlc: bool) -> bool:
     rules = rules_of(specification(entry["protocol"]).build(bounds=entry["bounds"]))
     ours = count_states(rules)
     bounds = " ".join(f"{name}={bound}" for name, bound in entry["bounds"].items())
-    line = f"{entry['protocol']:<18}{bounds:<52}{ours.states:>9,}{ours.depth:>7}{ours.seconds:>8.2f}"
+    line = f"{entry['protocol']:<21}{bounds:<52}{ours.states:>9,}{ours.depth:>7}{ours.seconds:>8.2f}"
     found = [ours]
     if with_tlc:
         output, seconds = tlc(entry["protocol"], configuration(rules, entry["bounds"]))

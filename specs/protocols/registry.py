@@ -23,6 +23,10 @@ PROTOCOL_MODULES: Final[Mapping[str, str]] = {
     "quorum-register": "quorum_register",
     "causal-broadcast": "causal_broadcast",
     "add-wins-set": "add_wins_set",
+    "consistent-register": "consistent_register",
+    "available-register": "available_register",
+    "last-writer-wins": "last_writer_wins",
+    "shard-move": "shard_move",
 }
 """The module of each built-in protocol."""
 
