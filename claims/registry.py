@@ -36,6 +36,7 @@ BUILT_IN: Final = (
     f"{HOME}.consensus.multipaxos",
     f"{HOME}.replication.catalog",
     f"{HOME}.replication.profiles",
+    f"{HOME}.replication.quorum",
     f"{HOME}.sharding.orders",
     f"{HOME}.sharding.cache",
     f"{HOME}.sharding.transactions",

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from ..checkers.traces.mapping import TraceMapping
+from ..checkers.traces.mapping import TraceMapping, get_from_evidence
 from ..checkers.traces.note_events import notes
 from ..checkers.traces.reached import Arrival, StatesReached, find_arrivals, states_reached
 from ..checkers.traces.refines import mappings_of, reading
@@ -63,11 +63,15 @@ def _mapping_of(claim: Claim) -> TraceMapping | None:
 def _states(origin: str, name: str, evidence: Evidence) -> list[Arrival]:
     """Return the specification states of a run, using the trace mapping of a claim. Works in any process.
 
-    Positions are converted to note indices, because a trace has no header line.
+    Positions are converted to note indices, because a trace has no header line. A mapping's own log has no notes.
     """
     mapping = _mapping_of(claim_at(origin, name))
     assert mapping is not None, f"{name} had a trace mapping when it was first loaded"
     subject = f"the trace mapping of {name} (seed {evidence.history.header.seed})"
-    with blaming(subject, MAPPING_ADVICE), reading(notes(evidence.trace)) as events:
+    from_evidence = get_from_evidence(mapping)
+    with (
+        blaming(subject, MAPPING_ADVICE),
+        reading(from_evidence(evidence) if from_evidence else notes(evidence.trace)) as events,
+    ):
         arrivals = find_arrivals(mapping, events)
-    return [each._replace(place=each.place - 1 if each.place else None) for each in arrivals]
+    return [each._replace(place=each.place - 1 if each.place and not from_evidence else None) for each in arrivals]

@@ -18,6 +18,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain
 from typing import Any, Protocol, TypeAlias
 
+from ...histories.evidence import Evidence
 from ...specs.protocols.rules import SpecStep
 from ...specs.renamed import MAPPING_OLD_NAMES, member_name
 from .errors import blaming_mapping, located_error
@@ -27,8 +28,8 @@ from .provenance import find_failure
 
 __all__ = [
     "Event", "Interpretation", "LogMap", "TraceMapping", "TraceMappingOptions", "for_first_event", "get_expected_fields",
-    "get_for_events", "get_read", "get_run_of", "get_time", "get_unlogged_steps", "get_vector_clock", "is_independent",
-    "missing_members", "open_log", "open_logs",
+    "get_for_events", "get_from_evidence", "get_read", "get_run_of", "get_time", "get_unlogged_steps", "get_vector_clock",
+    "is_independent", "missing_members", "open_log", "open_logs",
 ]  # fmt: skip
 
 Interpretation: TypeAlias = SpecStep | Sequence[SpecStep]
@@ -47,6 +48,8 @@ class TraceMapping(Protocol):
           event.
         - `read(events)` preprocesses one log. Messages number the events that it yields. To find their lines, it is
           called again on parts of the log; if that gives other events, a message says "at or before line N".
+        - `from_evidence(evidence)` yields the log of a simulated run in place of its notes, so that it can include the
+          clients' operations in `evidence.history`. Only `Refines` calls it, and not under `exhaust`.
         - `run_of(event)` assigns an event to a run, if the log interleaves several, such as one per transaction.
         - `starting(event)` returns the mapping for a log with this first event, which may describe the configuration.
         - `for_events(events)` returns the mapping for a log with these events, if later lines are needed to interpret
@@ -115,6 +118,10 @@ class TraceMappingOptions(Protocol):
         """Return the mapping for a whole log, if later events are needed to interpret earlier ones."""
         ...
 
+    def from_evidence(self, evidence: Evidence, /) -> Iterable[Event]:
+        """Return the log of a simulated run, if its notes alone do not show the protocol's steps."""
+        ...
+
     def read(self, events: Iterable[Event], /) -> Iterable[Event]:
         """Preprocess a log, for example to merge or skip lines."""
         ...
@@ -166,6 +173,10 @@ def is_independent(mapping: TraceMapping) -> bool:
 
 def get_run_of(mapping: TraceMapping) -> Callable[[Event], Any] | None:
     return getattr(mapping, "run_of", None)
+
+
+def get_from_evidence(mapping: TraceMapping) -> Callable[[Evidence], Iterable[Event]] | None:
+    return getattr(mapping, "from_evidence", None)
 
 
 def get_read(mapping: TraceMapping) -> Callable[[Iterable[Event]], Iterable[Event]] | None:

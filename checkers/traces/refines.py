@@ -11,8 +11,8 @@ from ...histories.errors import UsageError, occasion_of, set_occasion
 from ...histories.evidence import Evidence
 from ...histories.trace import Note, Trace
 from ..verdict import AllOf, Refuted, RunChecker, Verdict, with_keyword_advice
-from .lines import Event, format_event
-from .mapping import TraceMapping, get_run_of, open_log
+from .lines import Event, as_lines, format_event
+from .mapping import TraceMapping, get_from_evidence, get_run_of, open_log
 from .note_events import HEADER, note_event, note_lines
 from .runs import Settings, check_logs
 from .validate import Validator, validate
@@ -50,7 +50,8 @@ class Refines:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Validate the trace. If the mapping has `run_of`, validate each of its runs separately."""
         with reading():
-            events = note_lines(evidence.trace)
+            from_evidence = get_from_evidence(self.mapping)
+            events = as_lines(from_evidence(evidence), "run") if from_evidence else note_lines(evidence.trace)
             if get_run_of(self.mapping) is not None:
                 return _with_accept_advice(check_logs(self.mapping, {"trace": events}, Settings(accept=self.accept)))
             validator = validate(*open_log(self.mapping, events))

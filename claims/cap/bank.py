@@ -10,6 +10,7 @@ from ...checkers.convergence.reconvergence import Reconverges
 from ...checkers.invariants import Bank
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.progress import Progress
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Verdict, on_history
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -22,8 +23,10 @@ from ...impl.cap.bank import as_meant, as_written
 from ...impl.cap.bank.mutants import MUTANTS
 from ...impl.cap.bank.reference import BankClient, ReplicatedBank
 from ...impl.node import SECOND, Invocation, Rng
+from ...specs.maps.partitioned_register import ExperimentHistory
 from ...specs.model import Call
 from ...specs.objects.bank import Bank as BankModel
+from ...specs.protocols.consistent_register import ConsistentRegister
 from ..availability import UnavailableWithoutQuorum
 from ..claim import Claim, Trials
 from ..clients import Refusals
@@ -99,6 +102,7 @@ SYSTEM: Final = System(
         model=BANK,
     ),
 )
+EXPERIMENT_MAP: Final = ExperimentHistory(ConsistentRegister, (Map(INITIAL_BALANCES), Map({"a": 9, "b": 11, "c": 10})))
 
 
 def is_valid(operation: Operation) -> bool:
@@ -212,5 +216,13 @@ CLAIMS: Final = (
         antecedent=coordinator_failures,
         bound=BOUND,
         must_kill=("never-unlocks",),
+    ),
+    _claim(
+        id="bank.refines",
+        statement="Refinement: during a partition, the bank behaves like the specification of a consistent register.",
+        source="Gilbert and Lynch, Brewer's conjecture; not stated in the guide",
+        by=trials(Refines(EXPERIMENT_MAP), workload="experiment", faults="partition"),
+        variants=("reference",),
+        must_kill=("commits-without-quorum", "reads-any-replica"),
     ),
 )

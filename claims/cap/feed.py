@@ -16,6 +16,7 @@ from ...checkers.grouping import group_by
 from ...checkers.invariants.sets import SetFull
 from ...checkers.runs.delays import delays_of
 from ...checkers.runs.timeline import Timeline, is_during
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, conclude
 from ...harness.plan import Fault, Plan, PlannedOperation
 from ...harness.randomness import SeededRng, stream
@@ -31,7 +32,9 @@ from ...impl.cap.feed.client import FeedClient
 from ...impl.cap.feed.mutants import MUTANTS
 from ...impl.cap.feed.reference import FeedNode
 from ...impl.node import MS, Invocation, Rng
+from ...specs.maps.partitioned_register import ExperimentHistory
 from ...specs.objects import AppendList
+from ...specs.protocols.available_register import AvailableRegister
 from ..claim import Claim, Trials
 from ..clients import refute
 from ..combinators import with_further_check
@@ -333,4 +336,14 @@ CLAIMS: Final = (
         variants=("reference",),
     ),
     recovery_claim("feed", "cap", trials, must_kill=("stops-posting",)),
+    _claim(
+        id="feed.refines",
+        statement="Refinement: during a partition, the feed behaves like the specification of an available register.",
+        source="Gilbert and Lynch, Brewer's conjecture; not stated in the guide",
+        by=trials(
+            Refines(ExperimentHistory(AvailableRegister, ((), ("hello",)))), workload="experiment", faults="partition"
+        ),
+        variants=("reference",),
+        must_kill=("waits-for-majority",),
+    ),
 )

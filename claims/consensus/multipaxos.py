@@ -61,6 +61,7 @@ CLAIMS: Final = (
         source=f"{PAXOS_MADE_SIMPLE}, 2.2 and 3",
         by=Trials(Refines(MULTI_PAXOS), system="multipaxos", workload="key-value", faults="storm"),
         variants=("reference",),
+        must_kill=("accepts-below-promise",),
     ),
     _SHARED["linearizable"].in_chapter("consensus", antecedent=leader_changes, features=(SNAPSHOTS,)),
     _SHARED["durable"].in_chapter("consensus"),

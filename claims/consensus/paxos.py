@@ -12,6 +12,7 @@ from ...checkers.consensus.paxos import ballot_of
 from ...checkers.consensus.under_faults import DecidesWithDuelingProposers
 from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation
 from ...harness.system import Experiment, Stage, System, Variant
@@ -22,6 +23,7 @@ from ...impl.consensus.paxos.client import PaxosClient
 from ...impl.consensus.paxos.mutants import MUTANTS
 from ...impl.consensus.paxos.reference import Paxos
 from ...impl.node import MS, SECOND, Invocation, Rng
+from ...specs.maps.paxos import MAP as PAXOS
 from ...specs.objects import OneValue
 from ..claim import Claim, Trials
 from ..conformance.acceptors import GUIDE, PAXOS_MADE_SIMPLE, REFERENCE_BUDGET, acceptor_claims
@@ -151,5 +153,13 @@ CLAIMS: Final = (
             faults="calm",
             settings={"back_off": False, "retransmit_ns": 20 * MS, "retry_ns": 100 * SECOND},
         ),
+    ),
+    _claim(
+        id="paxos.refines",
+        statement="Refinement: the trace is a behavior of the Paxos specification.",
+        source=f"{PAXOS_MADE_SIMPLE}, 2.2",
+        by=trials(Refines(PAXOS)),
+        antecedent=competing_proposers,
+        must_kill=("accepts-below-promise",),
     ),
 )

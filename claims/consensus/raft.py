@@ -121,6 +121,7 @@ CLAIMS: Final = (
         by=trials(Refines(RAFT_LOG)),
         antecedent=elections,
         variants=("reference",),
+        must_kill=("votes-twice",),
     ),
     _of_both("raft.leader_append_only", "leader-truncates"),
     _of_both("raft.log_matching", "no-consistency-check", "restores-conflicting-entries"),

@@ -204,5 +204,6 @@ CLAIMS: Final = (
         by=trials(Refines(CAUSAL_BROADCAST)),
         antecedent=dependent_messages,
         variants=("reference",),
+        must_kill=("shows-on-arrival",),
     ),
 )

@@ -16,6 +16,7 @@ from ...checkers.crdt.maps import EachKey
 from ...checkers.crdt.registers import LastWriterWins, MultiValue
 from ...checkers.crdt.sets import AddWins, ObservedRemove, TwoPhaseSet
 from ...checkers.runs.progress import Progress
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import all_of, on_trace
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
@@ -29,6 +30,7 @@ from ...impl.convergence.crdts.lattices import DataType
 from ...impl.convergence.crdts.mutants import MUTANTS
 from ...impl.convergence.crdts.reference import Replica
 from ...impl.node import MS, Invocation, Rng
+from ...specs.maps.add_wins_set import MAP as ADD_WINS_SET
 from ...specs.objects.register import Register
 from ..claim import Claim, Trials
 from ..clients import check_home_node
@@ -257,4 +259,18 @@ def claims_about(type_name: str, crdt: CrdtDescription) -> Iterator[Claim]:
     )
 
 
-CLAIMS: Final = tuple(claim for name, crdt in TYPES.items() for claim in claims_about(name, crdt))
+CLAIMS: Final = (
+    *(claim for name, crdt in TYPES.items() for claim in claims_about(name, crdt)),
+    Claim(
+        id="crdt.or-set.refines",
+        chapter="convergence",
+        statement="Refinement: the tags of each element of the OR-set are a behavior of the add-wins set specification.",
+        source=f"{CRDT_PAPER}, 3.3.5",
+        by=Trials(
+            Refines(ADD_WINS_SET), system="crdts", workload="rounds", faults="storm", settings={"type": "or-set"}
+        ),
+        antecedent=concurrent_updates,
+        variants=("reference",),
+        must_kill=("remove-forgets-observed", "merge-replaces"),
+    ),
+)

@@ -23,6 +23,7 @@ from ...impl.replication.catalog.client import READS, CatalogClient
 from ...impl.replication.catalog.messages import NOT_FOUND
 from ...impl.replication.catalog.mutants import MUTANTS
 from ...impl.replication.catalog.reference import Catalog
+from ...specs.maps.primary_backup import MAP as PRIMARY_BACKUP
 from ...specs.maps.raft_log import MAP as RAFT_LOG
 from ..cited_operations import asked_node
 from ..claim import Claim, Trials
@@ -293,6 +294,16 @@ CLAIMS: Final = (
         source="Ongaro, Consensus: Bridging Theory and Practice, 3 and 5; not stated in the guide",
         by=trials(Refines(RAFT_LOG)),
         variants=("reference",),
+        must_kill=("unordered-apply",),
+    ),
+    _claim(
+        id="catalog.refines_primary_backup",
+        statement="Refinement: the catalog's successive primaries behave like the primary-backup specification.",
+        source="Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup Approach; not stated in the guide",
+        by=trials(Refines(PRIMARY_BACKUP)),
+        antecedent=leader_changes,
+        variants=("reference",),
+        must_kill=("promotes-behind",),
     ),
     _claim(
         id="catalog.failover_promotes",

@@ -13,6 +13,7 @@ from ...checkers.convergence.registers import NewestWins
 from ...checkers.crdt.laws import merge_is_a_join
 from ...checkers.runs.load_balance import BalancedUpdates
 from ...checkers.runs.notes import anomaly_from_notes
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import (
     Refuted,
     RunChecker,
@@ -36,6 +37,7 @@ from ...impl.replication.profiles.messages import Profile
 from ...impl.replication.profiles.mutants import MUTANTS
 from ...impl.replication.profiles.reference import ProfileNode
 from ...impl.replication.profiles.resolvers import RESOLVERS
+from ...specs.maps.last_writer_wins import MAP as LAST_WRITER_WINS
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
 from ..clients import refute
@@ -292,5 +294,14 @@ CLAIMS: Final = (
         statement="Clock skew can make an older write win over a newer one.",
         source=f"{GUIDE}: 'user1.LastModified.After(user2.LastModified)'; not stated in the guide",
         by=SKEW_TRIALS,
+    ),
+    _claim(
+        id="profiles.refines",
+        statement="Refinement: the timestamps of each profile are a behavior of the last-writer-wins specification.",
+        source="Johnson and Thomas, The Maintenance of Duplicate Databases; not stated in the guide",
+        by=trials(Refines(LAST_WRITER_WINS)),
+        antecedent=unseen_writes,
+        variants=("reference",),
+        must_kill=("merge-keeps-first",),
     ),
 )

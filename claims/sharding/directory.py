@@ -7,6 +7,7 @@ from functools import partial
 from typing import Final
 
 from ...checkers.runs.timeline import Timeline, is_during
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Upheld, Verdict
 from ...harness.plan import PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
@@ -17,6 +18,7 @@ from ...impl.sharding.directory import conforming
 from ...impl.sharding.directory.client import DirectoryClient
 from ...impl.sharding.directory.mutants import MUTANTS
 from ...impl.sharding.directory.reference import DirectoryNode
+from ...specs.maps.shard_move import MAP as SHARD_MOVE
 from ...specs.objects import KeyValue
 from ..claim import Claim, Trials
 from ..conformance.implementation import Implementation
@@ -136,5 +138,13 @@ CLAIMS: Final = (
     ),
     recovery_claim(
         "directory", "sharding", partial(trials, faults="storm"), counts=is_not_move, must_kill=("hands-over-once",)
+    ),
+    _claim(
+        id="directory.refines",
+        statement="Refinement: the moves, writes and reads of each key are a behavior of the shard move specification.",
+        source=GUIDE,
+        by=trials(Refines(SHARD_MOVE), faults="storm"),
+        antecedent=migrations,
+        must_kill=("moves-without-fence",),
     ),
 )

@@ -10,6 +10,7 @@ from typing import Any, Final
 from ...checkers.convergence.elements import DuplicateFree
 from ...checkers.invariants import GrowOnly, RangeQueries, Set
 from ...checkers.runs.load_balance import BalancedRequests
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict, all_of, on_history
 from ...harness.plan import Phases, Plan, PlannedOperation
 from ...harness.simulator.run import run_plan
@@ -22,6 +23,7 @@ from ...impl.sharding.orders.as_written import OrderShard, OrderShardingSystem
 from ...impl.sharding.orders.client import OrderClient
 from ...impl.sharding.orders.mutants import MUTANTS
 from ...impl.sharding.orders.reference import OrderNode
+from ...specs.maps.shard_move import MAP as SHARD_MOVE
 from ...specs.objects import GrowOnlyMap
 from ..claim import Claim, Examination, Trials
 from ..clients import Refusals
@@ -227,4 +229,13 @@ CLAIMS: Final = (
         must_kill=("no-sync",),
     ),
     recovery_claim("orders", "sharding", trials, counts=is_not_move, must_kill=("hands-over-once",)),
+    _claim(
+        id="orders.refines",
+        statement="Refinement: the moves, writes and reads of each user are a behavior of the shard move specification.",
+        source=f"{GUIDE}; not stated in the guide",
+        by=trials(Refines(SHARD_MOVE)),
+        antecedent=migrations,
+        variants=("reference",),
+        must_kill=("moves-without-fence", "caches-reads"),
+    ),
 )

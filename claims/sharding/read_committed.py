@@ -6,9 +6,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from ...checkers.traces.refines import Refines
 from ...harness.system import Variant
 from ...impl.sharding.transactions.isolation_mutants import READ_COMMITTED_MUTANTS
 from ...impl.sharding.transactions.read_committed import BufferingClient, ReadCommittedNode
+from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ..claim import Claim, Trials
 from ..conformance.transactions.claims import isolation_claims
 from . import transactions
@@ -70,5 +72,12 @@ CLAIMS: Final = (
         statement="Read committed allows write skew: each of two transactions overwrites a key that the other read.",
         source=f"{BERENSON}, A5B",
         by=trials(NO_WRITE_SKEW),
+    ),
+    _claim(
+        id="txn.rc.refines",
+        statement="Refinement: the trace of each commit is a behavior of the two-phase commit specification.",
+        source="Gray and Lamport, Consensus on Transaction Commit, 3",
+        by=trials(Refines(TWO_PHASE)),
+        must_kill=("aborts-while-prepared",),
     ),
 )

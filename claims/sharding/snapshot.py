@@ -7,11 +7,13 @@ from functools import partial
 from typing import Final
 
 from ...checkers.assess import Consistent
+from ...checkers.traces.refines import Refines
 from ...checkers.verdict import on_history
 from ...harness.system import Variant
 from ...impl.node import MS
 from ...impl.sharding.transactions.isolation_mutants import SNAPSHOT_MUTANTS
 from ...impl.sharding.transactions.snapshot import SnapshotClient, SnapshotNode
+from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ..claim import Claim, Trials
 from ..conformance.transactions.claims import Isolated, isolation_claims
 from ..parameters import USUAL_FAULTS
@@ -99,5 +101,12 @@ CLAIMS: Final = (
         "session has already completed.",
         source=DAUDJEE,
         by=trials(NO_STALE_SNAPSHOT, blames=frozenset({"clock-offset"})),
+    ),
+    _claim(
+        id="txn.si.refines",
+        statement="Refinement: the trace of each commit is a behavior of the two-phase commit specification.",
+        source="Gray and Lamport, Consensus on Transaction Commit, 3",
+        by=trials(Refines(TWO_PHASE)),
+        must_kill=("decision-not-persisted",),
     ),
 )

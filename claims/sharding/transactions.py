@@ -159,6 +159,7 @@ CLAIMS: Final = (
         source="Gray and Lamport, Consensus on Transaction Commit, 3",
         by=trials(Refines(TWO_PHASE)),
         antecedent=crashes_while_in_doubt,
+        must_kill=("ignores-one-vote",),
     ),
     _claim(
         id="txn.blocking",

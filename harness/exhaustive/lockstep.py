@@ -17,7 +17,15 @@ from traceback import walk_stack
 from typing import Any, Final, TypeAlias
 
 from ...checkers.traces.errors import blaming_mapping
-from ...checkers.traces.mapping import Event, TraceMapping, for_first_event, get_for_events, get_read, get_run_of
+from ...checkers.traces.mapping import (
+    Event,
+    TraceMapping,
+    for_first_event,
+    get_for_events,
+    get_from_evidence,
+    get_read,
+    get_run_of,
+)
 from ...checkers.traces.note_events import header_event, note_event
 from ...checkers.traces.refines import reading, require_header_step
 from ...checkers.traces.validate import Validator, new_validator
@@ -36,7 +44,8 @@ Numbers: TypeAlias = tuple[int, ...]
 def is_incremental(mapping: TraceMapping) -> bool:
     """Return whether a trace mapping reads notes one at a time. One that needs the whole trace cannot be used here."""
     read = get_read(mapping)
-    return get_for_events(mapping) is None and (read is None or inspect.isgeneratorfunction(read))
+    needs_whole_run = get_for_events(mapping) is not None or get_from_evidence(mapping) is not None
+    return not needs_whole_run and (read is None or inspect.isgeneratorfunction(read))
 
 
 class LockStep:

@@ -5,6 +5,16 @@ from typing import Final
 
 MAPPING_MODULES: Final[Mapping[str, str]] = {
     name: f"{__name__}.{name.replace('-', '_')}"
-    for name in ("etcd-raft", "raft-log", "raft-elections", "multi-paxos", "two-phase", "chat")
+    for name in (
+        "etcd-raft",
+        "raft-log",
+        "raft-elections",
+        "paxos",
+        "multi-paxos",
+        "primary-backup",
+        "last-writer-wins",
+        "two-phase",
+        "chat",
+    )
 }
 """The module that exports each built-in mapping as `MAP`, by short name."""

@@ -54,6 +54,11 @@ class AddWinsSet:
     def initial(self) -> State:
         return State(replicas=(Replica(),) * len(self.replicas))
 
+    def outline(self, state: State) -> object:
+        """Return which replicas have the element, have tombstones, and have seen every update."""
+        kinds = {(bool(each.present), bool(each.removed), each.seen == state.messages) for each in state.replicas}
+        return tuple(sorted(kinds))
+
     @action("replicas")
     def add(self, state: State, number: int) -> State | None:
         """A client adds the element."""

@@ -71,6 +71,10 @@ class Paxos:
     def initial(self) -> State:
         return State(promised=(0,) * len(self.acceptors), votes=(NEVER,) * len(self.acceptors))
 
+    def outline(self, state: State) -> object:
+        """Return the numbers of different promises and values among the acceptors, and whether a value is chosen."""
+        return len(set(state.promised)), len({value for _, value in state.votes}), bool(self.chosen(state))
+
     @action("ballots")
     def prepare(self, state: State, ballot: int) -> State | None:
         """Phase 1a."""
@@ -115,11 +119,15 @@ class Paxos:
     def may_accept(self, state: State, acceptor: int, proposal: Propose) -> bool:
         return proposal.ballot >= state.promised[acceptor]
 
+    def chosen(self, state: State) -> set[str]:
+        """Return the values that a quorum has accepted in one ballot."""
+        votes = [(each.ballot, each.value) for each in state.messages if type(each) is Accepted]
+        return {vote[1] for vote in votes if votes.count(vote) >= self.quorum}
+
     @invariant
     def one_value_is_chosen(self, state: State) -> bool:
         """At most one value is chosen, that is, accepted by a quorum in one ballot."""
-        votes = [(each.ballot, each.value) for each in state.messages if type(each) is Accepted]
-        return len({vote[1] for vote in votes if votes.count(vote) >= self.quorum}) <= 1
+        return len(self.chosen(state)) <= 1
 
 
 class ForgetsPromises(Paxos):

@@ -47,6 +47,11 @@ class PrimaryBackup:
     def initial(self) -> State:
         return State(logs=((),) * len(self.replicas), up=frozenset(self.replicas))
 
+    def outline(self, state: State) -> object:
+        """Return whether there is a backup, whether the logs differ, and whether a write is unacknowledged."""
+        logs = {state.logs[replica] for replica in state.up}
+        return len(state.up) > 1, len(logs) > 1, len(state.answered) < state.writes
+
     @action("writes")
     def write(self, state: State, number: int) -> State | None:
         """The primary appends the next write and sends its log to the backups."""

@@ -48,6 +48,11 @@ class QuorumRegister:
     def initial(self) -> State:
         return State(copies=(0,) * len(self.replicas), readers=(Reader(),) * len(self.readers))
 
+    def outline(self, state: State) -> object:
+        """Return whether the last write is in progress and on a quorum, and the phases of the active readers."""
+        phases = {(each.phase, each.value == state.writes) for each in state.readers if each.phase != "idle"}
+        return state.is_writing, self.is_on_quorum(state, state.writes), tuple(sorted(phases))
+
     def is_quorum(self, replicas: Sequence[int] | frozenset[int]) -> bool:
         return 2 * len(replicas) > len(self.replicas)
 

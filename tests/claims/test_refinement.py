@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 
 import pytest
 
-from upheld.checkers.verdict import verdict_name
+from upheld.checkers.traces.refines import mappings_of, steps_taken
+from upheld.checkers.verdict import Verdict, is_vacuous, verdict_name
+from upheld.claims.claim import Claim, Trials
 from upheld.claims.groups import CORPUS, run_groups
+from upheld.claims.registry import open_registry
 from upheld.claims.stored_kills import kills_of
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import read_plan
+from upheld.histories.files import write_trace
+from upheld.specs.protocols import rules_of
 
 RUNS = 200
 
@@ -49,17 +55,50 @@ PLANTED = [
 ]
 
 
-def verdicts(system: str, seeds: Iterable[int], *mutants: str) -> Iterator[str]:
-    registry = registry_of([system])
-    (group,) = run_groups([registry.claim(CLAIMS[system])], registry, Options(mutants=mutants))
-    return (verdict_name(group.properties[0].checker(group.run(group.plan(seed)).evidence)) for seed in seeds)
+REGISTRY = open_registry()
+REFINEMENTS = {
+    claim.id: claim
+    for claim in REGISTRY.claims.values()
+    if isinstance(claim.by, Trials) and mappings_of(claim.by.checker)
+}
+
+UNUSED = {"feed.refines": {"refuse"}, "catalog.refines": {"change"}}
+"""The actions that no run takes. An available register never refuses, and the catalog's members are fixed."""
 
 
-@pytest.mark.parametrize("system", CLAIMS)
+def verdicts(claim: Claim, seeds: Iterable[int], *mutants: str) -> Iterator[Verdict]:
+    (group,) = run_groups([claim], REGISTRY, Options(mutants=mutants))
+    return (group.properties[0].checker(group.run(group.plan(seed)).evidence) for seed in seeds)
+
+
+@pytest.mark.parametrize("claim", REFINEMENTS)
 @pytest.mark.parametrize("runs", [3, pytest.param(RUNS, marks=pytest.mark.long)])
 @pytest.mark.sampled
-def test_no_run_of_a_reference_is_rejected(system: str, runs: int) -> None:
-    assert list(verdicts(system, range(runs))) == ["upheld"] * runs
+def test_no_run_of_a_reference_is_rejected(claim: str, runs: int) -> None:
+    names = [verdict_name(each) for each in verdicts(REFINEMENTS[claim], range(runs)) if not is_vacuous(each)]
+    assert set(names) == {"upheld"}
+    assert len(names) >= 0.99 * runs
+
+
+@pytest.mark.parametrize("claim", REFINEMENTS)
+@pytest.mark.slow
+def test_every_action_of_the_specification_is_taken_or_listed(claim: str) -> None:
+    (mapping,) = mappings_of(REFINEMENTS[claim].by.checker)
+    missing = {action.name for action in rules_of(mapping.protocol).actions}
+    unused = UNUSED.get(claim, set())
+    for verdict in verdicts(REFINEMENTS[claim], range(RUNS)):
+        missing -= steps_taken(verdict).keys()
+        if missing <= unused:
+            break
+    assert missing == unused
+
+
+@pytest.mark.parametrize("claim", REFINEMENTS)
+@pytest.mark.sampled
+def test_a_refinement_claim_refutes_its_mutants(claim: str) -> None:
+    assert REFINEMENTS[claim].must_kill
+    for mutant in REFINEMENTS[claim].must_kill:
+        assert "refuted" in map(verdict_name, verdicts(REFINEMENTS[claim], range(RUNS), mutant)), mutant
 
 
 @pytest.mark.parametrize(("system", "mutant"), PLANTED)
@@ -67,7 +106,8 @@ def test_no_run_of_a_reference_is_rejected(system: str, runs: int) -> None:
 def test_a_planted_bug_is_rejected_in_the_run_that_the_matrix_names(system: str, mutant: str) -> None:
     took = kills_of(system)[mutant][CLAIMS[system]]
     assert took <= RUNS
-    assert list(verdicts(system, [took - 1], *mutant.split("+"))) == ["refuted"]
+    (verdict,) = verdicts(REFINEMENTS[CLAIMS[system]], [took - 1], *mutant.split("+"))
+    assert verdict_name(verdict) == "refuted"
 
 
 @pytest.mark.parametrize("mutant", sorted(RARE))
@@ -76,3 +116,19 @@ def test_a_rare_planted_bug_is_rejected_in_its_corpus_plan(mutant: str) -> None:
     plan, registry = read_plan(path), registry_of(["raft-kv"])
     (group,) = run_groups([registry.claim("raft.refines")], registry, Options(mutants=plan.mutants))
     assert verdict_name(group.properties[0].checker(group.run(plan).evidence)) == "refuted"
+
+
+@pytest.mark.parametrize(
+    ("claim", "name"),
+    [
+        ("paxos.refines", "paxos"),
+        ("profiles.refines", "last-writer-wins"),
+        ("catalog.refines_primary_backup", "primary-backup"),
+    ],
+)
+@pytest.mark.slow
+def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld, tmp_path: Path) -> None:
+    for mutants, status in (((), 0), (REFINEMENTS[claim].must_kill[:1], 1)):
+        (group,) = run_groups([REFINEMENTS[claim]], REGISTRY, Options(mutants=mutants))
+        write_trace(group.run(group.plan(0)).evidence.trace, tmp_path / "trace.jsonl")
+        assert upheld("spec", "trace", str(tmp_path / "trace.jsonl"), "--map", name).status == status

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from ...node import NodeId, Outbox, Outcome, Reply, Value
+from . import mutants
 from .messages import Decided, Prepare, Step
 from .participant import updated
 from .read_committed import ReadCommittedNode
@@ -43,6 +44,10 @@ class KeepsAbortedLocks(ReadCommittedNode):
             super().on_decided(message, out)
 
 
+class AbortsWhilePrepared(mutants.AbortsWhilePrepared, ReadCommittedNode):
+    """A participant aborts on a timeout after it has voted yes."""
+
+
 class LastCommitterWins(SnapshotNode):
     """A participant lets a transaction overwrite a version that is newer than its snapshot."""
 
@@ -64,6 +69,10 @@ class CommitsBelowReads(SnapshotNode):
         return False
 
 
+class DecisionNotPersisted(mutants.DecisionNotPersisted, SnapshotNode):
+    """The coordinator announces a commit without persisting it."""
+
+
 class SnapshotPerRead(SnapshotClient):
     """The client takes a new snapshot for each read."""
 
@@ -80,5 +89,12 @@ class ForgetsSession(SnapshotClient):
         return await super().transact(coordinator, steps)
 
 
-READ_COMMITTED_MUTANTS = (ReadsUncommitted, TakesNoWriteLocks, MissesOwnWrites, KeepsAbortedLocks)
-SNAPSHOT_MUTANTS = (LastCommitterWins, ReadsPastLocks, CommitsBelowReads, SnapshotPerRead, ForgetsSession)
+READ_COMMITTED_MUTANTS = (ReadsUncommitted, TakesNoWriteLocks, MissesOwnWrites, KeepsAbortedLocks, AbortsWhilePrepared)
+SNAPSHOT_MUTANTS = (
+    LastCommitterWins,
+    ReadsPastLocks,
+    CommitsBelowReads,
+    SnapshotPerRead,
+    ForgetsSession,
+    DecisionNotPersisted,
+)
