@@ -27,6 +27,9 @@ DRAWN_MAX: Final = 40
 LISTED_MAX: Final = 5
 """The most initial states that are listed."""
 
+DESCRIBED_MAX: Final = 10
+"""The most mutants of a built-in protocol that are all described. Otherwise only the one given with `--mutant` is."""
+
 
 def protocol_row(specification: Specification) -> dict[str, Any]:
     """Return the JSON summary of a protocol."""
@@ -63,12 +66,14 @@ class ProtocolDescription:
         bounds: The bounds in effect.
         rules: The rules for these bounds.
         states: The lines of the state graph, from `draw_states`.
+        mutant: The name of the mutant that the rules are of, or "".
     """
 
     specification: Specification
     bounds: Mapping[str, int]
     rules: Rules
     states: Sequence[str]
+    mutant: str = ""
 
     def to_json(self) -> dict[str, Any]:
         rules = self.rules
@@ -113,24 +118,27 @@ class ProtocolDescription:
                 if fields["final_states"] is None
                 else [(getattr(self.rules.is_final, "__name__", ""), fields["final_states"])],
             ),
-            ("Starting states", [(name, counted(len(steps), "step")) for name, steps in fields["starts"].items()]),
+            ("Mutants", self._mutant_rows()),
         ):
             if rows:
                 yield Text(f"\n{heading}", style="bold")
                 yield indented([f"{name}: {what}" if what else name for name, what in rows])
-        yield from self._mutant_lines()
         yield Text("\nStates", style="bold")
+        if fields["starts"]:
+            yield indented([f"Starting states for --start: {', '.join(fields['starts'])}"])
         yield from (Text(f"    {escape(line)}", no_wrap=True, overflow="ellipsis") for line in self.states)
 
-    def _mutant_lines(self) -> Iterator[RenderableType]:
-        """Yield the description of each mutant, and the recorded search that refutes it."""
-        refutations = refutations_of(self.specification)
-        if self.specification.broken:
-            yield Text("\nMutants", style="bold")
-        for name, mutant in self.specification.broken.items():
-            yield indented([f"{name}: {summary_line(mutant)}".removesuffix(": ")])
-            if name in refutations:
-                yield indented(_format_refutation(self.specification, name, refutations[name]), "dim")
+    def _mutant_rows(self) -> list[tuple[str, str]]:
+        """Return the descriptions of the mutants, and their names by the recorded search that refutes them."""
+        mutants, refutations = self.specification.broken, refutations_of(self.specification)
+        names_by_search: dict[str, list[str]] = {}
+        for name, found in refutations.items():
+            names_by_search.setdefault(_format_search(found), []).append(name)
+        is_short = len(refutations) <= DESCRIBED_MAX
+        return [
+            *((name, summary_line(each)) for name, each in mutants.items() if is_short or name == self.mutant),
+            *((f"refuted with {search}", ", ".join(names)) for search, names in names_by_search.items()),
+        ]
 
     def _initial_lines(self) -> list[str]:
         """Return the first few initial states, if there are several."""
@@ -152,16 +160,14 @@ def draw_states(rules: Rules) -> list[str]:
     return [head, "An arrow lists further successors.", *nx.generate_network_text(graph, sources=list(states.initial))]
 
 
-def _format_refutation(specification: Specification, mutant: str, found: Refutation) -> list[str]:
-    """Return the command that refutes a mutant, and the results for the mutant and the original."""
-    command = f"upheld spec explore {specification.name} --mutant {mutant} --bounds {format_bounds(found.bounds)}"
-    command += f" --start {found.start}" if found.start else ""
-    command += " --refinement" if found.invariant == REFINES else ""
+def _format_search(found: Refutation) -> str:
+    """Format the options of `spec explore` that refute a mutant, and what they show about the original."""
+    options = f"--bounds {format_bounds(found.bounds)}"
+    options += f" --start {found.start}" if found.start else ""
+    options += " --refinement" if found.invariant == REFINES else ""
     if found.states is None:
-        original = "only a scripted start reaches this, and the original has too many states to check there"
-    else:
-        original = f"the original is upheld in {counted(found.states, 'state')}"
-    return [f"  {command}", f"  refuted in {counted(found.steps, 'step')}; {original}"]
+        return f"{options} (scripted; original not checked)"
+    return f"{options} (original upheld in {counted(found.states, 'state')})"
 
 
 def _format_fairness(fairness: str) -> str:

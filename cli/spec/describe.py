@@ -38,7 +38,7 @@ def show(
         overrides = parse_bounds(bounds or [])
         rules = rules_of(specification.build(mutant, overrides))
         description = ProtocolDescription(
-            specification, {**specification.bounds, **overrides}, rules, draw_states(rules)
+            specification, {**specification.bounds, **overrides}, rules, draw_states(rules), mutant
         )
         output.show(lambda: description)
     output.emit_json(description.to_json())

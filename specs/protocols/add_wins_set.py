@@ -105,6 +105,16 @@ class AddWinsSet:
             if isinstance(update, Add)
         )
 
+    @invariant
+    def removes_take_effect(self, state: State) -> bool:
+        """A replica that has seen a remove has none of the tags that it observed."""
+        return all(
+            update.tags.isdisjoint(replica.present)
+            for replica in state.replicas
+            for update in replica.seen
+            if isinstance(update, Remove)
+        )
+
 
 class ForgetsRemoved(AddWinsSet):
     """A replica keeps no tombstones, so a late add restores a removed element."""
@@ -122,9 +132,21 @@ class RemovesUnseen(AddWinsSet):
         return replace(after, present=frozenset()) if isinstance(update, Remove) else after
 
 
+class IgnoresRemoves(AddWinsSet):
+    """A remove deletes no tag."""
+
+    def updated_replica(self, replica: Replica, update: Update) -> Replica:
+        after = super().updated_replica(replica, update)
+        return replace(replica, seen=after.seen) if isinstance(update, Remove) else after
+
+
 SPEC: Final = Specification(
     name="add-wins-set",
     protocol=AddWinsSet,
-    broken={"forgets-removed": ForgetsRemoved, "removes-unseen": RemovesUnseen},
+    broken={
+        "forgets-removed": ForgetsRemoved,
+        "removes-unseen": RemovesUnseen,
+        "ignores-removes": IgnoresRemoves,
+    },
     minimums={"replicas": 1, "adds": 1},
 )

@@ -110,9 +110,20 @@ class AsTheyCome(CausalBroadcast):
         return True
 
 
+class SkipsMessages(CausalBroadcast):
+    """A process does not wait for the sender's earlier messages."""
+
+    def may_deliver(self, clock: Clock, message: Message) -> bool:
+        return super().may_deliver(put(clock, message.sender, message.clock[message.sender] - 1), message)
+
+
 SPEC: Final = Specification(
     name="causal-broadcast",
     protocol=CausalBroadcast,
-    broken={"in-order-of-senders": InOrderOfSenders, "as-they-come": AsTheyCome},
+    broken={
+        "in-order-of-senders": InOrderOfSenders,
+        "as-they-come": AsTheyCome,
+        "skips-messages": SkipsMessages,
+    },
     minimums={"processes": 1, "messages": 1},
 )

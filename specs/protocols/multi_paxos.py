@@ -9,8 +9,10 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any, Final, TypeAlias
 
+from .mutations import without
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
+from .steps import SpecStep, step
 
 Ballot: TypeAlias = tuple[Any, ...]
 """A ballot number, optionally with a proposer's ID. `()` is lower than every ballot."""
@@ -62,21 +64,31 @@ class PaxosLog:
     @action("nodes", "ballots")
     def promise(self, state: State, node: int, ballot: Ballot) -> State | None:
         """Phase 1: a node promises to ignore lower ballots."""
-        if ballot <= state.promised[node]:
+        if not self.may_promise(state, node, ballot):
             return None
         return replace(state, promised=put(state.promised, node, ballot), promises=state.promises | {(node, ballot)})
+
+    def may_promise(self, state: State, node: int, ballot: Ballot) -> bool:
+        return ballot > state.promised[node]
 
     @action("slots", "ballots", "commands")
     def propose(self, state: State, number: int, ballot: Ballot, command: Hashable) -> State | None:
         """Phase 2a: a proposer proposes a command, once per slot and ballot."""
         slot = state.slots[number - 1]
         votes = [slot.last_vote(node, ballot) for node in self.nodes if (node, ballot) in state.promises]
-        if ballot in dict(slot.proposals):
+        if not self.is_first(slot, ballot):
             return None
-        if not any(self.is_safe(slot, latest, command) for latest in sorted(votes)[self.quorum - 1 :]):
+        if not any(self.is_safe(slot, latest, command) for latest in self.latest_votes(votes)):
             return None
         slot = Slot(slot.proposals | {(ballot, command)}, slot.votes)
         return replace(state, slots=put(state.slots, number - 1, slot))
+
+    def is_first(self, slot: Slot, ballot: Ballot) -> bool:
+        return ballot not in dict(slot.proposals)
+
+    def latest_votes(self, votes: list[Ballot]) -> list[Ballot]:
+        """Return the votes that are the latest in some quorum."""
+        return sorted(votes)[self.quorum - 1 :]
 
     def is_safe(self, slot: Slot, latest: Ballot, command: Hashable) -> bool:
         """Return whether the latest vote in a quorum of promises, if there is one, was for `command`."""
@@ -86,10 +98,13 @@ class PaxosLog:
     def accept(self, state: State, node: int, number: int, ballot: Ballot) -> State | None:
         """Phase 2b: a node votes for a proposal, unless it has promised a higher ballot."""
         slot = state.slots[number - 1]
-        if ballot < state.promised[node] or ballot not in dict(slot.proposals):
+        if not self.may_accept(state, node, ballot) or ballot not in dict(slot.proposals):
             return None
         slot = Slot(slot.proposals, slot.votes | {(node, ballot)})
         return replace(state, promised=put(state.promised, node, ballot), slots=put(state.slots, number - 1, slot))
+
+    def may_accept(self, state: State, node: int, ballot: Ballot) -> bool:
+        return ballot >= state.promised[node]
 
     @action("slots", "commands")
     def decide(self, state: State, number: int, command: Hashable) -> State | None:
@@ -139,9 +154,49 @@ class DecidesUnasked(PaxosLog):
         return command in dict(slot.proposals).values()
 
 
+class AsksTooFew(PaxosLog):
+    """A proposer needs only one promise."""
+
+    def latest_votes(self, votes: list[Ballot]) -> list[Ballot]:
+        return votes
+
+
+class AdoptsAnyVote(PaxosLog):
+    """A proposer adopts any reported vote instead of the latest."""
+
+    def latest_votes(self, votes: list[Ballot]) -> list[Ballot]:
+        return [*super().latest_votes(votes), *(vote for vote in votes if vote and len(votes) >= self.quorum)]
+
+
+class CountsAcrossBallots(PaxosLog):
+    """A learner adds up the votes of different ballots."""
+
+    def is_chosen(self, slot: Slot, command: Hashable) -> bool:
+        return len({node for node, ballot in slot.votes if (ballot, command) in slot.proposals}) >= self.quorum
+
+
+def _single_vote(number: int, command: str, voter: int, other: int) -> list[SpecStep]:
+    """Return the steps of a ballot that two nodes promise, and in which only `voter` votes."""
+    ballot = (number,)
+    promises = [step("promise", node, ballot) for node in (voter, other)]
+    return [*promises, step("propose", 1, ballot, command), step("accept", voter, 1, ballot)]
+
+
+_RIVAL_VOTES: Final = (*_single_vote(1, "c1", 0, 1), *_single_vote(2, "c2", 1, 2))
+
 SPEC: Final = Specification(
     name="multi-paxos",
     protocol=PaxosLog,
-    broken={"proposes-anything": ProposesAnything, "decides-unasked": DecidesUnasked},
+    broken={
+        "proposes-anything": ProposesAnything,
+        "decides-unasked": DecidesUnasked,
+        "asks-too-few": AsksTooFew,
+        "adopts-any-vote": AdoptsAnyVote,
+        "counts-across-ballots": CountsAcrossBallots,
+        "promises-old-ballots": without(PaxosLog, "may_promise", "A node promises a lower ballot than before."),
+        "proposes-twice": without(PaxosLog, "is_first", "A proposer proposes two commands in one slot and ballot."),
+        "forgets-promises": without(PaxosLog, "may_accept", "A node votes in any ballot, regardless of its promises."),
+    },
+    starts={"two-ballots": _RIVAL_VOTES, "three-ballots": (*_RIVAL_VOTES, *_single_vote(3, "c1", 2, 0))},
     minimums={"nodes": 1, "ballots": 1, "slots": 1},
 )

@@ -43,6 +43,16 @@ def not_durable(protocol: type[Any], field: str) -> type[Any]:
     return _override(protocol, "restart", restart, f"A node loses its `{field}` when it restarts.")
 
 
+def without_new_term(protocol: type[Any]) -> type[Any]:
+    """Return the mutant of a Raft protocol in which the action `time_out` raises only a term of 0."""
+
+    def time_out(self: Any, state: Any, number: int) -> Any:
+        node = replace(state.nodes[number], term=max(state.nodes[number].term - 1, 0))
+        return protocol.time_out(self, replace(state, nodes=put(state.nodes, number, node)), number)
+
+    return _override(protocol, "time_out", time_out, "A node becomes a candidate in its current term.")
+
+
 def _override(protocol: type[Any], name: str, method: Callable[..., Any], description: str) -> type[Any]:
     original = getattr(protocol, name, None)
     if not callable(original):

@@ -9,8 +9,10 @@ from __future__ import annotations
 from itertools import combinations
 from typing import Final, TypeAlias
 
+from .mutations import without, without_update
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
+from .steps import SpecStep, step
 
 Vote: TypeAlias = tuple[int, str | None]
 """A ballot and a value."""
@@ -85,27 +87,37 @@ class Paxos:
     @action("acceptors", "ballots")
     def promise(self, state: State, acceptor: int, ballot: int) -> State | None:
         """Phase 1b."""
-        if ballot <= state.promised[acceptor] or Prepare(ballot) not in state.messages:
+        if not self.may_promise(state, acceptor, ballot) or Prepare(ballot) not in state.messages:
             return None
         reply = Promise(acceptor, ballot, state.votes[acceptor])
         return replace(state, promised=put(state.promised, acceptor, ballot), messages=state.messages | {reply})
 
+    def may_promise(self, state: State, acceptor: int, ballot: int) -> bool:
+        return ballot > state.promised[acceptor]
+
     @action("proposals")
     def propose(self, state: State, proposal: Propose) -> State | None:
         """Phase 2a."""
-        if not state.messages.isdisjoint(self.rivals[proposal]) or not self.is_safe(state, proposal):
+        if not self.is_first(state, proposal) or not self.is_safe(state, proposal):
             return None
         return replace(state, messages=state.messages | {proposal})
+
+    def is_first(self, state: State, proposal: Propose) -> bool:
+        return state.messages.isdisjoint(self.rivals[proposal])
 
     def is_safe(self, state: State, proposal: Propose) -> bool:
         """Return whether a quorum has promised and its latest vote, if there is one, was for this value."""
         votes = [each.vote for each in state.messages if type(each) is Promise and each.ballot == proposal.ballot]
-        return any(max(quorum)[1] in {None, proposal.value} for quorum in combinations(votes, self.quorum))
+        return any(value in {None, proposal.value} for _, value in self.latest_votes(votes))
+
+    def latest_votes(self, votes: list[Vote]) -> list[Vote]:
+        """Return the latest vote of each quorum."""
+        return [max(quorum) for quorum in combinations(votes, self.quorum)]
 
     @action("acceptors", "proposals")
     def accept(self, state: State, acceptor: int, proposal: Propose) -> State | None:
         """Phase 2b."""
-        if proposal not in state.messages or not self.may_accept(state, acceptor, proposal):
+        if not self.is_proposed(state, proposal) or not self.may_accept(state, acceptor, proposal):
             return None
         ballot, value = proposal.ballot, proposal.value
         if state.votes[acceptor] == (ballot, value):
@@ -115,6 +127,9 @@ class Paxos:
             votes=put(state.votes, acceptor, (ballot, value)),
             messages=state.messages | {Accepted(acceptor, ballot, value)},
         )
+
+    def is_proposed(self, state: State, proposal: Propose) -> bool:
+        return proposal in state.messages
 
     def may_accept(self, state: State, acceptor: int, proposal: Propose) -> bool:
         return proposal.ballot >= state.promised[acceptor]
@@ -145,9 +160,40 @@ class IgnoresVotes(Paxos):
         return len(promises) >= self.quorum
 
 
+class AsksTooFew(Paxos):
+    """A proposer needs only one promise."""
+
+    def latest_votes(self, votes: list[Vote]) -> list[Vote]:
+        return votes
+
+
+class AdoptsAnyVote(Paxos):
+    """A proposer adopts any reported vote instead of the latest."""
+
+    def latest_votes(self, votes: list[Vote]) -> list[Vote]:
+        return [*super().latest_votes(votes), *(vote for vote in votes if vote != NEVER and len(votes) >= self.quorum)]
+
+
+def _propose(ballot: int, value: str) -> list[SpecStep]:
+    """Return the steps in which acceptors 0 and 1 promise a ballot, and its proposer proposes `value`."""
+    promises = [step("promise", acceptor, ballot) for acceptor in (0, 1)]
+    return [step("prepare", ballot), *promises, step("propose", Propose(ballot, value))]
+
+
 SPEC: Final = Specification(
     name="paxos",
     protocol=Paxos,
-    broken={"forgets-promises": ForgetsPromises, "ignores-votes": IgnoresVotes},
+    broken={
+        "forgets-promises": ForgetsPromises,
+        "ignores-votes": IgnoresVotes,
+        "asks-too-few": AsksTooFew,
+        "adopts-any-vote": AdoptsAnyVote,
+        "promises-old-ballots": without(Paxos, "may_promise", "An acceptor promises a lower ballot than before."),
+        "proposes-twice": without(Paxos, "is_first", "A proposer proposes two values in one ballot."),
+        "accepts-unproposed": without(Paxos, "is_proposed", "An acceptor votes for a value that was not proposed."),
+        "forgets-votes": without_update(Paxos, "accept", "votes", "An acceptor does not record its vote."),
+        "accepts-without-promise": without_update(Paxos, "accept", "promised", "A vote does not raise the promise."),
+    },
+    starts={"two-proposals": (*_propose(1, "v1"), *_propose(2, "v2"))},
     minimums={"acceptors": 1, "values": 1, "ballots": 1},
 )

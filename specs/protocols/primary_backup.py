@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
+from .mutations import without, without_update
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
 
@@ -67,19 +68,24 @@ class PrimaryBackup:
         """A backup adopts the primary's log, unless it already has it."""
         if replica not in state.up or replica == message.primary or not self.is_from_primary(state, message):
             return None
-        log = state.logs[replica]
-        logs = state.logs if log[: len(message.log)] == message.log else put(state.logs, replica, message.log)
+        logs = put(state.logs, replica, message.log) if self.lacks(state.logs[replica], message) else state.logs
         return replace(state, logs=logs, messages=state.messages | {Copied(replica, message)})
 
     def is_from_primary(self, state: State, message: Copy) -> bool:
         return message.primary == min(state.up)
 
+    def lacks(self, log: Log, message: Copy) -> bool:
+        return log[: len(message.log)] != message.log
+
     @action(Copy)
     def answer(self, state: State, message: Copy) -> State | None:
         """The primary acknowledges a write to the client."""
-        if message.primary != min(state.up) or not self.is_safe(state, message):
+        if not self.may_answer(state, message.primary) or not self.is_safe(state, message):
             return None
         return replace(state, answered=state.answered | {message.log[-1]})
+
+    def may_answer(self, state: State, replica: int) -> bool:
+        return replica == min(state.up)
 
     def is_safe(self, state: State, message: Copy) -> bool:
         return all(Copied(backup, message) in state.messages for backup in state.up - {message.primary})
@@ -109,9 +115,23 @@ class HearsTheDead(PrimaryBackup):
         return True
 
 
+class WaitsForOneBackup(PrimaryBackup):
+    """The primary acknowledges a write once any backup has it."""
+
+    def is_safe(self, state: State, message: Copy) -> bool:
+        return any(Copied(backup, message) in state.messages for backup in state.up)
+
+
 SPEC: Final = Specification(
     name="primary-backup",
     protocol=PrimaryBackup,
-    broken={"answers-early": AnswersEarly, "hears-the-dead": HearsTheDead},
+    broken={
+        "answers-early": AnswersEarly,
+        "hears-the-dead": HearsTheDead,
+        "waits-for-one-backup": WaitsForOneBackup,
+        "adopts-old-copies": without(PrimaryBackup, "lacks", "A late message shortens a backup's log."),
+        "answers-after-failover": without(PrimaryBackup, "may_answer", "A former primary acknowledges a write."),
+        "forgets-writes": without_update(PrimaryBackup, "write", "logs", "The primary does not store a write."),
+    },
     minimums={"replicas": 1},
 )

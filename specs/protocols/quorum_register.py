@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, Literal
 
+from .mutations import without
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
 
@@ -71,16 +72,22 @@ class QuorumRegister:
     @action("replicas", Store)
     def store(self, state: State, replica: int, message: Store) -> State | None:
         """A replica stores a value that is later than its own."""
-        if message.value <= state.copies[replica]:
+        if not self.is_later(message.value, state.copies[replica]):
             return None
         return replace(state, copies=put(state.copies, replica, message.value))
+
+    def is_later(self, value: int, copy: int) -> bool:
+        return value > copy
 
     @action()
     def end_write(self, state: State) -> State | None:
         """The write completes once a quorum has the value."""
-        if not state.is_writing or not self.is_on_quorum(state, state.writes):
+        if not state.is_writing or not self.is_written(state):
             return None
         return replace(state, is_writing=False, known=max(state.known, state.writes))
+
+    def is_written(self, state: State) -> bool:
+        return self.is_on_quorum(state, state.writes)
 
     @action("readers")
     def begin_read(self, state: State, number: int) -> State | None:
@@ -95,27 +102,36 @@ class QuorumRegister:
         reader = state.readers[number]
         if reader.phase != "asking" or replica in reader.heard:
             return None
-        value = max(reader.value, state.copies[replica])
+        value = state.copies[replica] if self.prefers(reader, state.copies[replica]) else reader.value
         reader = replace(reader, heard=reader.heard | {replica}, value=value)
         return replace(state, readers=put(state.readers, number, reader))
+
+    def prefers(self, reader: Reader, value: int) -> bool:
+        return value > reader.value
 
     @action("readers")
     def write_back(self, state: State, number: int) -> State | None:
         """A reader with replies from a quorum sends the latest value to all replicas."""
         reader = state.readers[number]
-        if reader.phase != "asking" or not self.is_quorum(reader.heard):
+        if reader.phase != "asking" or not self.has_replies(reader):
             return None
         readers = put(state.readers, number, replace(reader, phase="storing"))
         return replace(state, readers=readers, messages=state.messages | {Store(reader.value)})
+
+    def has_replies(self, reader: Reader) -> bool:
+        return self.is_quorum(reader.heard)
 
     @action("readers")
     def end_read(self, state: State, number: int) -> State | None:
         """The read completes once a quorum has its value."""
         reader = state.readers[number]
-        if reader.phase != "storing" or not self.may_return(state, reader.value):
+        if not self.is_storing(reader) or not self.may_return(state, reader.value):
             return None
         readers = put(state.readers, number, replace(reader, phase="done"))
         return replace(state, readers=readers, known=max(state.known, reader.value))
+
+    def is_storing(self, reader: Reader) -> bool:
+        return reader.phase == "storing"
 
     def may_return(self, state: State, value: int) -> bool:
         """Return whether every later read will see the value."""
@@ -144,6 +160,14 @@ class AsksTooFew(QuorumRegister):
 SPEC: Final = Specification(
     name="quorum-register",
     protocol=QuorumRegister,
-    broken={"answers-early": AnswersEarly, "asks-too-few": AsksTooFew},
+    broken={
+        "answers-early": AnswersEarly,
+        "asks-too-few": AsksTooFew,
+        "stores-old-values": without(QuorumRegister, "is_later", "A replica overwrites a later value."),
+        "ends-write-early": without(QuorumRegister, "is_written", "A write completes before a quorum has it."),
+        "keeps-last-reply": without(QuorumRegister, "prefers", "A reader takes the last reply, not the latest value."),
+        "reads-too-few": without(QuorumRegister, "has_replies", "A reader does not wait for a quorum of replies."),
+        "answers-unasked": without(QuorumRegister, "is_storing", "A reader returns while it still collects replies."),
+    },
     minimums={"replicas": 1},
 )

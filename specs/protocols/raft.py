@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from .mutations import not_durable, without, without_new_term, without_update
 from .protocol import action, invariant, put, replace
 from .raft_election import ElectionSafety, Vote
 from .raft_state import Append, Appended, Log, Node, RequestVote, State
 from .specification import Specification
+from .steps import SpecStep, step
 
 
 class Raft(ElectionSafety):
@@ -41,11 +43,17 @@ class Raft(ElectionSafety):
     def vote(self, state: State, number: int, request: RequestVote) -> State | None:
         """A node votes for the first candidate of a term whose log is up to date."""
         voter, reply = in_term(state.nodes[number], request.term), set[Vote]()
-        if number == request.candidate or request.term < voter.term:
+        if not self.is_from_another(number, request) or request.term < voter.term:
             return None
-        if voter.voted_for in {None, request.candidate} and self.may_lead(request.log, voter.log):
+        if self.is_free_for(voter, request.candidate) and self.may_lead(request.log, voter.log):
             voter, reply = replace(voter, voted_for=request.candidate), {Vote(request.term, number, request.candidate)}
         return State(put(state.nodes, number, voter), state.messages | reply)
+
+    def is_from_another(self, number: int, request: RequestVote) -> bool:
+        return number != request.candidate
+
+    def is_free_for(self, node: Node, candidate: int) -> bool:
+        return node.voted_for in {None, candidate}
 
     def may_lead(self, log: Log, voter_log: Log) -> bool:
         """Return whether `log` is at least as up-to-date as the voter's (section 5.4.1)."""
@@ -56,29 +64,41 @@ class Raft(ElectionSafety):
         """A candidate with a majority of votes, including its own, becomes leader."""
         node = state.nodes[number]
         votes = sum(Vote(node.term, voter, number) in state.messages for voter in self.nodes)
-        if node.role != "candidate" or 2 * (votes + 1) <= len(self.nodes):
+        if node.role != "candidate" or not self.is_elected(votes + 1):
             return None
         return replace(state, nodes=put(state.nodes, number, replace(node, role="leader")))
+
+    def is_elected(self, votes: int) -> bool:
+        return 2 * votes > len(self.nodes)
 
     @action("nodes")
     def propose(self, state: State, number: int) -> State | None:
         """A leader appends a client's command and sends its log to all nodes."""
         node = state.nodes[number]
-        if node.role != "leader":
+        if not self.may_propose(node):
             return None
         message = Append(node.term, (*node.log, node.term))
         nodes = put(state.nodes, number, replace(node, log=message.log))
         return State(nodes, state.messages | {message, Appended(number, message)})
 
+    def may_propose(self, node: Node) -> bool:
+        return node.role == "leader"
+
     @action("nodes", Append)
     def append(self, state: State, number: int, message: Append) -> State | None:
         """A node adopts its leader's log, unless it already has it."""
         node = in_term(state.nodes[number], message.term)
-        if node.role == "leader" or message.term < node.term:
+        if node.role == "leader" or not self.is_current(node, message):
             return None
-        log = node.log if node.log[: len(message.log)] == message.log else message.log
+        log = message.log if self.lacks(node, message) else node.log
         nodes = put(state.nodes, number, replace(node, role="follower", log=log))
         return State(nodes, state.messages | {Appended(number, message)})
+
+    def is_current(self, node: Node, message: Append) -> bool:
+        return message.term >= node.term
+
+    def lacks(self, node: Node, message: Append) -> bool:
+        return node.log[: len(message.log)] != message.log
 
     @action("nodes")
     def restart(self, state: State, number: int) -> State:
@@ -120,9 +140,61 @@ class LogNotOnDisk(Raft):
         return replace(state, nodes=put(state.nodes, number, Node(node.term, node.voted_for)))
 
 
+class IgnoresLastTerm(Raft):
+    """A voter compares only the lengths of the logs."""
+
+    def may_lead(self, log: Log, voter_log: Log) -> bool:
+        return len(log) >= len(voter_log)
+
+
+class IgnoresLogLength(Raft):
+    """A voter compares only the terms of the last entries."""
+
+    def may_lead(self, log: Log, voter_log: Log) -> bool:
+        return log[-1:] >= voter_log[-1:]
+
+
+class VotesInOldTerms(Raft):
+    """A node returns to the earlier term of a request, and votes again."""
+
+    def vote(self, state: State, number: int, request: RequestVote) -> State | None:
+        node = state.nodes[number]
+        voter = Node(request.term, None, node.log) if request.term < node.term else node
+        return super().vote(replace(state, nodes=put(state.nodes, number, voter)), number, request)
+
+
+def _lead_and_propose(leader: int, term: int) -> list[SpecStep]:
+    """Return the steps in which a node with an empty log is elected by node 1, and appends an entry."""
+    election = [*[step("time_out", leader)] * term, step("vote", 1, RequestVote(term, leader, ()))]
+    return [*election, step("lead", leader), step("propose", leader)]
+
+
 SPEC: Final = Specification(
     name="raft",
     protocol=Raft,
-    broken={"ignores-logs": IgnoresLogs, "log-not-on-disk": LogNotOnDisk},
+    broken={
+        "ignores-logs": IgnoresLogs,
+        "log-not-on-disk": LogNotOnDisk,
+        "ignores-last-term": IgnoresLastTerm,
+        "ignores-log-length": IgnoresLogLength,
+        "votes-in-old-terms": VotesInOldTerms,
+        "votes-for-all": without(Raft, "is_free_for", "A node votes for every candidate of a term."),
+        "forgets-own-vote": without_update(Raft, "time_out", "voted_for", "A candidate can also vote for another."),
+        "forgets-vote": without_update(Raft, "vote", "voted_for", "A node does not record its vote."),
+        "stays-leader": without_update(Raft, "vote", "role", "A leader stays leader in a later term."),
+        "leads-unelected": without(Raft, "is_elected", "A candidate does not wait for a majority of votes."),
+        "proposes-unelected": without(Raft, "may_propose", "A node that is not the leader sends entries."),
+        "follows-old-leaders": without(Raft, "is_current", "A node accepts entries from an earlier term's leader."),
+        "deletes-what-agrees": without(Raft, "lacks", "A late message shortens a follower's log."),
+        "acknowledges-unstored": without_update(Raft, "append", "log", "A node acknowledges entries that it drops."),
+        "counts-itself-twice": without(Raft, "is_from_another", "A candidate also grants its own request."),
+        "stands-in-same-term": without_new_term(Raft),
+        "term-not-on-disk": not_durable(Raft, "term"),
+        "vote-not-on-disk": not_durable(Raft, "voted_for"),
+    },
+    starts={
+        "rival-entries": (*_lead_and_propose(0, 1), *_lead_and_propose(2, 2)),
+        "first-entry": _lead_and_propose(0, 1),
+    },
     minimums={"nodes": 1, "terms": 1},
 )

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Final, Literal
 
+from .mutations import not_durable, without, without_new_term, without_update
 from .protocol import Immutable, action, invariant, put, replace
 from .specification import Specification
 
@@ -72,9 +73,11 @@ class Election(ElectionSafety):
         """A node times out, becomes a candidate in the next term and votes for itself."""
         if state.nodes[node].role == "leader":
             return None
-        term = state.nodes[node].term + 1
-        candidate = Node(term, node, "candidate", frozenset({node}))
-        return State(put(state.nodes, node, candidate), state.messages | {RequestVote(term, node)})
+        candidate = self.as_candidate(state.nodes[node], node)
+        return State(put(state.nodes, node, candidate), state.messages | {RequestVote(candidate.term, node)})
+
+    def as_candidate(self, node: Node, number: int) -> Node:
+        return Node(node.term + 1, number, "candidate", frozenset({number}))
 
     @action("nodes", RequestVote)
     def vote(self, state: State, node: int, request: RequestVote) -> State | None:
@@ -107,9 +110,12 @@ class Election(ElectionSafety):
     def lead(self, state: State, node: int) -> State | None:
         """A candidate with a majority of votes becomes leader."""
         candidate = state.nodes[node]
-        if candidate.role != "candidate" or 2 * len(candidate.votes) <= len(self.nodes):
+        if candidate.role != "candidate" or not self.is_elected(candidate):
             return None
         return replace(state, nodes=put(state.nodes, node, replace(candidate, role="leader")))
+
+    def is_elected(self, candidate: Node) -> bool:
+        return 2 * len(candidate.votes) > len(self.nodes)
 
     @action("nodes")
     def restart(self, state: State, node: int) -> State:
@@ -134,9 +140,42 @@ class CountsOldVotes(Election):
         return True
 
 
+class KeepsOldVotes(Election):
+    """A candidate that times out keeps the votes that it has received."""
+
+    def as_candidate(self, node: Node, number: int) -> Node:
+        return replace(super().as_candidate(node, number), votes=node.votes | {number})
+
+
+class VotesForAll(Election):
+    """A node votes for every candidate of a term."""
+
+    def may_vote(self, voter: Node, request: RequestVote) -> bool:
+        return request.term >= voter.term
+
+
+class VotesInOldTerms(Election):
+    """A node grants requests of earlier terms."""
+
+    def may_vote(self, voter: Node, request: RequestVote) -> bool:
+        return request.term < voter.term or super().may_vote(voter, request)
+
+
 SPEC: Final = Specification(
     name="raft-election",
     protocol=Election,
-    broken={"vote-not-on-disk": VoteNotOnDisk, "counts-old-votes": CountsOldVotes},
+    broken={
+        "vote-not-on-disk": VoteNotOnDisk,
+        "counts-old-votes": CountsOldVotes,
+        "stands-in-same-term": without_new_term(Election),
+        "keeps-old-votes": KeepsOldVotes,
+        "votes-for-all": VotesForAll,
+        "votes-in-old-terms": VotesInOldTerms,
+        "forgets-own-vote": without_update(Election, "time_out", "voted_for", "A candidate can also vote for another."),
+        "forgets-vote": without_update(Election, "vote", "voted_for", "A node does not record its vote."),
+        "stays-leader": without_update(Election, "vote", "role", "A leader stays leader in a later term."),
+        "leads-unelected": without(Election, "is_elected", "A candidate does not wait for a majority of votes."),
+        "term-not-on-disk": not_durable(Election, "term"),
+    },
     minimums={"nodes": 1, "terms": 1},
 )

@@ -28,9 +28,12 @@ class Elections(ElectionSafety):
     def hear(self, state: State, number: int, term: int) -> State | None:
         """A node learns of a later term and becomes a follower in it (section 3.3)."""
         node = state.nodes[number]
-        if not node.term < term < len(state.terms):
+        if not self.is_later(node, term) or term >= len(state.terms):
             return None
         return state.with_node(number, replace(node, term=term, voted_for=None, role="follower"))
+
+    def is_later(self, node: Node, term: int) -> bool:
+        return term > node.term
 
     @action("nodes", "nodes")
     def vote(self, state: State, number: int, candidate: int) -> State | None:
@@ -39,21 +42,27 @@ class Elections(ElectionSafety):
         last = dict(state.terms[node.term].candidates).get(candidate)
         if not self.is_free_for(node, candidate):
             return None
-        if last is None or last < node.log.last:
+        if last is None or not self.is_up_to_date(last, node.log.last):
             return None
         return state.with_node(number, replace(node, voted_for=candidate), Vote(node.term, number, candidate))
 
     def is_free_for(self, node: Node, candidate: int) -> bool:
         return node.voted_for in {None, candidate}
 
+    def is_up_to_date(self, last: tuple[int, int], voter_last: tuple[int, int]) -> bool:
+        """Compare two logs by the term of their last entry, and then by their length."""
+        return last >= voter_last
+
     @action("nodes")
     def lead(self, state: State, number: int) -> State | None:
         """A candidate with votes from a majority of its members becomes leader."""
         node = state.nodes[number]
-        votes = (Vote(node.term, member, number) for member in node.log.members)
-        if node.role != "candidate" or not is_majority_sent(votes, state):
+        if node.role != "candidate" or not self.is_elected(state, node, number):
             return None
         return state.with_node(number, replace(node, role="leader")).with_leader_log(node.term, node.log)
+
+    def is_elected(self, state: State, node: Node, number: int) -> bool:
+        return is_majority_sent((Vote(node.term, member, number) for member in node.log.members), state)
 
 
 def is_majority_sent(messages: Iterable[Hashable], state: State) -> bool:

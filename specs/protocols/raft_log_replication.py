@@ -16,9 +16,12 @@ class Replication(Elections):
     def propose(self, state: State, number: int, command: Hashable) -> State | None:
         """A leader appends a command to its log."""
         node = state.nodes[number]
-        if node.role != "leader":
+        if not self.may_propose(node):
             return None
         return append_as_leader(state, number, command, node.log.members)
+
+    def may_propose(self, node: Node) -> bool:
+        return node.role == "leader"
 
     @action("nodes", "indices")
     def commit(self, state: State, number: int, index: int) -> State | None:
@@ -26,13 +29,17 @@ class Replication(Elections):
         node = state.nodes[number]
         if node.role != "leader" or index <= node.commit:
             return None
-        if node.log.term_at(index) != node.term:
+        if not self.may_commit(state, node, index):
             return None
-        stored = [HasStored(member, index, node.term) for member in node.log.members]
-        if not is_majority_sent(stored, state):
-            return None
-        committed = node.log.up_to(index) if index > state.committed.length else state.committed
-        return replace(state, committed=committed).with_node(number, replace(node, commit=index))
+        if index > state.committed.length:
+            state = replace(state, committed=node.log.up_to(index), committed_in=node.term)
+        return state.with_node(number, replace(node, commit=index))
+
+    def may_commit(self, state: State, leader: Node, index: int) -> bool:
+        return leader.log.term_at(index) == leader.term and self.is_stored(state, leader, index)
+
+    def is_stored(self, state: State, leader: Node, index: int) -> bool:
+        return is_majority_sent([HasStored(member, index, leader.term) for member in leader.log.members], state)
 
     @action("nodes", LogEntry)
     def append(self, state: State, number: int, entry: LogEntry) -> State | None:
@@ -43,8 +50,11 @@ class Replication(Elections):
             return None
         if entry.index != node.log.length + 1 or not node.log.agrees(leader_log, node.log.length):
             return None
-        reply = [HasStored(number, entry.index, entry.term)] if entry.term == node.term else []
+        reply = [HasStored(number, entry.index, entry.term)] if self.may_acknowledge(node, entry) else []
         return state.with_node(number, replace(node, role="follower", log=leader_log.up_to(entry.index)), *reply)
+
+    def may_acknowledge(self, node: Node, entry: LogEntry) -> bool:
+        return entry.term == node.term
 
     @action("nodes", "indices")
     def truncate(self, state: State, number: int, index: int) -> State | None:
@@ -62,9 +72,12 @@ class Replication(Elections):
     def learn(self, state: State, number: int, index: int) -> State | None:
         """A follower learns that more of its log is committed."""
         node = state.nodes[number]
-        if node.role == "leader" or index <= node.commit or not node.log.agrees(state.committed, index):
+        if node.role == "leader" or index <= node.commit or not self.is_committed(state, node.log, index):
             return None
         return state.with_node(number, replace(node, commit=index))
+
+    def is_committed(self, state: State, log: Entries, index: int) -> bool:
+        return log.agrees(state.committed, index)
 
     @action("nodes")
     def apply(self, state: State, number: int) -> State | None:
@@ -79,7 +92,9 @@ class Replication(Elections):
         """A leader has every entry that was committed in an earlier term."""
         term, index = state.committed.last
         return all(
-            node.log.term_at(index) == term for node in state.nodes if node.role == "leader" and node.term > term
+            node.log.term_at(index) == term
+            for node in state.nodes
+            if node.role == "leader" and node.term > state.committed_in
         )
 
     @invariant

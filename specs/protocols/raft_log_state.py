@@ -90,12 +90,13 @@ class Node(Immutable):
 
 
 class State(Immutable):
-    """The nodes, the longest committed log, the terms (from 0), and all messages sent."""
+    """The nodes, the longest committed log, the terms (from 0), all messages sent, and the term of the last commit."""
 
     nodes: tuple[Node, ...]
     committed: Entries
     terms: tuple[Term, ...] = (Term(),)
     messages: frozenset[Vote | LogEntry | HasStored] = frozenset()
+    committed_in: int = 0
 
     def with_node(self, number: int, node: Node, *sent: Vote | LogEntry | HasStored) -> Self:
         """Return the state with node `number` replaced and the messages `sent` added."""

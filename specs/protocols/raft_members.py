@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from .mutations import without, without_update
 from .protocol import action, invariant, replace
-from .raft_members_state import Entry, Message, Node, Reign, State, stored_by, term_at, with_match
+from .raft_members_starts import STARTS
+from .raft_members_state import Entry, Log, Message, Node, Reign, State, stored_by, term_at, with_match
 from .specification import Specification
 
 
@@ -51,7 +53,7 @@ class RaftMembers:
     def follow(self, state: State, name: int, term: int) -> State | None:
         """A node becomes a follower in its term, in a later one that it just heard of, or in term 1 if it has no log."""
         node = state.node(name)
-        if term < node.term:
+        if not self.may_follow(node, term):
             return None
         if term == node.term:
             return state.with_node(replace(node, role="follower"))
@@ -60,15 +62,21 @@ class RaftMembers:
             return None
         return state.with_node(replace(node, term=term, vote=0, role="follower"))
 
+    def may_follow(self, node: Node, term: int) -> bool:
+        return term >= node.term
+
     @action("nodes")
     def time_out(self, state: State, name: int) -> State | None:
         """A member that has applied all committed changes becomes a candidate in the next term, and votes for itself."""
         node = state.node(name)
         if node.role == "leader" or name not in node.members:
             return None
-        if any(each.joins or each.leaves for each in node.log[node.applied : node.commit]):
+        if not self.has_applied_changes(node):
             return None
         return state.with_node(replace(node, term=node.term + 1, vote=name, role="candidate", votes=frozenset()))
+
+    def has_applied_changes(self, node: Node) -> bool:
+        return not any(each.joins or each.leaves for each in node.log[node.applied : node.commit])
 
     @action("nodes", "nodes")
     def ask(self, state: State, name: int, voter: int) -> State | None:
@@ -88,35 +96,51 @@ class RaftMembers:
         request = node.message
         if request is None or request.kind != "ask" or request.term != node.term:
             return None
-        if grants and node.vote not in {0, request.sender}:
-            return None
-        if grants and (request.index_term, request.index) < (term_at(node.log, len(node.log)), len(node.log)):
+        if grants and not (self.is_free_for(node, request.sender) and self.is_up_to_date(request, node.log)):
             return None
         voter = replace(node, vote=request.sender) if grants else node
         return state.with_sent(voter, Message("vote", node.term, name, request.sender, refuses=not grants))
+
+    def is_free_for(self, node: Node, candidate: int) -> bool:
+        return node.vote in {0, candidate}
+
+    def is_up_to_date(self, request: Message, log: Log) -> bool:
+        return (request.index_term, request.index) >= (term_at(log, len(log)), len(log))
 
     @action("nodes", Message)
     def hear(self, state: State, name: int, message: Message) -> State | None:
         """A node receives a message, and immediately counts a vote or an acknowledgement."""
         node = state.node(name)
-        if message.to != name or message not in state.messages:
+        if not self.is_receiver(name, message) or message not in state.messages:
             return None
         node = replace(node, message=message)
-        if message.term == node.term and message.sender in node.members and not message.refuses:
+        if self.is_of_term(node, message) and message.sender in node.members and self.is_granted(message):
             if message.kind == "vote" and node.role == "candidate":
                 node = replace(node, votes=node.votes | {message.sender})
             if message.kind == "appended" and node.role == "leader":
                 node = with_match(node, message.sender, message.index)
         return state.with_node(node)
 
+    def is_receiver(self, name: int, message: Message) -> bool:
+        return message.to == name
+
+    def is_of_term(self, node: Node, message: Message) -> bool:
+        return message.term == node.term
+
+    def is_granted(self, message: Message) -> bool:
+        return not message.refuses
+
     @action("nodes")
     def lead(self, state: State, name: int) -> State | None:
         """A candidate with a majority of votes becomes leader."""
         node = state.node(name)
-        if node.role != "candidate" or not self.is_elected(node):
+        if not self.is_candidate(node) or not self.is_elected(node):
             return None
         leader = replace(node, role="leader", stored=((name, len(node.log)),), taken=())
         return replace(state.with_node(leader), reigns=(*state.reigns, Reign(node.term, node.log)))
+
+    def is_candidate(self, node: Node) -> bool:
+        return node.role == "candidate"
 
     def is_elected(self, node: Node) -> bool:
         return 2 * len(node.votes) > len(node.members)
@@ -127,9 +151,12 @@ class RaftMembers:
         node = state.node(name)
         if node.role != "leader" or (joins and leaves):
             return None
-        if (joins or leaves) and any(each.joins or each.leaves for each in (*node.log[node.applied :], *node.taken)):
+        if (joins or leaves) and not self.may_change(node):
             return None
         return state.with_node(replace(node, taken=(*node.taken, Entry(node.term, joins, leaves))))
+
+    def may_change(self, leader: Node) -> bool:
+        return not any(each.joins or each.leaves for each in (*leader.log[leader.applied :], *leader.taken))
 
     @action("nodes")
     def store(self, state: State, name: int) -> State | None:
@@ -159,7 +186,10 @@ class RaftMembers:
         node = state.node(name)
         if node.role != "leader" or to == name or to not in node.members:
             return None
-        return state.with_sent(node, Message("beat", node.term, name, to, commit=min(node.commit, stored_by(node, to))))
+        return state.with_sent(node, Message("beat", node.term, name, to, commit=self.commit_for(node, to)))
+
+    def commit_for(self, leader: Node, member: int) -> int:
+        return min(leader.commit, stored_by(leader, member))
 
     @action("nodes")
     def answer(self, state: State, name: int) -> State | None:
@@ -168,7 +198,7 @@ class RaftMembers:
         request = node.message
         if request is None or request.kind not in {"append", "beat"}:
             return None
-        if request.term < node.term:
+        if not self.is_current(node, request):
             return state.with_sent(node, Message("appended", node.term, name, request.sender))
         if request.term > node.term or node.role != "follower":
             return None
@@ -179,11 +209,14 @@ class RaftMembers:
         node = replace(node, commit=max(node.commit, request.commit))
         return state.with_sent(node, Message("alive", node.term, name, request.sender))
 
+    def is_current(self, node: Node, request: Message) -> bool:
+        return request.term >= node.term
+
     def append(self, state: State, node: Node, request: Message) -> State | None:
         """Append the entries if the preceding entry matches. Committed entries are never replaced."""
         if request.index < node.commit:
             return state.with_sent(node, Message("appended", node.term, node.name, request.sender, node.commit))
-        if request.index > len(node.log) or term_at(node.log, request.index) != request.index_term:
+        if request.index > len(node.log) or not self.matches(node.log, request):
             hint = min(request.index, len(node.log))
             while term_at(node.log, hint) > request.index_term:
                 hint -= 1
@@ -200,10 +233,16 @@ class RaftMembers:
             return state.with_sent(node, rejection)
         last = request.index + request.entries
         new = state.log_of(request.term)[request.index : last]
-        if node.log[request.index : last] != new:
+        if self.lacks(node.log, request.index, new):
             node = replace(node, log=node.log[: request.index] + new)
         node = replace(node, commit=max(node.commit, min(request.commit, last)))
         return state.with_sent(node, Message("appended", node.term, node.name, request.sender, last))
+
+    def matches(self, log: Log, request: Message) -> bool:
+        return term_at(log, request.index) == request.index_term
+
+    def lacks(self, log: Log, index: int, entries: Log) -> bool:
+        return log[index : index + len(entries)] != entries
 
     @action("nodes")
     def commit(self, state: State, name: int) -> State | None:
@@ -211,10 +250,16 @@ class RaftMembers:
         node = state.node(name)
         if node.role != "leader":
             return None
-        stored = sorted((stored_by(node, member) for member in node.members), reverse=True)
-        quorum_index = stored[len(stored) // 2] if stored else 0
-        is_committed = quorum_index > node.commit and term_at(node.log, quorum_index) == node.term
+        quorum_index = self.quorum_index(node)
+        is_committed = quorum_index > node.commit and self.is_own_entry(node, quorum_index)
         return state.with_node(replace(node, commit=quorum_index)) if is_committed else state
+
+    def quorum_index(self, leader: Node) -> int:
+        stored = sorted((stored_by(leader, member) for member in leader.members), reverse=True)
+        return stored[len(stored) // 2] if stored else 0
+
+    def is_own_entry(self, leader: Node, index: int) -> bool:
+        return term_at(leader.log, index) == leader.term
 
     @action("nodes")
     def apply(self, state: State, name: int) -> State | None:
@@ -261,9 +306,71 @@ class CommitsWhatItLacks(RaftMembers):
         return super().append(state, replace(node, commit=max(node.commit, request.commit)), request)
 
 
+class IgnoresLastTerm(RaftMembers):
+    """A voter compares only the lengths of the logs."""
+
+    def is_up_to_date(self, request: Message, log: Log) -> bool:
+        return request.index >= len(log)
+
+
+class IgnoresLogLength(RaftMembers):
+    """A voter compares only the terms of the last entries."""
+
+    def is_up_to_date(self, request: Message, log: Log) -> bool:
+        return request.index_term >= term_at(log, len(log))
+
+
+class CommitsAlone(RaftMembers):
+    """A leader commits before a majority has the entry."""
+
+    def quorum_index(self, leader: Node) -> int:
+        return len(leader.log)
+
+
+class BeatsFullCommit(RaftMembers):
+    """A heartbeat has the leader's commit index, even if the follower's log may differ."""
+
+    def commit_for(self, leader: Node, member: int) -> int:  # noqa: ARG002
+        return leader.commit
+
+
+class AppliesUncommitted(RaftMembers):
+    """A node applies a membership change before it is committed, and so may begin the next one."""
+
+    def apply(self, state: State, name: int) -> State | None:
+        node = state.node(name)
+        after = super().apply(state.with_node(replace(node, commit=len(node.log))), name)
+        return after and after.with_node(replace(after.node(name), commit=node.commit))
+
+
 SPEC: Final = Specification(
     name="raft-members",
     protocol=RaftMembers,
-    broken={"leads-unelected": LeadsUnelected, "commits-what-it-lacks": CommitsWhatItLacks},
+    broken={
+        "leads-unelected": LeadsUnelected,
+        "commits-what-it-lacks": CommitsWhatItLacks,
+        "ignores-last-term": IgnoresLastTerm,
+        "ignores-log-length": IgnoresLogLength,
+        "commits-alone": CommitsAlone,
+        "beats-full-commit": BeatsFullCommit,
+        "commits-old-terms": without(RaftMembers, "is_own_entry", "A leader commits an entry of an earlier term."),
+        "returns-to-old-terms": without(RaftMembers, "may_follow", "A node adopts any term, and votes in it again."),
+        "votes-for-all": without(RaftMembers, "is_free_for", "A node votes for every candidate of a term."),
+        "counts-old-votes": without(RaftMembers, "is_of_term", "A node counts replies from earlier terms."),
+        "counts-refusals": without(RaftMembers, "is_granted", "A node counts rejections."),
+        "follows-old-leaders": without(RaftMembers, "is_current", "A node accepts an earlier term's leader."),
+        "ignores-previous-entry": without(RaftMembers, "matches", "A follower does not check the preceding entry."),
+        "deletes-what-agrees": without(RaftMembers, "lacks", "A late message shortens a follower's log."),
+        "overlaps-changes": without(RaftMembers, "may_change", "A leader begins a second membership change."),
+        "stands-too-soon": without(RaftMembers, "has_applied_changes", "A candidate has not applied all changes."),
+        "forgets-own-vote": without_update(RaftMembers, "time_out", "vote", "A candidate can also vote for another."),
+        "forgets-vote": without_update(RaftMembers, "vote", "vote", "A node does not record its vote."),
+        "keeps-old-votes": without_update(RaftMembers, "time_out", "votes", "A candidate keeps earlier terms' votes."),
+        "stays-leader": without_update(RaftMembers, "follow", "role", "A leader stays leader in a later term."),
+        "counts-others-votes": without(RaftMembers, "is_receiver", "A node takes messages that are for another."),
+        "leads-again": without(RaftMembers, "is_candidate", "A node that is no candidate becomes leader."),
+        "applies-uncommitted": AppliesUncommitted,
+    },
+    starts=STARTS,
     minimums={"founders": 1, "terms": 1},
 )

@@ -12,10 +12,13 @@ from typing import Final
 from ...histories.values import Value
 from . import atomic_store, raft_log_state
 from .atomic_store import MODEL, Asking, AtomicStore, call_of, execute_calls
+from .mutations import without
 from .protocol import action, put, replace
 from .raft_log import RaftLog
+from .raft_log_starts import COMMITTED, elect
 from .raft_log_state import Entries, LogEntry, Node
 from .specification import Specification
+from .steps import step
 
 
 class State(raft_log_state.State):
@@ -64,7 +67,10 @@ class RaftStore(RaftLog):
     @action("nodes", "writers")
     def write(self, state: State, number: int, client: int) -> Hashable:
         """A leader proposes a client's write, however old the request is."""
-        return None if state.clients[client].phase == "idle" else self.propose(state, number, client)
+        return self.propose(state, number, client) if self.is_invoked(state, client) else None
+
+    def is_invoked(self, state: State, client: int) -> bool:
+        return state.clients[client].phase != "idle"
 
     @action("nodes", "writers")
     def acknowledge(self, state: State, number: int, client: int) -> State | None:
@@ -72,19 +78,31 @@ class RaftStore(RaftLog):
         node = state.nodes[number]
         if state.clients[client].phase != "invoked":
             return None
-        _, results = self.replay_log(state, node.log, node.applied)
+        _, results = self.replay_log(state, node.log, self.applied_index(node))
         return with_operation(state, client, Asking("completed", results[client])) if client in results else None
+
+    def applied_index(self, node: Node) -> int:
+        return node.applied
 
     @action("nodes", "readers")
     def read(self, state: State, number: int, client: int) -> State | None:
         """A leader reads its committed state, once it knows that this state is current (section 6.4)."""
         node = state.nodes[number]
-        if state.clients[client].phase != "invoked" or node.role != "leader":
+        if not self.is_waiting(state, client) or not self.may_read(node):
             return None
         if not self.has_committed(node) or not self.is_confirmed(state, node):
             return None
-        value, _ = self.replay_log(state, node.log, node.commit)
+        value, _ = self.replay_log(state, node.log, self.read_index(node))
         return with_operation(state, client, Asking("done", value))
+
+    def is_waiting(self, state: State, client: int) -> bool:
+        return state.clients[client].phase == "invoked"
+
+    def may_read(self, node: Node) -> bool:
+        return node.role == "leader"
+
+    def read_index(self, leader: Node) -> int:
+        return leader.commit
 
     def has_committed(self, leader: Node) -> bool:
         """Return whether the leader has committed an entry of its term, and therefore knows all earlier commits."""
@@ -121,9 +139,42 @@ class ExecutesRepeats(RaftStore):
         return writers
 
 
+class AcknowledgesUncommitted(RaftStore):
+    """A node acknowledges a write as soon as it is in its log."""
+
+    def applied_index(self, node: Node) -> int:
+        return node.log.length
+
+
+class ReadsUncommitted(RaftStore):
+    """A leader reads its whole log."""
+
+    def read_index(self, leader: Node) -> int:
+        return leader.log.length
+
+
+_DEPOSED: Final = (
+    *COMMITTED,
+    *elect(1, 2, 2),
+    *(step("invoke", 0), step("write", 1, 0)),
+    *(step("append", 2, LogEntry(1, 1)), step("append", 2, LogEntry(2, 2, 0)), step("commit", 1, 2), step("invoke", 1)),
+)
+"""Node 1 has committed a write in term 2, node 0 still leads term 1, and a read has begun."""
+
+
 SPEC: Final = Specification(
     name="raft-store",
     protocol=RaftStore,
-    broken={"reads-too-soon": ReadsTooSoon, "executes-repeats": ExecutesRepeats},
+    broken={
+        "reads-too-soon": ReadsTooSoon,
+        "executes-repeats": ExecutesRepeats,
+        "acknowledges-uncommitted": AcknowledgesUncommitted,
+        "reads-uncommitted": ReadsUncommitted,
+        "reads-unconfirmed": without(RaftStore, "is_confirmed", "A leader reads without a round of heartbeats."),
+        "follower-reads": without(RaftStore, "may_read", "A follower serves reads."),
+        "writes-unasked": without(RaftStore, "is_invoked", "A leader proposes a write that was not invoked."),
+        "reads-unasked": without(RaftStore, "is_waiting", "A leader executes a read that is not pending."),
+    },
+    starts={"deposed": _DEPOSED},
     minimums={"nodes": 1, "terms": 1},
 )

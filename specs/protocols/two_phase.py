@@ -9,6 +9,7 @@ from collections.abc import Hashable
 from typing import Final, Literal
 
 from .atomic_commit import WORKING, AtomicCommit, Phase
+from .mutations import without
 from .protocol import Immutable, action, eventually, invariant, put, replace
 from .specification import Specification
 
@@ -62,10 +63,13 @@ class TwoPhase:
     @action("managers", fair="weak")
     def prepare(self, state: State, manager: int) -> State | None:
         """A resource manager prepares and votes to commit."""
-        if state.managers[manager] != "working":
+        if not self.may_prepare(state, manager):
             return None
         after = put(state.managers, manager, "prepared")
         return replace(state, managers=after, messages=state.messages | {Prepared(manager)})
+
+    def may_prepare(self, state: State, manager: int) -> bool:
+        return state.managers[manager] == "working"
 
     @action("managers")
     def choose_to_abort(self, state: State, manager: int) -> State | None:
@@ -77,9 +81,12 @@ class TwoPhase:
     @action("managers", fair="weak")
     def hear_prepared(self, state: State, manager: int) -> State | None:
         """The transaction manager learns that a resource manager is prepared."""
-        if state.decision != "none" or Prepared(manager) not in state.messages:
+        if state.decision != "none" or not self.has_voted(state, manager):
             return None
         return replace(state, prepared=state.prepared | {manager})
+
+    def has_voted(self, state: State, manager: int) -> bool:
+        return Prepared(manager) in state.messages
 
     @action(fair="weak")
     def decide_to_commit(self, state: State) -> State | None:
@@ -101,16 +108,19 @@ class TwoPhase:
     @action("managers", fair="weak")
     def commit(self, state: State, manager: int) -> State | None:
         """A resource manager receives the decision to commit."""
-        if COMMIT not in state.messages or state.managers[manager] == "committed":
+        if not self.is_announced(state, COMMIT) or state.managers[manager] == "committed":
             return None
         return replace(state, managers=put(state.managers, manager, "committed"))
 
     @action("managers", fair="weak")
     def abort(self, state: State, manager: int) -> State | None:
         """A resource manager receives the decision to abort."""
-        if ABORT not in state.messages or state.managers[manager] == "aborted":
+        if not self.is_announced(state, ABORT) or state.managers[manager] == "aborted":
             return None
         return replace(state, managers=put(state.managers, manager, "aborted"))
+
+    def is_announced(self, state: State, decision: Commit | Abort) -> bool:
+        return decision in state.messages
 
     @invariant
     def consistent(self, state: State) -> bool:
@@ -141,9 +151,31 @@ class AbortsAlone(TwoPhase):
         return replace(state, managers=put(state.managers, manager, "aborted"))
 
 
+class CommitsAfterAbort(TwoPhase):
+    """The transaction manager commits although it has aborted."""
+
+    def decide_to_commit(self, state: State) -> State | None:
+        return super().decide_to_commit(replace(state, decision="none"))
+
+
+class AbortsAfterCommit(TwoPhase):
+    """The transaction manager aborts although it has committed."""
+
+    def decide_to_abort(self, state: State) -> State | None:
+        return super().decide_to_abort(replace(state, decision="none"))
+
+
 SPEC: Final = Specification(
     name="two-phase",
     protocol=TwoPhase,
-    broken={"commits-early": CommitsEarly, "aborts-alone": AbortsAlone},
+    broken={
+        "commits-early": CommitsEarly,
+        "aborts-alone": AbortsAlone,
+        "commits-after-abort": CommitsAfterAbort,
+        "aborts-after-commit": AbortsAfterCommit,
+        "prepares-again": without(TwoPhase, "may_prepare", "A resource manager prepares after it has decided."),
+        "assumes-votes": without(TwoPhase, "has_voted", "The transaction manager counts votes that were not sent."),
+        "guesses-decision": without(TwoPhase, "is_announced", "A resource manager does not wait for the decision."),
+    },
     minimums={"managers": 1},
 )

@@ -42,4 +42,6 @@ AddWins ==
     \A r \in Names : \A u \in seen[r] :
         u.is = "add" => \A tag \in u.tags :
             tag \in present[r] \/ \E other \in seen[r] : other.is = "remove" /\ tag \in other.tags
+
+RemovesTakeEffect == \A r \in Names : \A u \in seen[r] : u.is = "remove" => u.tags \cap present[r] = {}
 ====

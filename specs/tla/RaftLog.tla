@@ -14,6 +14,19 @@ Init ==
     /\ committed = <<>>
     /\ stood = {} /\ reign = {} /\ votes = {} /\ stored = {}
 
+\* The starting state figure-8 of the Python version, for three nodes. Here they are numbered from 1.
+Figure8 ==
+    LET Log(t) == <<[term |-> t, command |-> NoCommand, members |-> Names]>>
+        Longer == Log(1) \o Log(3)
+        InTerm3(log, vote, role) == [log |-> log, term |-> 3, vote |-> vote, role |-> role, commit |-> 0, applied |-> 0]
+        Stood(t, n, last) == [term |-> t, name |-> n, lastTerm |-> last, length |-> last]
+    IN  /\ node = <<InTerm3(Longer, 1, "leader"), InTerm3(Log(1), 1, "follower"), InTerm3(Log(2), Nobody, "follower")>>
+        /\ committed = <<>>
+        /\ stood = {Stood(1, 1, 0), Stood(1, 3, 0), Stood(2, 3, 0), Stood(2, 1, 1), Stood(3, 1, 1)}
+        /\ reign = {[term |-> 1, log |-> Log(1)], [term |-> 2, log |-> Log(2)], [term |-> 3, log |-> Longer]}
+        /\ votes = {<<c.term, c.name, c.name>> : c \in stood} \cup {<<1, 2, 1>>, <<2, 2, 3>>, <<3, 2, 1>>}
+        /\ stored = {<<1, 1, 1>>, <<3, 1, 2>>, <<1, 2, 3>>}
+
 UpTo(log, i) == SubSeq(log, 1, i)
 TermAt(log, i) == IF i = 0 THEN 0 ELSE log[i].term
 LastTerm(log) == TermAt(log, Len(log))

@@ -240,3 +240,30 @@ def test_mutations_is_an_alias_of_changes(upheld: Callable[..., Any]) -> None:
     new = upheld("spec", "trace", "log.jsonl", "--map", f"map_{abs(hash(LETTERS))}.py", "--mutations", "5", "--json")
     assert json.loads(new.out)["evidence"] == json.loads(old.out)["evidence"]
     assert json.loads(new.out)["evidence"]["noticed"]
+
+
+def test_the_options_that_show_prints_refute_the_mutant_and_uphold_the_original(upheld: Any) -> None:
+    shown = " ".join(upheld("spec", "show", "raft", "--mutant", "ignores-last-term").out.split())
+    options = "--bounds nodes=3,terms=3,entries=1 --start rival-entries"
+    assert f"refuted with {options} (original upheld in 883 states): ignores-last-term" in shown
+    assert "ignores-last-term: A voter compares only the lengths of the logs." in shown
+    command = f"spec explore raft --mutant ignores-last-term {options}"
+    assert upheld(*command.split()).status == 1
+    original = upheld(*command.replace("--mutant ignores-last-term", "").split())
+    assert original.status == 0
+    for part in ("from rival-entries", "all 883 states", "only what follows 9 scripted steps was searched"):
+        assert part in " ".join(original.out.split())
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        pytest.param("--start rival-entry", "did you mean rival-entries", id="unknown"),
+        pytest.param("--start rival-entries --bounds terms=1", "not possible within the bounds", id="out of bounds"),
+        pytest.param("--start rival-entries --liveness", "cannot begin at --start", id="liveness"),
+    ],
+)
+def test_an_unusable_start_is_refused(upheld: Any, options: str, message: str) -> None:
+    done = upheld("spec", "explore", "raft", *options.split())
+    assert done.status == 2
+    assert message in " ".join(done.err.split())
