@@ -35,7 +35,7 @@ from ..stopped_runs import check_after_stop, stopped_verdict
 from ..timing import UNIT_NS
 from ..transactions import FRONTIER, with_levels
 from ..world import ReplayOptions
-from .coverage import with_search_gaps
+from .coverage import kinds_begun, with_search_gaps
 from .plans import MAX_START_NS, Setup, read_settings
 from .runs import ProgramRun
 from .search import Search, calibrate
@@ -114,11 +114,11 @@ class _Tally:
     accepts_undecided: bool
     result: MaelstromResult | None = None
     outcomes: Counter[type[Verdict]] = dataclasses.field(default_factory=Counter)
-    fired: set[str] = dataclasses.field(default_factory=set)
+    tried: set[str] = dataclasses.field(default_factory=set)
 
     def add(self, checked: ProgramRun) -> None:
         self.outcomes[type(checked.verdict)] += 1
-        self.fired.update(checked.run.fired)
+        self.tried |= kinds_begun(checked.run)
         saves = bool(checked.anomaly) or not isinstance(self.setup, Search)
         earlier = self.result.checked.verdict if self.result else None
         if earlier is None or _replaces(checked.verdict, earlier, accepts_undecided=self.accepts_undecided):
@@ -143,7 +143,7 @@ class _Tally:
         if result is None:
             return None
         if isinstance(self.setup, Search) and not result.checked.anomaly:
-            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.fired)
+            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.tried)
             checked = dataclasses.replace(result.checked, verdict=verdict)
             result = MaelstromResult(checked, self._save(checked))
         if result.checked.anomaly:

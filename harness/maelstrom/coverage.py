@@ -40,9 +40,9 @@ def with_gaps(verdict: Verdict, run: Run, *, has_threads: bool) -> Verdict:
     return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
 
 
-def with_search_gaps(verdict: Verdict, kinds: Iterable[str], fired: Collection[str]) -> Verdict:
-    """Return the verdict of a search for these `kinds` with those that had no effect in any run, unless it refutes."""
-    untried = (kind for kind in dict.fromkeys((*MAIN_KINDS, *kinds)) if kind not in fired)
+def with_search_gaps(verdict: Verdict, kinds: Iterable[str], tried: Collection[str]) -> Verdict:
+    """Return the verdict of a search for these `kinds` with those that began in no run, unless it refutes."""
+    untried = (kind for kind in dict.fromkeys((*MAIN_KINDS, *kinds)) if kind not in tried)
     names = ("kill" if kind == "crash" else kind for kind in untried)
     return verdict if isinstance(verdict, Refuted) else _with_untried(verdict, names)
 
@@ -68,8 +68,13 @@ def _with_untried(verdict: Verdict, names: Iterable[str]) -> Verdict:
     return replace(verdict, coverage=verdict.coverage.with_entries(entries))
 
 
+def kinds_begun(run: Run) -> set[str]:
+    """Return the kinds of the faults that began in the run."""
+    return {run.plan.faults[index].fault for index in run.began_ns}
+
+
 def _untried(run: Run) -> list[str]:
-    began = {run.plan.faults[index].fault for index in run.began_ns}
+    began = kinds_begun(run)
     has_latency = "delay" in began or any(link.delay != LOCAL_LINK.delay for link in run.plan.links.values())
     return [name for name, kind in NEMESES.items() if kind not in began] + ([] if has_latency else ["latency"])
 
