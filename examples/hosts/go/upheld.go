@@ -8,6 +8,7 @@
 package upheld
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -48,13 +49,13 @@ func ServeNodes(description Description, start func(*Env) Node) {
 		node Node
 		env  *Env
 	}
-	serve(description, func(instances map[int64]instance, e *event) any {
+	serve(description, func(instances map[int64]instance, e *event) json.RawMessage {
 		current := instances[e.Handle]
 		if e.Event == "state" {
 			if node, ok := current.node.(interface{ State() any }); ok {
-				return node.State()
+				return encode(node.State())
 			}
-			return nil
+			return encode(nil)
 		}
 		if e.Event == "start" {
 			current.env = &Env{ID: e.ID, Peers: e.Peers, Damaged: e.Damaged, settings: e.Settings, stored: e.Stored}
@@ -74,7 +75,7 @@ func ServeNodes(description Description, start func(*Env) Node) {
 		default:
 			panic("unknown event " + e.Event + "; ServeNodes needs a suite for nodes")
 		}
-		return env.effects
+		return fmt.Appendf(nil, "[%s]", bytes.TrimSuffix(env.effects, []byte(",")))
 	})
 }
 
@@ -89,7 +90,7 @@ type Env struct {
 	Wall      time.Time     // The node's wall clock at the current event.
 
 	settings, stored map[string]json.RawMessage
-	effects          []json.RawMessage
+	effects          []byte // Each is followed by a comma.
 }
 
 // Setting decodes a setting of this run into target, and reports whether it exists.
@@ -135,7 +136,9 @@ func (env *Env) Note(method string, arguments ...any) {
 	env.emit(append([]any{"note", method}, arguments...)...)
 }
 
-func (env *Env) emit(effect ...any) { env.effects = append(env.effects, encode(effect)) }
+func (env *Env) emit(effect ...any) {
+	env.effects = append(append(env.effects, encode(effect)...), ',')
+}
 
 // Message is a request of a client, or what another node passed to Send.
 type Message struct {
@@ -190,7 +193,7 @@ func ServeReplicas[R any](promises map[string]any, create func(*ReplicaEnv) R) {
 	}
 	description := map[string]any{"methods": methods}
 	maps.Copy(description, promises)
-	serve(description, func(instances map[int64]instance, e *event) any {
+	serve(description, func(instances map[int64]instance, e *event) json.RawMessage {
 		if e.Event != "call" {
 			panic("unknown event " + e.Event + "; ServeReplicas needs a suite for CRDTs")
 		}
@@ -199,7 +202,7 @@ func ServeReplicas[R any](promises map[string]any, create func(*ReplicaEnv) R) {
 			env := &ReplicaEnv{Mutant: e.Mutant, Rand: rand.New(rand.NewPCG(e.Seed, 0)), Wall: wall}
 			decode(e.Args[0], &env.ID)
 			instances[e.Handle] = instance{reflect.ValueOf(create(env)), env}
-			return nil
+			return encode(nil)
 		}
 		current := instances[e.Handle]
 		current.env.Wall = wall
@@ -221,8 +224,9 @@ func ServeReplicas[R any](promises map[string]any, create func(*ReplicaEnv) R) {
 	})
 }
 
-// call returns the result of a method, or nil if it has none. It panics if the method returns an error.
-func call(method reflect.Value, arguments ...reflect.Value) (value any) {
+// call returns the result of a method, or null if it has none. It panics if the method returns an error.
+func call(method reflect.Value, arguments ...reflect.Value) json.RawMessage {
+	var value any
 	for _, result := range method.Call(arguments) {
 		if result.Type() != reflect.TypeFor[error]() {
 			value = result.Interface()
@@ -230,7 +234,7 @@ func call(method reflect.Value, arguments ...reflect.Value) (value any) {
 			panic(result.Interface())
 		}
 	}
-	return value
+	return encode(value)
 }
 
 // event has the fields of all kinds of event.
@@ -256,8 +260,9 @@ type event struct {
 }
 
 // serve answers hello with the description, and all other events with handle, which keeps its instances by their handles.
-func serve[T any](description any, handle func(instances map[int64]T, e *event) any) {
-	runtime.GOMAXPROCS(1) // Idle threads would spin after every event.
+func serve[T any](description any, handle func(instances map[int64]T, e *event) json.RawMessage) {
+	runtime.GOMAXPROCS(1)   // Idle threads would spin after every event.
+	debug.SetGCPercent(400) // The live heap is small, so the default would collect very often.
 	input, output := json.NewDecoder(os.Stdin), os.Stdout
 	os.Stdout = os.Stderr // Keep fmt.Println out of the protocol.
 	instances := map[int64]T{}
@@ -271,13 +276,13 @@ func serve[T any](description any, handle func(instances map[int64]T, e *event) 
 		for _, freed := range e.Free {
 			delete(instances, freed)
 		}
-		line := answer(e.Seq, func() any {
+		line := answer(e.Seq, func() json.RawMessage {
 			if e.Event != "hello" {
 				return handle(instances, &e)
 			}
 			hello := map[string]any{"protocol": protocolVersion}
 			decode(encode(description), &hello)
-			return hello
+			return encode(hello)
 		})
 		if _, err := output.Write(line); err != nil {
 			log.Fatal(err)
@@ -286,7 +291,7 @@ func serve[T any](description any, handle func(instances map[int64]T, e *event) 
 }
 
 // answer returns the line that reports the result of a handler, or its panic.
-func answer(seq int64, handler func() any) (line []byte) {
+func answer(seq int64, handler func() json.RawMessage) (line []byte) {
 	defer func() {
 		if value := recover(); value != nil {
 			fmt.Fprintf(os.Stderr, "panic: %v\n%s", value, debug.Stack())
@@ -294,7 +299,7 @@ func answer(seq int64, handler func() any) (line []byte) {
 			line = append(encode(report), '\n')
 		}
 	}()
-	return fmt.Appendf(nil, "{\"seq\":%d,\"ok\":%s}\n", seq, encode(handler()))
+	return fmt.Appendf(nil, "{\"seq\":%d,\"ok\":%s}\n", seq, handler())
 }
 
 // panicLocation returns the innermost file and line of a panic outside this file, the runtime and loggers.

@@ -60,26 +60,19 @@ func start(env *upheld.Env) upheld.Node {
 	env.Setting("snapshot_every", &n.snapshotEvery)
 	n.raw = must(raft.NewRawNode(config))
 
-	delay := tick - time.Duration(env.Rand.Int64N(int64(tick/2))) // Nodes that start together must not tick together.
-	n.nextTick = env.Monotonic + delay
-	env.SetTimer("tick", delay)
+	n.nextTick = env.Monotonic + tick + time.Duration(env.Rand.Int64N(int64(tick))) // Nodes must not tick together.
+	n.wakeAfter(electionTicks)
 	n.handleReady()
 	return n
 }
 
-// OnTimer ticks. After a pause it makes up for the missed ticks, so that a timeout expires as it would with a clock.
 func (n *node) OnTimer(string) {
-	useRandom(n.env.Rand)
-	for ; n.nextTick <= n.env.Monotonic && !n.raw.HasReady(); n.nextTick += tick {
-		n.raw.Tick()
-	}
-	n.nextTick = n.env.Monotonic + tick
-	n.env.SetTimer("tick", tick)
-	n.handleReady()
+	n.catchUp()
+	n.wakeAfter(1)
 }
 
 func (n *node) OnMessage(from string, message upheld.Message) {
-	useRandom(n.env.Rand)
+	n.catchUp()
 	if kind, ok := pb.MessageType_value[message.Type]; ok {
 		var p packet
 		message.Decode(&p)
@@ -91,6 +84,24 @@ func (n *node) OnMessage(from string, message upheld.Message) {
 		n.handleRequest(c)
 	}
 	n.handleReady()
+	if message.Type == "MsgHeartbeat" && from == address(n.leader) {
+		n.wakeAfter(electionTicks) // No earlier tick can start an election, and each event costs a round trip.
+	}
+}
+
+// catchUp begins every handler. It makes the ticks that are due, so a timeout also expires during a pause, but only once.
+func (n *node) catchUp() {
+	useRandom(n.env.Rand)
+	for ; n.nextTick <= n.env.Monotonic; n.nextTick += tick {
+		if !n.raw.HasReady() {
+			n.raw.Tick()
+		}
+	}
+	n.handleReady()
+}
+
+func (n *node) wakeAfter(ticks time.Duration) {
+	n.env.SetTimer("tick", n.nextTick+(ticks-1)*tick-n.env.Monotonic)
 }
 
 // handleRequest passes a request to the library. If the library drops it, the client retries.
@@ -149,7 +160,7 @@ func (n *node) noteSaved(ready raft.Ready, before *pb.HardState) {
 		}
 	}
 	for _, entry := range ready.Entries {
-		n.env.Note("appended", entry.GetIndex(), entry.GetTerm(), commandOf(entry))
+		n.env.Note("appended", entry.GetIndex(), entry.GetTerm(), commandOf(entry).describe())
 	}
 }
 
@@ -178,17 +189,17 @@ func (n *node) applyEntry(entry *pb.Entry) {
 	index, term, c := entry.GetIndex(), entry.GetTerm(), commandOf(entry)
 	switch {
 	case entry.GetType() == pb.EntryConfChange:
-		n.env.Note("applied", index, term, c)
+		n.env.Note("applied", index, term, c.describe())
 		n.changeMembers(c)
 		return
 	case c == nil || n.store.needsChange(c):
-		n.env.Note("applied", index, term, c)
+		n.env.Note("applied", index, term, c.describe())
 		return
 	case n.store.isDuplicate(c):
-		n.env.Note("applied", index, term, c)
+		n.env.Note("applied", index, term, c.describe())
 	default:
 		n.store.execute(c)
-		n.env.Note("applied", index, term, c, c.Client, c.MsgID)
+		n.env.Note("applied", index, term, c.describe(), c.Client, c.MsgID)
 	}
 	if last := n.store.Sessions[c.Client]; term == n.ledTerm && last.MsgID == c.MsgID {
 		n.env.Note("acknowledged", index, term, c.Client, c.MsgID)

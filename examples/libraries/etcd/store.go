@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -33,6 +34,14 @@ func commandOf(entry *pb.Entry) *command {
 	var change pb.ConfChange
 	check(proto.Unmarshal(entry.Data, &change))
 	return decodeCommand(change.Context)
+}
+
+// describe returns the command for a note, which is nil for a no-op.
+func (c *command) describe() any {
+	if c == nil {
+		return nil
+	}
+	return fmt.Sprintf("%s/%d %s %s%s %v", c.Client, c.MsgID, c.Type, c.Key, c.Node, c.Value)
 }
 
 func (c *command) isMembership() bool { return c.Type == "join" || c.Type == "leave" }
