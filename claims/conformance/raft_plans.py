@@ -2,7 +2,7 @@
 
 Half of the plans have the random faults of any style. A quarter follow `raft_successions`, and a quarter the scenarios of
 `raft_scenarios` and `raft_membership`. If the faults include membership changes, about half of the plans have one. In the
-suites, `raft_repairs` and then `raft_handovers` replace a quarter of the plans with random faults. `raft_reelections`
+suites, `raft_handovers` and then `raft_repairs` replace a quarter of the plans with random faults. `raft_reelections`
 replaces a quarter of the scenarios, and in the suites also of the successions.
 """
 
@@ -107,7 +107,7 @@ class RaftWorkload:
         if turn in {2, 6}:
             return _with_scenarios(plan, kinds, rng, self._write_opening, write_succession)
         if turn == 7 and not self.is_reference:
-            return _with_scenarios(plan, kinds, rng, write_repairs, write_handovers)
+            return _with_scenarios(plan, kinds, rng, write_handovers, write_repairs)
         if turn == 4 and may_change:
             write = partial(write_membership_scenario, turn=plan.seed // 8)
             plan = _with_scenarios(replace(plan, forsaken=()), kinds, rng, write)

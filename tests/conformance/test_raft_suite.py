@@ -220,7 +220,7 @@ def test_every_planted_bug_is_found_without_notes() -> None:
         (REFERENCE, ["removed-leader-never-campaigns"], "membership", 28),
         (REFERENCE, ["waits-for-slow-joiner"], "membership", 36),
         (REFERENCE, ["reuses-pre-votes"], "pre_vote", 0),
-        (replace(REFERENCE, mutants=(ReadsBeforeOwnCommit,)), ["reads-before-own-commit"], "linearizable", 15),
+        (replace(REFERENCE, mutants=(ReadsBeforeOwnCommit,)), ["reads-before-own-commit"], "linearizable", 55),
     ],
 )
 def test_other_bugs_are_found(implementation: Implementation, mutants: list[str], claim: str, seed: int) -> None:
