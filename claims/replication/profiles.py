@@ -219,7 +219,7 @@ GUIDE: Final = "guide, chapter 3, Master-Master Replication"
 _claim: Final = partial(Claim, chapter="replication")
 
 CLAIMS: Final = (
-    local_claim("profiles", trials, "profile store").in_chapter(
+    local_claim("profiles", trials, "profile store", ("put",)).in_chapter(
         "replication",
         source=f"{GUIDE}: 'Multiple Masters: Each can handle writes'",
         variants=tuple(SYSTEM.variants),

@@ -70,7 +70,11 @@ SYSTEM: Final = System(
 )
 
 REFERENCE: Final = Implementation(
-    conforming.NotingDirectoryNode, client=DirectoryClient, settings=SETTINGS, ranges=RANGES, mutants=conforming.MUTANTS
+    conforming.NotingDirectoryNode,
+    client=conforming.MovingClient,
+    settings=SETTINGS,
+    ranges=RANGES,
+    mutants=conforming.MUTANTS,
 )
 """The reference of the suite `sharded-store`."""
 

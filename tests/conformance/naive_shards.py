@@ -87,6 +87,18 @@ class DoesNotResume(Node):
         """Do nothing."""
 
 
+class UndoesMoves(Node):
+    """Acknowledges a move before it has begun, so a crash or another move cancels it."""
+
+    def move(self, shard):
+        self.spawn(self.move_later, shard.number, shard.owner)
+
+    async def move_later(self, number, to):
+        await self.sleep(self.context.settings["retry_ns"])
+        if self.may_serve(shard := self.shards[number]):
+            super().move(Shard(0, number, to, shard.epoch + 1, shard.rows))
+
+
 class IgnoresMoves(Node):
     def move(self, shard):
         """Do nothing."""
@@ -102,5 +114,5 @@ class WaitsForFirstNode(Node):
 HANDOVER = Implementation(
     Node,
     settings={"retry_ns": 100 * MS},
-    mutants=(AcceptsOldOffers, MovesOneKey, DoesNotResume, IgnoresMoves, WaitsForFirstNode),
+    mutants=(AcceptsOldOffers, MovesOneKey, DoesNotResume, UndoesMoves, IgnoresMoves, WaitsForFirstNode),
 )

@@ -26,6 +26,7 @@ def test_a_correct_store_is_not_refuted(target):
         (HANDOVER, "moves-one-key", "move_loses_nothing"),
         (HANDOVER, "accepts-old-offers", "one_owner"),
         (HANDOVER, "does-not-resume", "recovers"),
+        (HANDOVER, "undoes-moves", "recovers"),
         (HANDOVER, "ignores-moves", "moves_take_effect"),
         (HANDOVER, "waits-for-first-node", "fault_isolation"),
         (REFERENCE, "moves-without-fence", "one_owner"),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 
 from ....checkers.runs.deadline import Bound
 from ....checkers.verdict import on_history
@@ -22,12 +22,12 @@ def availability_claim(prefix: str, trials: Callable[..., Trials]) -> SuiteClaim
     )
 
 
-def local_claim(prefix: str, trials: Callable[..., Trials], store: str) -> SuiteClaim:
-    """Return the claim that no node refuses or forwards a write."""
+def local_claim(prefix: str, trials: Callable[..., Trials], store: str, actions: Collection[str]) -> SuiteClaim:
+    """Return the claim that no node refuses or forwards one of these actions."""
     return SuiteClaim(
         id=f"{prefix}.any_primary_writes",
         statement=f"Every primary of the {store} accepts writes itself.",
-        by=trials(on_history(HandledLocally(actions=("put",)))),
+        by=trials(on_history(HandledLocally(actions=actions))),
     )
 
 

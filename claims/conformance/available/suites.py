@@ -49,7 +49,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
     available = availability_claim(PREFIX, partial(trials, workload=LASTING, faults="partition,crash"))
     return system, (
         claims.valid_reads(),
-        local_claim(PREFIX, trials, "store"),
+        local_claim(PREFIX, trials, "store", ("put", "get")),
         replace(available, antecedent=requests_during_fault, not_applicable=claims.cannot_last("partition,crash")),
         *guarantee_claims(PREFIX, trials, implementation),
         convergence_claim(PREFIX, trials, recovery_bound_ns, BOUND),

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import pairwise
-
 from ....checkers.runs.monitor import SafetyProperty
 from ....checkers.runs.notes import anomaly_from_notes
 from ....checkers.runs.timeline import FOREVER, Timeline
@@ -40,16 +38,16 @@ def _moves_before(request: Operation, evidence: Evidence) -> list[Operation]:
 def settled_owner(request: Operation, evidence: Evidence) -> str | None:
     """Return the owner of a get's or a put's shard, or None if the moves leave it open.
 
-    It is known if all moves were acknowledged in sequence, and the last one at least `recovery_ns` before the request.
+    It is known if the last move began after all others were acknowledged, and was acknowledged `recovery_ns` ago.
     """
     if request.action == "move" or not is_valid(request, evidence):
         return None
     moves = _moves_before(request, evidence)
     if not moves:
         return evidence.trace.nodes[_shard(request, evidence)]
-    is_sequence = all(each.outcome is Kind.OK for each in moves) and all(a.precedes(b) for a, b in pairwise(moves))
+    is_last = all(each.outcome is Kind.OK for each in moves) and all(each.precedes(moves[-1]) for each in moves[:-1])
     settled_ns = (moves[-1].completed_ns or FOREVER) + recovery_bound_ns(evidence)
-    return str(moves[-1].argument) if is_sequence and settled_ns <= (request.invoked_ns or 0) else None
+    return str(moves[-1].argument) if is_last and settled_ns <= (request.invoked_ns or 0) else None
 
 
 def check_moves_take_effect(evidence: Evidence) -> Verdict:

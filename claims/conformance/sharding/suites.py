@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from ....checkers.runs.timeline import FOREVER, Timeline
-from ....checkers.verdict import on_trace
+from ....checkers.verdict import RunChecker, on_trace
 from ....harness.system import System, Workload
 from ....histories.errors import UsageError
 from ....histories.event import Operation
@@ -47,6 +47,11 @@ def _must_succeed(operation: Operation, evidence: Evidence) -> bool:
     return is_valid(operation, evidence) and (operation.action != "move" or is_final)
 
 
+def _with_completed_moves(trials: Callable[..., Trials]) -> Callable[[RunChecker], Trials]:
+    """Return trials that also check that no fault has undone an acknowledged move."""
+    return lambda checker: trials(with_further_check(checker, check_moves_take_effect))
+
+
 def build(name: str, implementation: Implementation) -> tuple[System, Sequence[SuiteClaim]]:
     """Return the system of the implementation and the claims about it.
 
@@ -80,7 +85,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
             fault_isolation_claim("store", lost_node, isolated),
             not_applicable=ClaimFactory("sharding", system).cannot_last("crash"),
         ),
-        recovers_claim("sharding", trials, _must_succeed),
+        recovers_claim("sharding", _with_completed_moves(trials), _must_succeed),
         SuiteClaim(
             id="sharding.one_owner",
             statement="No two nodes serve a shard at the same time.",

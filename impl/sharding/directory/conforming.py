@@ -6,10 +6,24 @@ from typing import Final
 
 from ...conformance.sharding import ShardNotes
 from ...mutants import mutants_in
-from ...node import Context, Message, NodeId, Outbox
-from ..messages import Ask, Take, Taken
+from ...node import Context, Message, NodeId, Outbox, Outcome, Reply, Value
+from ..messages import Ask, Moving, Take, Taken
 from . import mutants
+from .client import DirectoryClient
 from .reference import DirectoryNode
+
+
+class MovingClient(DirectoryClient):
+    """A client whose move succeeds only if the key goes to its target, and not if another move is in progress."""
+
+    def outcome_of(self, reply: Reply) -> tuple[Outcome, Value]:
+        if (
+            self.invocation.action == "move"
+            and isinstance(reply, Moving)
+            and reply.span.owner != self.invocation.argument
+        ):
+            return "info", "another move is in progress"
+        return super().outcome_of(reply)
 
 
 class NotingDirectoryNode(DirectoryNode):
