@@ -20,6 +20,8 @@ def load_specification(name: str) -> Specification:
     from ..specs.protocols.registry import PROTOCOL_MODULES, specification
     from ..usercode.loading import is_module
 
+    if name.endswith(".tla"):
+        raise UsageError(f"{name}: a TLA+ specification works with `upheld spec explore`, `spec test` and `spec trace`")
     if name in PROTOCOL_MODULES or not is_module(name):
         return specification(name)
     spec = load_export(name, "SPEC")
@@ -30,7 +32,7 @@ def load_specification(name: str) -> Specification:
     return spec
 
 
-def load_mapping(name: str) -> TraceMapping:
+def load_mapping(name: str, *, needs_protocol: bool = True) -> TraceMapping:
     """Return the built-in mapping `name`, or the `MAP` of a file or module. Raise `UsageError` if there is no complete one."""
     from inspect import getattr_static, isfunction
 
@@ -46,8 +48,9 @@ def load_mapping(name: str) -> TraceMapping:
     mapping: TraceMapping = load_export(name, "MAP")
     if isinstance(mapping, type) and isfunction(getattr_static(mapping, "steps", None)):
         raise UsageError(f"{name}: MAP is a class; create an instance, as in MAP = {mapping.__name__}()")
-    if missing := missing_members(mapping):
-        raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping")
+    if missing := [each for each in missing_members(mapping) if needs_protocol or each != "protocol"]:
+        other = ", or pass --spec FILE.tla" * (missing[0] == "protocol")
+        raise UsageError(f"{name}: MAP has no {missing[0]!r}; see upheld.checkers.traces.TraceMapping{other}")
     return mapping
 
 

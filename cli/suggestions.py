@@ -35,11 +35,10 @@ def _advise(command: str, path: Path) -> str | None:
     from ..histories.loading.directories import begins_like_a_history
 
     name = shell.quote(str(path))
-    if path.suffix in {".tla", ".qnt"}:
-        return (
-            f"upheld does not read {name} itself; pass TLC's state graph or Quint's traces to `upheld spec test`, "
-            "as in docs/model-based-testing.md"
-        )
+    if path.suffix == ".tla":
+        return None if command.startswith("spec") else f"{name} is a TLA+ module; run `upheld spec explore {name}`"
+    if path.suffix == ".qnt":
+        return f"upheld does not read {name}; pass its traces to `upheld spec test`, as in docs/model-based-testing.md"
     if path.suffix == ".py":
         return _advise_on_python(command, path, name)
     if path.name == "plan.json":

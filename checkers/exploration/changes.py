@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ...specs.protocols.values import fields_of, format_value, in_order
@@ -18,6 +18,9 @@ def changes(before: Any, after: Any, path: str = "") -> Iterator[str]:
             yield from changes(old[name], new[name], f"{path}.{name}" if path else name)
         return
     match before, after:
+        case Mapping(), Mapping() if before.keys() == after.keys():
+            for key in in_order(before):
+                yield from changes(before[key], after[key], f"{path}[{format_value(key)}]" if path else str(key))
         case frozenset(), frozenset():
             yield from (f"{path} - {format_value(each)}".lstrip() for each in in_order(before - after))
             yield from (f"{path} + {format_value(each)}".lstrip() for each in in_order(after - before))

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, Final
 
+from ...specs.formats.values import FrozenMap
 from ...specs.protocols.values import fields_of, in_order
 from .run import Behavior
 
@@ -31,7 +33,7 @@ def to_itf(run: Behavior, *, about: str, back_to: int | None = None) -> dict[str
 
 def _variables(state: Any) -> dict[str, Any]:
     """Return the fields of a state. A state that is not a record becomes one variable, `state`."""
-    record = fields_of(state)
+    record = state if isinstance(state, FrozenMap) else fields_of(state)
     return {"state": _value(state)} if record is None else {name: _value(each) for name, each in record.items()}
 
 
@@ -49,4 +51,8 @@ def _value(value: Any) -> Any:
             return {"#set": [_value(each) for each in in_order(value)]}
         case tuple():
             return [_value(each) for each in value]
+        case Mapping() if all(isinstance(key, str) and not key.startswith("#") for key in value):
+            return {key: _value(each) for key, each in value.items()}
+        case Mapping():
+            return {"#map": [[_value(key), _value(value[key])] for key in in_order(value)]}
     return {"#unserializable": repr(value)}

@@ -24,6 +24,8 @@ def agrees(logged: Any, expected: Any) -> bool:
     if isinstance(expected, Enum):
         return logged == expected.name or agrees(logged, expected.value)
     if isinstance(logged, Mapping):
+        if type(expected) is tuple:  # TLC writes a function on 1..n, and an empty one, as a sequence
+            expected = dict(enumerate(expected, 1))
         fields = expected if isinstance(expected, Mapping) else fields_of(expected)
         return fields is not None and _same_fields(logged, fields)
     if not isinstance(logged, list | tuple) or not isinstance(expected, list | tuple | AbstractSet):

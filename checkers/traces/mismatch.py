@@ -54,6 +54,8 @@ def _mismatches(relation: Relation, event: Event, state: Any) -> Iterator[Mismat
 
 
 def _obstacle(relation: Relation, state: Any, step: SpecStep) -> str:
+    if relation.graph:
+        return relation.graph.obstacle(state)
     rule = relation.actions[step.action].rule
     if rule(state, *step.chosen) is None:
         has_list = any(isinstance(each, list) for each in step.chosen)

@@ -17,6 +17,7 @@ from .growing_set import growing_set_of
 from .lines import Event
 from .mapping import TraceMapping, get_expected_fields, get_unlogged_steps, missing_members
 from .samples import Samples, skipped
+from .state_graphs import StateGraph
 
 Steps: TypeAlias = tuple[SpecStep, ...]
 
@@ -28,6 +29,7 @@ class Relation:
     """The steps that a mapping allows for an event.
 
     Attributes:
+        graph: The protocol if it is a state graph, or None.
         rules: The compiled protocol.
         initial_states: Its initial states.
         unlogged_steps: The mapping's method of that name, or None.
@@ -39,7 +41,8 @@ class Relation:
     def __init__(self, mapping: TraceMapping) -> None:
         if missing := missing_members(mapping):
             raise UsageError(f"the trace mapping {type(mapping).__name__} has no {missing[0]!r}")
-        self.mapping, self.rules = mapping, rules_of(mapping.protocol)
+        self.mapping, self.graph = mapping, mapping.protocol if isinstance(mapping.protocol, StateGraph) else None
+        self.rules = self.graph.rules if self.graph else rules_of(mapping.protocol)
         self.initial_states = tuple(map(_with_growing_set, self.rules.initial_states))
         self.unlogged_steps = get_unlogged_steps(mapping)
         self.actions = {action.name: action for action in self.rules.actions}
@@ -53,8 +56,9 @@ class Relation:
         """Return the sequences of steps that `event` can stand for in `state`."""
         found = self.mapping.steps(event, state)
         if found is None or isinstance(found, SpecStep):
-            return [(each,) for each in self._steps_in(found, self.mapping.steps)]
-        return [(each,) if type(each) is SpecStep else self._steps_in(each, self.mapping.steps) for each in found]
+            found = self._steps_in(found, self.mapping.steps)
+        offered = [(each,) if type(each) is SpecStep else self._steps_in(each, self.mapping.steps) for each in found]
+        return [path for steps in offered for path in self.graph.resolve(state, steps)] if self.graph else offered
 
     def matches(self, event: Event, state: Any) -> list[Match]:
         """Return the matches of `event` in `state`, and sample them."""
@@ -103,7 +107,10 @@ class Relation:
     def after_unlogged(self, event: Event, state: Any) -> Iterator[tuple[Any, SpecStep]]:
         """Yield each state that one unlogged step before `event` can lead to, with that step."""
         if self.unlogged_steps is not None:
-            for each in self._steps_in(self.unlogged_steps(event, state), self.unlogged_steps):
+            steps = self._steps_in(self.unlogged_steps(event, state), self.unlogged_steps)
+            if self.graph:
+                steps = tuple(path[0] for each in steps for path in self.graph.resolve(state, (each,)))
+            for each in steps:
                 after = self.apply(state, (each,))
                 if after is not None:
                     yield after, each

@@ -13,7 +13,7 @@ from ..output import Output, one_of
 from ..parameters import Option
 from ..specifications import load_specification, parse_bounds, report_user_errors
 from ..status import Status
-from .parameters import BoundsOption, MutantOption, ProtocolArgument
+from .parameters import BoundsOption, ConfigOption, MutantOption, ProtocolArgument
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -69,6 +69,7 @@ def explore(
     *,
     bounds: BoundsOption = None,
     mutant: MutantOption = "",
+    config: ConfigOption = None,
     start: Annotated[
         str, Option(metavar="NAME", help="Begin in a starting state; `upheld spec show` lists them.")
     ] = "",
@@ -95,7 +96,8 @@ def explore(
 ) -> Status:
     """Model-check a protocol.
 
-    Visits all states within the bounds, and prints a shortest counterexample if one violates an invariant.
+    Visits all states within the bounds, and prints a shortest counterexample if one violates an invariant. A .tla file
+    is checked by TLC, for everything that its configuration lists.
     """
     from ...checkers.exploration.check import CheckOptions, PropertyResult, check, rules_within_limits
     from ...checkers.exploration.forks import CAN_FORK
@@ -112,6 +114,16 @@ def explore(
         "--states": states != STATES_DEFAULT,
     }
     simulation = sampling.simulation(output.seed, has_timeout=timeout is not None, exhaustive=exhaustive)
+    if protocol.endswith(".tla"):
+        unused = {"--mutant": mutant, "--start": start, "--simulate": simulation, "--fingerprints": fingerprints}
+        unused |= {"--liveness": liveness, "--refinement": refinement, "--symmetry": symmetry}
+        for option in (name for name, value in unused.items() if value):
+            raise UsageError(f"{option} has no effect on a .tla file, whose .cfg file says what TLC checks; omit it")
+        limits = {"jobs": jobs, "states_max": states, "timeout_s": timeout}
+        limits |= {"deadlock": deadlock if deadlock or no_deadlock else None}
+        return _explore_tla(output, Path(protocol), config, parse_bounds(bounds or []), limits, itf, details=details)
+    if config:
+        raise UsageError("--config is for a .tla file; omit it")
     if jobs > 1 and not CAN_FORK:
         output.print_note("--jobs needs fork, which Windows lacks; exploring in one process, with the same result")
     specification = load_specification(protocol)
@@ -158,6 +170,32 @@ def explore(
     return _finish(output, header | ({"simulation": asdict(simulation)} if simulation else {}), results)
 
 
+def _explore_tla(
+    output: Output,
+    path: Path,
+    config: Path | None,
+    bounds: Mapping[str, int],
+    options: Mapping[str, Any],
+    itf: Path | None,
+    *,
+    details: bool,
+) -> Status:
+    from ...harness.tla.model_checking import check_with_tlc
+    from ...harness.tla.tlc import TlaModel
+
+    subject = " ".join([str(path), *(f"{name}={bound}" for name, bound in bounds.items())])
+    with output.progress(f"exploring {subject}") as line:
+        result = check_with_tlc(
+            TlaModel.load(path, config, bounds),
+            **options,
+            counts_actions=details,
+            on_progress=lambda count: setattr(line, "text", f"exploring {subject}: {count:,} states"),
+        )
+    output.show(partial(_render_property, subject, None, result, details=False))
+    _write_counterexample(itf, [result])
+    return _finish(output, {"protocol": str(path), "variant": "", "bounds": bounds}, [result])
+
+
 def _check_accepted(names: Iterable[str], rules: Rules) -> None:
     """Raise `UsageError` if `--accept` names something that a simulation cannot leave unchecked."""
     from ...checkers.exploration.coverage import UNVISITED
@@ -175,7 +213,7 @@ def _render_property(subject: str, rules: Rules | None, result: PropertyResult, 
     from ...reports.text import Passage, indented
     from ...reports.verdicts import render_verdict
 
-    labels = {"invariants": "", "refinement": ", refinement"}
+    labels = {"invariants": "", "configuration": "", "refinement": ", refinement"}
     label = labels.get(result.about, f", liveness property '{result.about}'")
     verdict = {**describe(result.verdict), "checker": "model checking"}
     prominent = [entry.to_json() for entry in result.verdict.coverage if entry.treatment in {"unchecked", "accepted"}]

@@ -14,7 +14,7 @@ from ..parameters import Argument, Option
 from ..shared_options import SharedOptions, Use, takes_shared_options
 from ..specifications import parse_bounds
 from ..status import Status
-from .parameters import BoundsOption, MutantOption, protocols
+from .parameters import BoundsOption, ConfigOption, LabelsOption, MutantOption, protocols
 
 if TYPE_CHECKING:
     from ...harness.model_based.world import SpecTestResult
@@ -37,7 +37,7 @@ def spec_test(
         Argument(
             metavar="SPEC...",
             autocompletion=protocols,
-            help="A protocol's name or file, ITF traces or a directory of them, or a .dot graph from TLC.",
+            help="A protocol's name or file, a .tla file, ITF traces or a directory of them, or a .dot graph from TLC.",
         ),
     ],
     *,
@@ -46,6 +46,7 @@ def spec_test(
     ] = None,
     bounds: BoundsOption = None,
     mutant: MutantOption = "",
+    config: ConfigOption = None,
     paths: Annotated[
         str | None, Option(metavar="cover|random", help="Cover every transition (the default), or walk at random.")
     ] = None,
@@ -61,9 +62,7 @@ def spec_test(
     arguments_variable: Annotated[
         str | None, Option(metavar="NAME", help="Variable of a trace or graph that records the last arguments.")
     ] = None,
-    labels: Annotated[
-        str | None, Option(metavar="FILE:NAME", help="Function of (action, before, after) that returns the arguments.")
-    ] = None,
+    labels: LabelsOption = None,
     step_timeout: Annotated[float, Option(unit="s", help="Time limit for each step.")] = 10,
     details: Annotated[bool, Option("--details", help="List everything that was checked or set aside.")] = False,
     shared: SharedOptions,
@@ -83,6 +82,7 @@ def spec_test(
             command=click.get_current_context().meta[_DRIVER_COMMAND],
             bounds=parse_bounds(bounds or []),
             mutant=mutant,
+            config=config,
             action_variable=action_variable,
             arguments_variable=arguments_variable,
             labels=labels,

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
+from ...histories.errors import UsageError
 from ...specs.maps import MAPPING_MODULES
 from ..limits import LimitOption, apply_limits, input_limits
 from ..options import STORE, StoreOption, parse_nanoseconds
 from ..output import Output
 from ..parameters import FilesArgument, Option
 from ..resolving import resolve_run
-from ..specifications import load_mapping
+from ..specifications import load_mapping, parse_bounds
 from ..status import Status
+from .parameters import BoundsOption, ConfigOption, LabelsOption
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -41,6 +45,15 @@ def trace(
             help=f"Trace mapping: a Python file or module that exports MAP, or one of {', '.join(MAPPING_MODULES)}.",
         ),
     ],
+    spec: Annotated[
+        Path | None, Option("--spec", metavar="FILE.tla", help="TLA+ specification to use as the mapping's protocol.")
+    ] = None,
+    config: ConfigOption = None,
+    bounds: BoundsOption = None,
+    labels: LabelsOption = None,
+    states: Annotated[
+        int | None, Option(min=1, metavar="N", help="Most states of the TLA+ specification. Default: 1000000.")
+    ] = None,
     pattern: Annotated[
         str | None,
         Option(metavar="REGEX", help="Read text logs: each match is an event, and each named group a field."),
@@ -72,7 +85,12 @@ def trace(
     from ...checkers.verdict import describe, verdict_name
 
     apply_limits(limit)
-    mapping, window_ns = load_mapping(map), parse_nanoseconds(window, "--window")
+    if spec is None and (config or bounds or labels or states):
+        raise UsageError("--config, --bounds, --labels and --states are for a TLA+ specification; add --spec FILE.tla")
+    if spec is not None and (spec.suffix != ".tla" or map in MAPPING_MODULES):
+        raise UsageError("--spec takes a .tla file and your own --map; a mapping names a Python protocol itself")
+    accepted = [name.strip() for name in accept.split(",")]
+    mapping, window_ns = load_mapping(map, needs_protocol=spec is None), parse_nanoseconds(window, "--window")
     logs = [resolve_run(name, store, file="trace.jsonl") for name in logs]
     subject = ", ".join(logs)
     with output.progress(f"validating {subject}") as line:
@@ -80,19 +98,29 @@ def trace(
         def on_progress(text: str) -> None:
             line.text = f"validating {text}"
 
-        result = check(
+        validate = partial(
+            check,
             mapping,
             list(dict.fromkeys(logs)),
             window_s=None if window_ns is None else window_ns / 1e9,
             vector_clock=vector_clock,
             pattern=pattern,
             mutations=mutations,
-            accept=[name.strip() for name in accept.split(",")],
+            accept=accepted,
             timeout_s=timeout,
             on_progress=on_progress,
             limits=input_limits(limit),
             seed=output.seed or 0,
         )
+        if spec is None:
+            result = validate()
+        else:
+            from ...harness.model_based.tla_traces import check_against_model
+            from ...harness.tla.tlc import TlaModel
+
+            line.text = f"running TLC on {spec}"
+            model = TlaModel.load(spec, config, parse_bounds(bounds or []))
+            result = check_against_model(model, mapping, validate, labels=labels, states_max=states, accept=accepted)
     output.show(lambda: _render_trace(subject, describe(result), details=details))
     return output.conclude(verdict_name(result), {"logs": logs, **describe(result)})
 

@@ -14,14 +14,16 @@ from ...platforms import shell
 from ...usercode.blame import as_usage_error, is_stop, locate
 from ...usercode.loading import load_object
 from ...usercode.naming import source_of
+from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl, controlling
 from ..stopped_runs import stopped_verdict
+from ..tla.tlc import TlaModel
 from .drivers.driver import STEP_TIMEOUT_S, Driver
 from .drivers.implementation import Implementation
 from .drivers.loading import load_driver
 from .engine.run import Options, Progress, Result, run_behaviors
 from .sources.labels import LabelOptions
-from .specifications import SourceKind, kind_of, load_files, load_python
+from .specifications import SourceKind, kind_of, load_files, load_python, load_tla
 from .world import ModelBasedWorld, SpecTestResult
 
 __all__ = ["check_implementation"]
@@ -34,6 +36,7 @@ def check_implementation(
     command: Sequence[str | Path] | str = (),
     bounds: Mapping[str, int] | None = None,
     mutant: str = "",
+    config: Path | str | None = None,
     action_variable: str | None = None,
     arguments_variable: str | None = None,
     labels: Callable[..., Any] | str | None = None,
@@ -55,11 +58,12 @@ def check_implementation(
 
     Args:
         specification: A `Specification`, a protocol class or object, or the name of a built-in protocol or Python file.
-            Or the path of a TLC graph, of an ITF trace or of a directory of traces, or a list of traces.
+            Or the path of a TLA+ module, a TLC graph, an ITF trace or a directory of traces, or a list of traces.
         driver: The class of a Python driver, a function that creates one, or `file.py[:Name]`.
         command: The command of a driver that speaks JSON lines, instead of `driver`.
-        bounds: The bounds of a Python specification that differ from its defaults.
+        bounds: The bounds of a Python specification, or the numeric constants of a TLA+ one, that are to differ.
         mutant: The mutant of a Python specification to apply.
+        config: The TLC configuration of a TLA+ module. Default: the `.cfg` file with its name.
         action_variable: For traces and graphs, the variable that records the last action.
         arguments_variable: For traces and graphs, the variable that records its arguments.
         labels: For traces and graphs, a function of (action, before, after) that returns the arguments, or its name.
@@ -154,6 +158,7 @@ def check_implementation(
             **generation,
             "bounds": bounds or None,
             "mutant": mutant or None,
+            "config": config,
             "action_variable": action_variable,
             "arguments_variable": arguments_variable,
             "labels": labels,
@@ -167,7 +172,12 @@ def check_implementation(
             label_options = LabelOptions(
                 action_variable=action_variable, arguments_variable=arguments_variable, function=function
             )
-            loaded = load_files(kind, given, folder, label_options)
+            if kind == "a TLA+ specification":
+                path = Path(display_path(folder / given[0]))
+                model = TlaModel.load(path, Path(display_path(folder / config)) if config else None, bounds)
+                loaded = load_tla(model, label_options, states)
+            else:
+                loaded = load_files(kind, given, folder, label_options)
         factory, name = (
             load_driver(str(driver), folder)
             if isinstance(driver, str | Path)
@@ -213,9 +223,10 @@ def _names(given: Collection[str] | str) -> tuple[str, ...]:
 
 def _refuse_unused(kind: SourceKind, paths: str, given: Mapping[str, Any]) -> None:
     """Raise `UsageError` if one of the `given` options that is not None would have no effect."""
-    is_python, is_random = kind == "a Python specification", paths == "random"
+    is_python, is_tla, is_random = kind == "a Python specification", kind == "a TLA+ specification", paths == "random"
     rules = (
-        (("bounds", "mutant"), not is_python, f"on {kind}; it is for a Python specification"),
+        (("mutant", *["bounds"] * (not is_tla)), not is_python, f"on {kind}; it is for a Python specification"),
+        (("config",), not is_tla, f"on {kind}; it is for a .tla file"),
         (("action_variable", "arguments_variable", "labels"), is_python, f"on {kind}, whose actions have names"),
         (
             ("paths", "behaviors", "steps", "seed", "states_max"),
@@ -223,7 +234,7 @@ def _refuse_unused(kind: SourceKind, paths: str, given: Mapping[str, Any]) -> No
             f"on {kind}, which are played as they are",
         ),
         (("behaviors", "steps", "seed"), not is_random, "on paths that cover every transition; add --paths random"),
-        (("states_max",), is_random, "on random paths"),
+        (("states_max",), is_random and not is_tla, "on random paths"),
     )
     for names, is_unused, reason in rules:
         for name in names:

@@ -13,16 +13,18 @@ from ...specs.protocols.registry import PROTOCOL_MODULES, specification
 from ...usercode.loading import is_module, load_object, split_source
 from ...usercode.ownership import display_path
 from ...usercode.signatures import signature_of
+from ..tla.graphs import dump_graph
+from ..tla.tlc import TlaModel
 from .drivers.implementation import Interface
 from .sources.itf_source import load_itf
 from .sources.labels import LabelOptions
 from .sources.python_source import PythonSource
 from .sources.source import Source
-from .sources.tlc_source import load_tlc_graph
+from .sources.tlc_source import load_tlc_graph, source_of_graph
 
-__all__ = ["Loaded", "SourceKind", "kind_of", "load_files", "load_python"]
+__all__ = ["Loaded", "SourceKind", "kind_of", "load_files", "load_python", "load_tla"]
 
-SourceKind: TypeAlias = Literal["a Python specification", "ITF traces", "a TLC graph"]
+SourceKind: TypeAlias = Literal["a Python specification", "a TLA+ specification", "ITF traces", "a TLC graph"]
 
 
 @dataclass(frozen=True)
@@ -43,7 +45,7 @@ def kind_of(given: Sequence[Any], folder: Path) -> SourceKind:
     """
     kinds = [_kind_of_one(each, folder) for each in given]
     if not kinds:
-        raise UsageError("no specification was given; pass a Python specification, ITF traces or a TLC graph")
+        raise UsageError("no specification was given; pass one in Python or TLA+, ITF traces or a TLC graph")
     if len(kinds) > 1 and set(kinds) != {"ITF traces"}:
         raise UsageError(
             f"pass one specification, or only ITF traces, got {', '.join(map(str, given))}; "
@@ -57,7 +59,7 @@ def _kind_of_one(given: Any, folder: Path) -> SourceKind:
         return "a Python specification"
     path = folder / given
     if path.suffix == ".tla":
-        raise UsageError(f"{given}: pass its state graph, from `tlc -dump dot,actionlabels graph.dot {given}`")
+        return "a TLA+ specification"
     if path.suffix == ".qnt":
         raise UsageError(f"{given}: pass its traces, from `quint run --mbt --out-itf 'trace{{seq}}.itf.json' {given}`")
     if path.is_dir() or not {".json", ".itf"}.isdisjoint(path.suffixes):
@@ -65,7 +67,7 @@ def _kind_of_one(given: Any, folder: Path) -> SourceKind:
     if not {".dot", ".gv"}.isdisjoint(path.suffixes):
         return "a TLC graph"
     if path.is_file() and path.suffix != ".py":
-        raise UsageError(f"{given}: unknown kind of specification; its name must end in .py, .itf.json or .dot")
+        raise UsageError(f"{given}: unknown kind of specification; its name must end in .py, .tla, .itf.json or .dot")
     return "a Python specification"
 
 
@@ -103,6 +105,15 @@ def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labe
     """Load ITF traces or a TLC graph."""
     paths = [Path(display_path(folder / each)) for each in given]
     source = load_itf(paths, labels) if kind == "ITF traces" else load_tlc_graph(paths[0], labels)
+    return _loaded(paths, source)
+
+
+def load_tla(model: TlaModel, labels: LabelOptions, states_max: int | None) -> Loaded:
+    """Have TLC dump the graph of a TLA+ specification, and load that."""
+    return _loaded([model.path], source_of_graph(dump_graph(model, states_max), labels))
+
+
+def _loaded(paths: Sequence[Path], source: Source) -> Loaded:
     title = str(paths[0]) + f" and {len(paths) - 1:,} more" * (len(paths) > 1)
     interface = Interface(
         arguments=_argument_names(source), has_initial_choice=_has_choice(source), has_all_actions=not source.recorded

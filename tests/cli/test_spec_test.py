@@ -193,7 +193,7 @@ def test_a_damaged_plan_is_a_usage_error(change: dict[str, Any], upheld: Upheld)
         ("traces --paths random -- ./x", "--paths has no effect on ITF traces"),
         ("graph.dot --bounds most=2 -- ./x", "--bounds has no effect on a TLC graph"),
         ("sizes.py -- ./x", "has no 'SPEC'"),
-        ("Mailbox.tla -- ./x", "-dump dot,actionlabels"),
+        ("Mailbox.tla -- ./x", "Mailbox.tla: no such file"),
         ("capacity -- ./x", "unknown kind of specification"),
         ("two-phse -- ./x", "did you mean two-phase"),
     ],

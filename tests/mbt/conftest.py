@@ -26,7 +26,7 @@ def shell():
     def run(command, folder):
         if not (folder / "tla2tools.jar").exists():
             (folder / "tla2tools.jar").symlink_to(jar)
-        environment = os.environ | {"PATH": path}
+        environment = os.environ | {"PATH": path, "TLA2TOOLS": str(jar)}
         done = subprocess.run(
             command, shell=True, cwd=folder, env=environment, capture_output=True, text=True, check=False
         )

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
-from ....specs.formats.tlc_graph import DUMP_HINT, read_tlc_graph
+from ....specs.formats.tlc_graph import DUMP_HINT, TlcGraph, read_tlc_graph
 from ....specs.formats.values import FrozenMap
+from ...tla.configuration import Configuration
 from .labels import DEFAULT_LABEL_OPTIONS, Label, Labeler, LabelOptions, by_position, short_names
 from .partial_graphs import incompleteness
 from .stored_source import StoredSource, differing_variables
-
-_COMMENT: Final = re.compile(r'\\\*[^\n]*|\(\*.*?\*\)|"[^"\n]*"', re.DOTALL)
-_REDUCTION: Final = re.compile(r"\b(SYMMETRY|VIEW)\b")
 
 
 def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIONS) -> StoredSource:
@@ -28,10 +24,17 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
         MalformedHistory: The file is not a complete graph from TLC.
     """
     graph = read_tlc_graph(path)
+    reductions, source = _reductions(Path(path)), source_of_graph(graph, options)
+    source.coverage = [*reductions, *source.coverage, *incompleteness(graph)]
+    return source
+
+
+def source_of_graph(graph: TlcGraph, options: LabelOptions) -> StoredSource:
+    """Return a graph that is known to be exact and complete as a source, or raise `UsageError`."""
     states = graph.states
     labeler = Labeler(options, states[0], graph.path)
     source = StoredSource()
-    source.coverage += [*_reductions(Path(path)), *labeler.coverage()]
+    source.coverage += labeler.coverage()
     for index, state in enumerate(states):
         source.add_state(index, labeler.compared(state))
     differing = differing_variables([source.variables(index) for index in graph.initial])
@@ -55,7 +58,7 @@ def load_tlc_graph(path: Path | str, options: LabelOptions = DEFAULT_LABEL_OPTIO
         if not label.action:
             raise UsageError(f"{where}: the edge does not name its action. {DUMP_HINT}")
         source.add_transition(edge.source, label, edge.target)
-    source.coverage += [*_without_arguments(source, len(states)), *incompleteness(graph)]
+    source.coverage += _without_arguments(source, len(states))
     return source
 
 
@@ -83,14 +86,15 @@ def _reductions(path: Path) -> list[CoverageEntry]:
     """
     configurations = [each for each in sorted(path.parent.glob("*.cfg")) if each.is_file()] if path.is_file() else []
     try:
-        texts = {each.name: _COMMENT.sub(" ", each.read_text("utf-8", errors="replace")) for each in configurations}
+        sections = {each.name: dict(Configuration.read(each).sections) for each in configurations}
     except OSError:
         return []
-    found = [f"{name} has {match[1]}" for name, text in texts.items() if (match := _REDUCTION.search(text))]
+    reductions = {name: sorted(each.keys() & {"SYMMETRY", "VIEW"}) for name, each in sections.items()}
+    found = [f"{name} has {keywords[0]}" for name, keywords in reductions.items() if keywords]
     if not found:
         return []
     problem = f"{found[0]}, with which an edge does not lead to the exact next state"
-    if len(found) == len(texts):
+    if len(found) == len(sections):
         raise UsageError(
             f"{path}: {problem}; dump the graph without it, or move the graph to another directory if it was"
         )

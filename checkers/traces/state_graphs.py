@@ -1,0 +1,133 @@
+"""A state graph that another tool has computed, as the protocol of a trace mapping.
+
+An action of a protocol has one result, but a graph may have several edges with the same label. So each step that a
+mapping yields is first resolved to the edges that it can stand for.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from typing import Any, Final
+
+from ...histories.errors import UsageError, no_such
+from ...specs.protocols.rules import Action, Rules, SpecStep
+from ...specs.protocols.values import format_value
+from .fields import agrees
+
+ANY_ACTION: Final = "*"
+
+LISTED_STEPS_MAX: Final = 6
+
+
+class GraphState(Mapping[str, Any]):
+    """The variables of one node of a graph. There is one such object for each node."""
+
+    def __init__(self, node: Hashable, variables: Mapping[str, Any]) -> None:
+        self.node, self._variables = node, variables
+
+    def __getitem__(self, name: str) -> Any:
+        return self._variables[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._variables)
+
+    def __len__(self) -> int:
+        return len(self._variables)
+
+    __eq__, __hash__ = object.__eq__, object.__hash__
+
+
+class Edge:
+    """The only parameter of a resolved step. It has no target if the graph has no such step."""
+
+    def __init__(self, arguments: tuple[Any, ...], target: GraphState | None = None) -> None:
+        self.arguments, self.target = arguments, target
+
+    def __repr__(self) -> str:
+        return ", ".join(map(format_value, self.arguments))
+
+
+class StateGraph:
+    """A graph with the `initial` nodes, and functions that return a node's variables and its edges.
+
+    An edge is given as its action, its arguments and the node that it leads to.
+
+    Attributes:
+        rules: The graph as a protocol whose steps are resolved.
+        has_reached_end: Whether a step was sought in a state without edges.
+        unlabeled: The actions whose logged arguments were not compared, because an edge has none.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        initial: Sequence[Hashable],
+        actions: Sequence[str],
+        variables: Callable[[Any], Mapping[str, Any]],
+        edges: Callable[[Any], Iterable[tuple[str, tuple[Any, ...], Hashable]]],
+    ) -> None:
+        @cache
+        def state_of(node: Hashable) -> GraphState:
+            return GraphState(node, variables(node))
+
+        @cache
+        def steps_from(state: GraphState) -> list[SpecStep]:
+            return [SpecStep(action, (Edge(chosen, state_of(node)),)) for action, chosen, node in edges(state.node)]
+
+        def edges_from(state: GraphState) -> list[Edge]:
+            return [each.chosen[0] for each in steps_from(state)]
+
+        self._name, self._actions, self._steps_from = name, actions, steps_from
+        first, *others = map(state_of, initial)
+        self.rules = Rules(
+            initial=first,
+            other_initial=tuple(others),
+            actions=tuple(Action(name=each, rule=_follow, domains=(edges_from,)) for each in actions),
+            invariants={},
+        )
+        self.has_reached_end = False
+        self.unlabeled: dict[str, None] = {}
+
+    def resolve(self, state: GraphState, steps: tuple[SpecStep, ...]) -> Iterator[tuple[SpecStep, ...]]:
+        """Yield the paths from `state` that `steps` can stand for. One that breaks off ends in an edge without a target.
+
+        Raises:
+            UsageError: No edge of the graph has one of the actions, or it has another number of arguments.
+        """
+        if not steps:
+            yield ()
+            return
+        wanted, offered = steps[0], self._steps_from(state)
+        if wanted.action != ANY_ACTION and wanted.action not in self._actions:
+            problem = no_such("action", str(wanted.action), self._actions, of=f"the graph of {self._name}")
+            raise UsageError(f"{problem}; an action that is never enabled within the bounds is not in the graph")
+        self.has_reached_end |= not offered
+        found = [each for each in offered if wanted.action in {ANY_ACTION, each.action} and self._fits(wanted, each)]
+        if not found and wanted.action != ANY_ACTION:
+            yield (SpecStep(wanted.action, (Edge(wanted.chosen),)),)
+        for each in found:
+            for rest in self.resolve(each.chosen[0].target, steps[1:]):
+                yield (each, *rest)
+
+    def obstacle(self, state: GraphState) -> str:
+        """Return what to say about a step that is not enabled in `state`."""
+        enabled = list(dict.fromkeys(map(str, self._steps_from(state))))
+        more = f" and {len(enabled) - LISTED_STEPS_MAX:,} more" * (len(enabled) > LISTED_STEPS_MAX)
+        return f"the state allows {'only ' * bool(enabled)}{', '.join(enabled[:LISTED_STEPS_MAX]) or 'no step'}{more}"
+
+    def _fits(self, wanted: SpecStep, offered: SpecStep) -> bool:
+        """Return whether an edge has the arguments of a step, in which None stands for any value."""
+        arguments = offered.chosen[0].arguments
+        if all(each is None for each in wanted.chosen):
+            return True
+        if not arguments:
+            self.unlabeled[offered.action] = None
+            return True
+        if len(arguments) != len(wanted.chosen):
+            raise UsageError(f"the mapping gave {wanted}, but {self._name} has steps such as {offered}")
+        return all(each is None or agrees(each, value) for each, value in zip(wanted.chosen, arguments, strict=True))
+
+
+def _follow(_state: GraphState, edge: Edge) -> GraphState | None:
+    return edge.target

@@ -1,0 +1,1 @@
+"""Runs the user's TLC on an unchanged TLA+ specification."""

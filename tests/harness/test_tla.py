@@ -1,0 +1,84 @@
+"""What running TLC needs that can be tested without it. `tests/mbt/test_tla_files.py` has the rest."""
+
+from __future__ import annotations
+
+import pytest
+
+from upheld.checkers.traces.runs import check_logs
+from upheld.checkers.traces.state_graphs import StateGraph
+from upheld.checkers.verdict import verdict_name
+from upheld.harness.tla.configuration import Configuration
+from upheld.harness.tla.model_checking import check_with_tlc
+from upheld.harness.tla.tlc import TlaModel, read_messages
+from upheld.histories.errors import UsageError
+from upheld.specs.protocols import step
+
+
+def test_a_configuration_is_read_by_sections(tmp_path):
+    path = tmp_path / "M.cfg"
+    path.write_text(
+        '\ufeffCONSTANTS N = 2 S = "VIEW" (* SYMMETRY\n*) M=3\nPROPERTIES A \\* INIT\n B CONSTANT K <- Op', "utf-8"
+    )
+    configuration = Configuration.read(path).with_bounds({"M": 5})
+    assert str(configuration.without("PROPERTY")) == 'CONSTANT N = 2 S = "VIEW" M = 5 K <- Op\n'
+    assert configuration.text_of("PROPERTY") == "A B"
+    with pytest.raises(UsageError, match="numeric constant 'K'"):
+        configuration.with_bounds({"K": 1})
+
+
+def test_a_message_may_be_printed_within_another():
+    lines = [
+        "@!@!@STARTMSG 1:1 @!@!@",
+        "a",
+        "@!@!@STARTMSG 2:0 @!@!@",
+        "b",
+        "@!@!@ENDMSG 2 @!@!@",
+        "@!@!@ENDMSG 1 @!@!@",
+    ]
+    assert list(read_messages([*lines, "c", lines[0]])) == [(2, 1, "b"), (1, 1, "a"), (0, 0, "c")]
+
+
+def test_the_error_without_java_and_tlc_says_what_to_install(tmp_path, monkeypatch):
+    for name in ("TLA2TOOLS", "CLASSPATH", "JAVA_HOME"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    (tmp_path / "M.tla").touch()
+    with pytest.raises(UsageError, match="needs a configuration"):
+        TlaModel.load(tmp_path / "M.tla")
+    (tmp_path / "M.cfg").touch()
+    with pytest.raises(UsageError, match=r"install Java.*download tla2tools\.jar"):
+        check_with_tlc(TlaModel.load(tmp_path / "M.tla"))
+
+
+class Tosses:
+    """A toss has two outcomes, and only heads can be followed by a win."""
+
+    def __init__(self):
+        edges = {0: [("Toss", (), 1), ("Toss", (), 2)], 1: [("Win", (5,), 0)], 2: []}
+        self.protocol = StateGraph("Coin", [0], ["Toss", "Win"], lambda node: {"side": node}, edges.__getitem__)
+
+    def steps(self, event, _state):
+        yield step(*event["step"])
+
+    def expected_fields(self, _event, state):
+        return state
+
+
+class UnloggedTosses(Tosses):
+    def unlogged_steps(self, _event, _state):
+        yield step("Toss")
+
+
+@pytest.mark.parametrize(
+    ("mapping", "events", "expected"),
+    [
+        (Tosses, [{"step": ["Toss"]}, {"step": ["Win", 5], "side": 0}], "upheld"),
+        (Tosses, [{"step": ["*"], "side": 1}, {"step": ["Win", None]}], "upheld"),
+        (Tosses, [{"step": ["Toss"], "side": 2}, {"step": ["Win"]}], "refuted"),
+        (Tosses, [{"step": ["Toss"]}, {"step": ["Win", 6]}], "refuted"),
+        (Tosses, [{"step": ["Win", 5], "side": 0}], "refuted"),
+        (UnloggedTosses, [{"step": ["Win", 5], "side": 0}], "upheld"),
+    ],
+)
+def test_a_step_stands_for_every_edge_with_its_label(mapping, events, expected):
+    assert verdict_name(check_logs(mapping(), {"log": events})) == expected
