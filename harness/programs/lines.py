@@ -34,6 +34,11 @@ class LineProcess(Child):
         """Send `request`, and return the next line of output that is not blank, or None if `seconds` pass."""
         deadline = monotonic() + seconds
         self.write(request)
+        if not (self.unsent or self._unread) and self._selector.select(min(seconds, WAIT_MAX_S)):
+            chunk = self.output.read(CHUNK_BYTES) or b""
+            if chunk.startswith(b"{") and chunk.find(b"\n") == len(chunk) - 1:  # the usual case: one whole line
+                return chunk[:-1].removesuffix(b"\r")
+            self._unread += chunk
         while True:
             line, newline, rest = self._unread.lstrip().partition(b"\n")
             if newline or len(line) > ANSWER_BYTES_MAX:

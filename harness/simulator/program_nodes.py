@@ -15,7 +15,7 @@ from ...impl.node import Context, Message, NodeId, Outbox, Reply
 from ..plan import Plan
 from ..programs.bridge.arguments import Parameters
 from ..programs.bridge.connection import Connection, ProgramError, show_json
-from ..programs.bridge.packets import Packet, packet_class
+from ..programs.bridge.packets import Packet, StoredJson, packet_class
 from .checks import CLIENT_ADDRESS
 from .node_errors import MESSAGE_MAX, NodeError, ReportedError
 
@@ -74,17 +74,19 @@ class ProgramNodes:
             ValueError, TypeError, MalformedHistory: The effect is malformed.
         """
         match effect:
-            case ["send", str(to), {"type": str(kind)} as message]:
-                is_reply = CLIENT_ADDRESS.fullmatch(to)
+            case ["send", to, message] if (
+                type(to) is str and type(message) is dict and type(kind := message.get("type")) is str
+            ):
+                is_reply = to[:1] != "n" and CLIENT_ADDRESS.fullmatch(to)  # this is the most frequent effect
                 out.send(to, self._reply(message) if is_reply else packet_class(kind)(msgspec.json.encode(message)))
-            case ["set_timer", str(name), delay_ns] if type(delay_ns) is int and delay_ns >= 0:
+            case ["set_timer", name, delay_ns] if type(name) is str and type(delay_ns) is int and delay_ns >= 0:
                 out.set_timer(name, delay_ns)
             case ["note", str(method), *arguments] if self._notes and method in self._note_parameters:
                 getattr(self._notes(out), method)(**self._note_parameters[method].name(arguments))
             case ["note", str(kind), *facts]:
                 out.note(kind, *facts)
             case ["store", str(key), value]:
-                out.store(key, freeze(value))
+                out.store(key, StoredJson(msgspec.json.encode(value)))
             case ["sync"]:
                 out.sync()
             case ["cancel_timer", str(name)]:
@@ -118,7 +120,8 @@ class ProgramNode:
         """Send the event `start`."""
         context = self._context
         cluster = {"peers": context.peers, "seed": context.rng.below(SEEDS)}
-        disk = {"stored": context.stored, "damaged": sorted(context.damaged)}
+        stored = {key: msgspec.Raw(value.json) for key, value in context.stored.items()}
+        disk = {"stored": stored, "damaged": sorted(context.damaged)}
         self._step({"event": "start", **cluster, "settings": context.settings, **disk}, out)
 
     def on_message(self, sender: NodeId, message: Message, out: Outbox, /) -> None:

@@ -23,7 +23,7 @@ from ...histories.steps import Branch, Change, Tree, format_tree
 from ...histories.values import Map
 from ...impl.node import Context
 from ...usercode.ownership import PACKAGE, is_user_module
-from ..programs.bridge.packets import Packet
+from ..programs.bridge.packets import Packet, StoredJson
 
 ITEMS_MAX: Final = 500
 """The number of items shown of one collection."""
@@ -182,6 +182,8 @@ def describe(value: Any) -> str:
     kind = type(value)
     if kind in SCALARS:
         return _leaf(value)
+    if kind is StoredJson:
+        return describe(msgspec.json.decode(value.json))
     if issubclass(kind, Packet):
         text = ", ".join(f"{name}={describe(field)}" for name, field in value.fields.items() if name != "type")
         return format_tree(f"{kind.__name__}({text})", TEXT_WIDTH)

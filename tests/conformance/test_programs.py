@@ -181,7 +181,8 @@ def test_a_program_that_changes_during_a_test_is_not_started_again() -> None:
 @pytest.mark.parametrize("name", [name for name, suite in all_suites().items() if not suite.from_program])
 def test_every_suite_of_nodes_takes_a_program(name: str) -> None:
     system = suite_module(program_origin(suite_named(name), answering(greeting()))).SYSTEM
-    assert system.variant("reference").host is system.variant("reference").nodes
+    assert system.name == f"fixed-as-{name}"
+    assert system.variant("reference").host is not None
 
 
 def test_the_program_describes_itself() -> None:

@@ -1,4 +1,4 @@
-"""The messages between the nodes of a program. The simulator reads only their kind."""
+"""The messages and stored values of a program's nodes. They stay JSON, because the simulator does not read them."""
 
 from __future__ import annotations
 
@@ -19,6 +19,12 @@ class Packet(Message, frozen=True):
     def fields(self) -> dict[str, Any]:
         """The decoded message."""
         return msgspec.json.decode(self.json, type=dict[str, Any])
+
+
+class StoredJson(Message, frozen=True):
+    """A value on a node's disk."""
+
+    json: bytes
 
 
 @lru_cache(maxsize=256)
