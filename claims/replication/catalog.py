@@ -298,7 +298,8 @@ CLAIMS: Final = (
     ),
     _claim(
         id="catalog.refines_primary_backup",
-        statement="Refinement: the catalog's successive primaries behave like the primary-backup specification.",
+        statement="Refinement: with synchronous replication, the catalog's successive primaries are a behavior of the "
+        "primary-backup specification.",
         source="Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup Approach; not stated in the guide",
         by=trials(Refines(PRIMARY_BACKUP)),
         antecedent=leader_changes,

@@ -7,6 +7,7 @@ from typing import Any
 
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
+from ...histories.history import History
 from ...histories.values import Value
 from ..protocols.consistent_register import ConsistentRegister
 from ..protocols.partitioned_register import PartitionedRegister, State
@@ -32,10 +33,10 @@ class ExperimentHistory:
         self.protocol = register(nodes=len(nodes), writes=1)
 
     def from_evidence(self, evidence: Evidence) -> Iterator[NoteEvent]:
-        """Yield the nodes, the partition, the operations and the heal. Other workloads have no such sequence."""
+        """Yield the nodes, the partition, the operations and the heal; only the nodes if the run is no experiment."""
         history = evidence.history
         yield {"kind": "header", "nodes": evidence.trace.nodes}
-        if history.header.workload != "experiment":
+        if not _is_experiment(history, evidence.trace.nodes):
             return
         operations = {each.completion: each for each in history.operations}
         for event in history:
@@ -71,3 +72,23 @@ class ExperimentHistory:
         if event["kind"] != "read":
             return {}
         return {"result": self.results[self.protocol.latest_value(state, self.nodes.index(event["node"]))]}
+
+
+def _is_experiment(history: History, nodes: Sequence[str]) -> bool:
+    """Return whether the only fault is a partition, during which one side writes at most once and the other side reads.
+
+    The protocol's operations are atomic, so it does not describe other runs. Shrinking an experiment can produce one.
+    """
+    faults: Any = history.of("nemesis")
+    if [each.action for each in faults] != ["partition", "undo-partition"]:
+        return False
+    begin, end = faults
+    sides = begin.value
+    if len(sides) != 2 or not all(isinstance(side, tuple) and set(side) & set(nodes) for side in sides):
+        return False
+    for operation in history.operations:
+        is_during = begin.index < operation.invocation < (operation.completion or end.index) < end.index
+        side = sides[operation.action == "read"]
+        if not is_during or not {operation.node, f"c{operation.session}"} <= set(side):
+            return False
+    return set(nodes) <= {*sides[0], *sides[1]} and sum(each.action != "read" for each in history.operations) <= 1

@@ -24,15 +24,17 @@ Position: TypeAlias = tuple[int, float]
 
 
 def shard_events(evidence: Evidence) -> Iterator[NoteEvent]:
-    """Yield the events of each key, after a header whose first node is the key's initial owner."""
+    """Yield the events of each key that has a shard, after a header whose first node is the key's initial owner."""
     extra: Any = evidence.history.header.extra
     nodes, notes = evidence.trace.nodes, list(_without_repeats(evidence.trace))
+    span_size = extra["settings"]["span_size"]
     by_key: dict[Any, list[Operation]] = defaultdict(list)
     for operation in evidence.history.operations:
-        if operation.action in WRITES | READS:
+        has_shard = isinstance(operation.key, int) and 0 < operation.key <= len(nodes) * span_size
+        if has_shard and operation.action in WRITES | READS:
             by_key[operation.key].append(operation)
     for key, operations in by_key.items():
-        owner = nodes[(key - 1) // extra["settings"]["span_size"]]
+        owner = nodes[(key - 1) // span_size]
         yield {"kind": "header", "key": key, "nodes": list(dict.fromkeys((owner, *nodes)))}
         moves = list(_moves_of(key, notes))
         events = [*moves, *_operation_events(operations, [each for each in moves if each[1]["kind"] == "moving"])]

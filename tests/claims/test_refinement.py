@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from upheld.checkers.traces.refines import mappings_of, steps_taken
 from upheld.checkers.verdict import Verdict, is_vacuous, verdict_name
@@ -15,7 +17,7 @@ from upheld.claims.registry import open_registry
 from upheld.claims.stored_kills import kills_of
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.options import Options
-from upheld.harness.plan import read_plan
+from upheld.harness.plan import PlannedOperation, read_plan
 from upheld.histories.files import write_trace
 from upheld.specs.protocols import rules_of
 
@@ -132,3 +134,14 @@ def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld
         (group,) = run_groups([REFINEMENTS[claim]], REGISTRY, Options(mutants=mutants))
         write_trace(group.run(group.plan(0)).evidence.trace, tmp_path / "trace.jsonl")
         assert upheld("spec", "trace", str(tmp_path / "trace.jsonl"), "--map", name).status == status
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"faults": ()}, {"operations": (PlannedOperation(0, 0, "read", "ann"),)}],
+    ids=["no partition", "early read"],
+)
+def test_a_run_that_is_no_experiment_is_vacuous(change: dict[str, Any]) -> None:
+    (group,) = run_groups([REFINEMENTS["feed.refines"]], REGISTRY, Options())
+    run = group.run(replace(group.plan(0), **change))
+    assert is_vacuous(group.properties[0].checker(run.evidence))
