@@ -160,7 +160,7 @@ class MaelstromOptions:
         )
         if not shared.faults or (shared.runs is None and NEMESES.keys() >= {*faults}):
             return setup
-        return Search(**vars(setup) | {"nemeses": ()}, kinds=search_kinds(faults))
+        return Search(**vars(setup), kinds=search_kinds(faults))
 
     def _command(self) -> list[str]:
         try:

@@ -72,7 +72,7 @@ def search_kinds(names: Sequence[str]) -> tuple[str, ...]:
 
 @dataclass(frozen=True, kw_only=True)
 class Search(Setup):
-    """The options of a search. The rate and the number of clients are lower bounds, and the time limit is not used.
+    """The options of a search. The rate and the number of clients are lower bounds, and the faults are `kinds`.
 
     Attributes:
         kinds: The kinds of fault to inject.
@@ -244,13 +244,13 @@ def calibrate(search: Search, run: RunPlan) -> Search:
 
 def _measure_timeout(run: Run) -> int:
     """Return the longest interval at which the nodes repeat a kind of message, such as a request for votes."""
-    times_ns: dict[tuple[object, ...], list[int]] = defaultdict(list)
+    times_ns: dict[tuple[str, str, str], list[int]] = defaultdict(list)
     for note in run.evidence.trace.of_kind("send"):
-        _, receiver, kind, _ = note.facts
+        receiver, kind = map(str, note.facts[1:3])
         if note.node in run.plan.node_ids and receiver in run.plan.node_ids:
             times_ns[kind, note.node, receiver].append(note.time)
-    intervals_ns: dict[object, list[int]] = defaultdict(list)
-    for (kind, *_), times in times_ns.items():
+    intervals_ns: dict[str, list[int]] = defaultdict(list)
+    for (kind, _, _), times in times_ns.items():
         intervals_ns[kind] += [later - earlier for earlier, later in pairwise(times) if later - earlier > MS]
     longest_ns = max((median_high(each) for each in intervals_ns.values() if each), default=0)
     return min(max(UNIT_NS, longest_ns), UNIT_MAX_NS)
