@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from ...histories.errors import UsageError
 from ...impl.node import MS, SECOND, Invocation, Rng
 from ..faults import PROFILES, kinds_of
-from ..plan import Fault, Phases, Plan, PlannedOperation
+from ..plan import LEADER, Fault, Phases, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
 from ..shrinking.edits import rename_nodes, with_operations
 from ..simulator.run import Run
@@ -197,10 +197,13 @@ def _take_with_every_action(generator: Iterator[Invocation], count: int) -> list
 
 
 def _with_node_names(plan: Plan, nodes: Sequence[str]) -> Plan:
-    """Return a plan of the simulator, whose nodes are n1, n2, ..., with the names of the program's nodes."""
-    names = dict(zip(plan.node_ids, nodes, strict=True))
-    faults = (rename_nodes(each, lambda name: names.get(name, name)) or each for each in plan.faults)
-    return replace(with_operations(plan, node=names.get), faults=tuple(faults))
+    """Return a plan of the simulator, whose nodes are n1, n2, ..., with the names of the program's nodes.
+
+    Clients are removed from partitions, which do not affect them.
+    """
+    names = {LEADER: LEADER, "*": "*"} | dict(zip(plan.node_ids, nodes, strict=True))
+    faults = (rename_nodes(each, names.get) for each in plan.faults)
+    return replace(with_operations(plan, node=names.get), faults=tuple(filter(None, faults)))
 
 
 def _with_one_node_per_client(operations: Sequence[PlannedOperation]) -> tuple[PlannedOperation, ...]:
