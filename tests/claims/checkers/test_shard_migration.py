@@ -80,4 +80,4 @@ def test_who_was_blocked_is_told_with_the_move() -> None:
     ],
 )
 def test_what_ended_before_its_key_ever_moved_needs_nobody_but_its_first_owner(text: str, kept: int) -> None:
-    assert len(before_migration(evidence(text)).operations) == kept
+    assert len(before_migration(evidence(text))) == kept
