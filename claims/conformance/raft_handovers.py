@@ -3,13 +3,14 @@
 A new leader has every committed entry, but does not know which of them are committed until it commits one of its own
 (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", section 8). That normally takes one round
 trip, which random requests rarely hit. Here the period is longer, because the leader's first messages are lost or
-late, or a voter lacks an entry.
+late, or a voter lacks an entry. The followers restart for the election, which shows whether they replied before a sync.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from ...harness.plan import Fault
 from .raft_script import Script
 
 HANDOVERS_PER_RUN: Final = 3
@@ -25,7 +26,7 @@ def write_handovers(script: Script) -> None:
         voters = len(script.nodes) // 2
         if rng.happens(1, 2):  # the successor will have to repair the log of a voter
             script.connect(leader, successor, *others[: voters - 1])
-        key = script.put(leader, hops=rng.choice((2.5, 2.5, 4.5)))  # the followers get the entry, or also its commit
+        key = _write(script, leader)
         script.connect(leader)
         script.wait(hops=2)
         script.connect(successor, *others[-voters:])
@@ -35,6 +36,16 @@ def write_handovers(script: Script) -> None:
         script.connect()
         script.wait(timeouts=0.5)
         leader = successor
+
+
+def _write(script: Script, leader: str) -> str:
+    """Write until the followers have the entry, or also its commit. Their syncs may last until the next restart."""
+    followers = tuple(node for node in script.nodes if node != leader)
+    slow_disks = Fault(fault="disk-slow", nodes=followers, amount_ns=script.timeout_ns)
+    slow = [script.begin(slow_disks)] if script.rng.happens(1, 4) else []
+    key = script.put(leader, hops=script.rng.choice((2.5, 2.5, 4.5)))
+    script.end(*slow)
+    return key
 
 
 def _ask_new_leader(script: Script, leader: str, key: str) -> None:
