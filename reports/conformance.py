@@ -9,6 +9,7 @@ from rich.console import Group, RenderableType
 from rich.text import Text
 
 from ..claims.applicability import NotApplicable, describe_missing
+from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
 from ..claims.results import ClaimResult, describe_policies
@@ -38,6 +39,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     for row in result.claims:
         if row.verdict == "upheld" and "policies" in row.evidence:
             parts.append(Text(escape(f"{row.id}: {describe_policies(row.evidence['policies'])}")))
+        if row.verdict == "upheld" and row.id.startswith(CLAIM_PREFIX):
+            parts.append(Text(f"CAP experiment: {row.evidence['class']} in {row.evidence['partitions']} partitions"))
     if caution := _describe_reliance_on_notes(result):
         parts.append(Text(escape(caution), style="yellow"))
     undecided = [row for row in result.claims if row.verdict == "undecided"]

@@ -110,23 +110,28 @@ def exception_lines(rows: Iterable[ClaimResult], *, names_systems: bool) -> Iter
 def _error_lines(rows: Sequence[ClaimResult]) -> list[str]:
     """Return a line for each site of an error in the operations of a service."""
     return [
-        f"{_prefix(row, rows)}{counted(each.count, 'operation')} ended with {each.name}"
+        f"{prefix}{counted(each.count, 'operation')} ended with {each.name}"
         + (each.reason and f": {' '.join(each.reason.splitlines()):.100}")
-        for row in rows
-        for each in _entries(row, "error")
+        for prefix, each in _distinct_entries(rows, "error")
     ]
 
 
 def _caveat_lines(rows: Sequence[ClaimResult]) -> list[str]:
     return [
-        _prefix(row, rows) + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
-        for row in rows
-        for each in _entries(row, "caveat")
+        prefix + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
+        for prefix, each in _distinct_entries(rows, "caveat")
     ]
 
 
-def _prefix(row: ClaimResult, rows: Sequence[ClaimResult]) -> str:
-    return f"{row.system}: " if len(rows) > 1 else ""
+def _distinct_entries(rows: Sequence[ClaimResult], kind: str) -> list[tuple[str, CoverageEntry]]:
+    """Return the most frequent entry of each name and system, with a prefix that names the system if there are several."""
+    has_several = len({row.system for row in rows}) > 1
+    found: dict[tuple[str, str], CoverageEntry] = {}
+    for row in rows:
+        for entry in _entries(row, kind):
+            key = f"{row.system}: " if has_several else "", entry.name
+            found[key] = max(found.get(key, entry), entry, key=lambda each: each.count)
+    return [(prefix, entry) for (prefix, _), entry in found.items()]
 
 
 def _abbreviate(lines: list[str], noun: str) -> list[str]:

@@ -11,6 +11,7 @@ from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.loading import program_origin, suite_origin
 from ..claims.suite_runs import SuiteResult, run_suite
 from ..harness.plan import Fences
+from ..harness.services.host import close_servers
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..reports.conformance import render_suite
@@ -47,7 +48,7 @@ class Conform(CampaignFixture):
 
         Args:
             suite: The name of the suite.
-            implementation: A node class, an `Implementation` or a CRDT adapter that has a name at the top level of a
+            implementation: A node class, an `Implementation`, a `Service` or a CRDT adapter that has a name at the top level of a
                 module. Or the text `file.py`, `file.py:Name` or `module:Name`, relative to the test's directory.
             bin: In place of `implementation`, the command of a program, which runs in the test's directory.
             tier: The only tier to test. With `white-box`, a missing note fails the test.
@@ -72,8 +73,11 @@ class Conform(CampaignFixture):
                 origin = program_origin(suite_named(suite), [str(bin)] if isinstance(bin, Path) else bin, self._folder)
             options = shared.simulator_options(control, undecided, mutant, nodes=nodes, fences=determinism)
             saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism)
-            saved.replay(control)
-            result = run_suite(origin, options, only=as_names(claims), skip=as_names(skip), tier=tier)
+            try:
+                saved.replay(control)
+                result = run_suite(origin, options, only=as_names(claims), skip=as_names(skip), tier=tier)
+            finally:
+                close_servers()
             saved.add_claims(result.claims)
             shared.conclude(control, result.verdict, lambda: render_suite(result, has_hints=False))
         return result

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
 
+from ...harness.services.definition import Service
 from ...harness.system import Budget, ClientFactory, NodeFactory
 from ...impl.node import Rng
 
@@ -17,7 +18,7 @@ class Implementation:
     """An implementation to run a conformance suite against. Only `nodes` is required.
 
     Attributes:
-        nodes: Creates a node from its context. This is usually the node class.
+        nodes: Creates a node from its context. This is usually the node class. A store suite also takes a `Service`.
         client: Creates a client from its context. Default: the suite's client, which speaks the suite's protocol.
         settings: Parameters that nodes read from `context.settings`. They override the suite's defaults, and the suite
             derives its liveness bounds from them.
@@ -32,7 +33,7 @@ class Implementation:
         masks: Subclasses that disable a redundant rule, as in `Variant`.
     """
 
-    nodes: NodeFactory
+    nodes: NodeFactory | Service
     _: KW_ONLY
     client: ClientFactory | None = None
     settings: Mapping[str, Any] = field(default_factory=dict)

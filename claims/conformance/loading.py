@@ -11,10 +11,11 @@ from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final
+from typing import Final
 
 from ...harness.modules import ProgramOrigin, import_plugin, origin_of_file, program_of, split_origin
 from ...harness.programs.bridge.connection import Connection, connect, forget_programs
+from ...harness.services.definition import Service
 from ...harness.system import System
 from ...histories.errors import UsageError
 from ...platforms import shell
@@ -84,10 +85,17 @@ def _python_module(origin: str) -> ModuleType:
         if os.path.exists(source):  # noqa: PTH110  # accepts names of any length
             raise UsageError(f"{source} is not Python; pass the command that runs it with --bin (docs/languages.md)")
         raise UsageError(f"no such file or module: {source}")
-    target = load_object(f"{source}:{attribute}") if attribute else _only_implementation(suite, source)
+    variable = attribute or _only_implementation(suite, source)
+    target = load_object(f"{source}:{variable}")
     stem = Path(source).stem if source.endswith(".py") else source.rpartition(".")[2]
     name = "reference" if f"{source}:{attribute}" == suite.reference else ".".join(filter(None, (stem, attribute)))
-    return _as_module(origin, *suite.build(f"{name}-as-{suite.name}", suite.prepare(target)))
+    name, implementation = f"{name}-as-{suite.name}", suite.prepare(target)
+    if isinstance(implementation, Implementation) and isinstance(implementation.nodes, Service):
+        from ..services.suites import build_for_service  # noqa: PLC0415  # only services need it
+
+        reference = f"{source}:{variable}{'.nodes' if target is implementation else ''}"
+        return _as_module(origin, *build_for_service(suite, name, implementation, reference))
+    return _as_module(origin, *suite.build(name, implementation))
 
 
 def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> ModuleType:
@@ -96,14 +104,16 @@ def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> Modul
     return module
 
 
-def _only_implementation(suite: Suite, source: str) -> Any:
-    """Return the module's `Implementation`, or else the only suitable class that it defines, or else imports."""
+def _only_implementation(suite: Suite, source: str) -> str:
+    """Return the name of the module's `Implementation`, or else of a class that it defines or imports, or of its service."""
     module = import_plugin(source)
     found = {name: value for name, value in vars(module).items() if suite.is_implementation(value)}
     described = {name: value for name, value in found.items() if isinstance(value, Implementation)}
     defined = {name: value for name, value in found.items() if getattr(value, "__module__", "") == module.__name__}
     imported = {name: value for name, value in found.items() if value.__module__.partition(".")[0] != PACKAGE}
-    candidates = described or defined or imported
+    services = {name: value for name, value in found.items() if isinstance(value, Service)}
+    default = {name: value for name, value in services.items() if name == "SERVICE"}
+    candidates = described or defined or imported or default or services
     file = display_path(source)
     if not candidates:
         raise UsageError(
@@ -114,4 +124,4 @@ def _only_implementation(suite: Suite, source: str) -> Any:
             f"{file} defines several implementations: {', '.join(candidates)}; "
             f"name one, as in {file}:{next(iter(candidates))}"
         )
-    return next(iter(candidates.values()))
+    return next(iter(candidates))

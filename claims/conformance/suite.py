@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, fields
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from ...harness.programs.bridge.connection import Connection
-from ...harness.system import Budget, ClientFactory, System, Variant, Workload
+from ...harness.services.definition import Service
+from ...harness.system import Budget, ClientFactory, NodeFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.sequential import SequentialNode
 from ..claim import Claim
@@ -81,7 +82,7 @@ class Suite:
     from_program: Callable[[Connection], Any] | None = None
 
     def prepare(self, target: Any) -> Any:
-        """Return the argument for `build`. A node class becomes an `Implementation`.
+        """Return the argument for `build`. A node class or a service becomes an `Implementation`.
 
         Raises:
             UsageError: `target` is not an implementation for this suite, or has an unknown feature.
@@ -100,9 +101,9 @@ class Suite:
 
 
 def is_node_implementation(value: Any) -> bool:
-    """Return whether `value` is an `Implementation` or a node class."""
+    """Return whether `value` is an `Implementation`, a node class or a service."""
     if not isinstance(value, type):
-        return isinstance(value, Implementation)
+        return isinstance(value, Implementation | Service)
     return issubclass(value, SequentialNode) or (hasattr(value, "on_message") and not hasattr(value, "on_invoke"))
 
 
@@ -126,7 +127,7 @@ def system_of(  # the defaults of a suite
 ) -> System:
     """Return the system of an implementation. The keywords are the suite's defaults; `options` go to `System`."""
     variant = Variant(
-        nodes=implementation.nodes,
+        nodes=cast("NodeFactory", implementation.nodes),  # `build_for_service` replaces a service
         client=implementation.client or client,
         workloads=workloads,
         mutants=implementation.mutants,

@@ -14,6 +14,7 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.folders import KEPT_WHOLE
+from ...harness.services.plans.faults import POWER_LOSS
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
@@ -22,6 +23,7 @@ from ...histories.values import identity
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
+from ..conformance.stores.timing import settings_of
 from .recovery import find_crash_loop, later_deadline_ns, why_silent
 
 FAILED_WRITES_MIN: Final = 3
@@ -57,9 +59,7 @@ class ServiceChecker:
         if problem := self._why_unread(history, final) or why_silent(final):
             reason = f"after all faults had ended, {problem}. {RECOVERY_ADVICE}"
             return Undecided(reason, until_ns=later_deadline_ns(evidence), **finding_fields(verdict))
-        if any(note.facts[0] == KEPT_WHOLE for note in evidence.trace.of_kind("approximated")):
-            return Undecided(f"{KEPT_WHOLE}, whose syncs are invisible. {POWER_LOSS_ADVICE}", **finding_fields(verdict))
-        return verdict
+        return _unless_kept_whole(verdict, evidence)
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended."""
@@ -95,6 +95,22 @@ class ServiceChecker:
         succeeded = [each for each in history.operations if each.outcome is Kind.OK]
         added = {each.argument for each in succeeded if each.action in self.workload.write_actions}
         return added <= {each.result for each in succeeded}
+
+
+def with_service_coverage(verdict: Verdict, evidence: Evidence) -> Verdict:
+    """Return the verdict of another checker with the errors and the approximations of a service's run."""
+    entries = [*_error_entries(evidence.history), *_caveats(evidence, ())]
+    if not settings_of(evidence).get("power_loss"):
+        entries.append(CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored"))
+    verdict = add_entries(verdict, entries)
+    return _unless_kept_whole(verdict, evidence) if isinstance(verdict, Upheld) else verdict
+
+
+def _unless_kept_whole(verdict: Verdict, evidence: Evidence) -> Verdict:
+    """Return the verdict, or Undecided if a power loss could not affect some file."""
+    if any(note.facts[0] == KEPT_WHOLE for note in evidence.trace.of_kind("approximated")):
+        return Undecided(f"{KEPT_WHOLE}, whose syncs are invisible. {POWER_LOSS_ADVICE}", **finding_fields(verdict))
+    return verdict
 
 
 def _refute_at_deadline(crash_loop: Anomaly, evidence: Evidence, /, **fields: Any) -> Verdict:

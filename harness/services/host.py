@@ -17,7 +17,7 @@ from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Plan
 from ..programs.host import on_one_processor
-from .nodes import ServiceClient, ServiceNode, ServiceRun
+from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
 
 SERVERS_MAX: Final = 4
@@ -42,6 +42,7 @@ class ServiceHost:
         warm_up: Runs a fixed plan with the given hash seed. A new fork server imports the libraries that it uses.
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
         model: The model, which says whose results are mere acknowledgements.
+        is_strict: Whether results must have the form of a suite's client protocol.
         packages: The installed top-level packages that the warm-up imported.
     """
 
@@ -49,13 +50,15 @@ class ServiceHost:
     warm_up: Callable[[int], object]
     cancel: bool = True
     model: Model[Any] | None = None
+    is_strict: bool = False
     packages: set[str] = field(default_factory=set)
 
     def node(self, context: Context) -> ServiceNode:
         return ServiceNode(context, lambda: _STATE.run)
 
     def client(self, context: Context) -> ServiceClient:
-        return ServiceClient(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
+        client = SuiteClient if self.is_strict else ServiceClient
+        return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
 
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks

@@ -228,10 +228,14 @@ class ServiceClient(ServiceNode):
 
     def _complete(self, number: int, result: str) -> None:
         if number == self._number:
-            value, model = json.loads(result), self._model
-            if value is None and model is not None and not is_result_required(model, self._action, None):
-                value = acknowledgements(model)[self._action]
-            self.out.complete("ok", value)
+            self.out.complete("ok", self._result(json.loads(result)))
+
+    def _result(self, value: Any) -> Any:
+        """Return the result for the history, given the one that `perform` returned."""
+        model = self._model
+        if value is None and model is not None and not is_result_required(model, self._action, None):
+            return acknowledgements(model)[self._action]
+        return value
 
     def _complete_unencodable(self, number: int, text: str) -> None:
         """Handle a result that is not JSON, which only a plain write may return."""
@@ -245,3 +249,14 @@ class ServiceClient(ServiceNode):
     def _fail(self, number: int, is_definite: bool, kind: str, message: str, location: str) -> None:  # noqa: FBT001  # from the process
         if number == self._number:
             self.out.complete("fail" if is_definite else "info", f"{kind} at {location}: {message}".removesuffix(": "))
+
+
+class SuiteClient(ServiceClient):
+    """A client whose results are those of a suite's own client, so that the suite's checkers can read them."""
+
+    def _result(self, value: Any) -> Any:
+        if self._action == "cas" and not isinstance(value, bool):
+            self._refuse(f"cas returned {value!r:.60}; return True or False")
+        if self._action == "put" and value is False:
+            self._refuse("put returned False; raise an exception if a write fails")
+        return None if self._action in {"put", "delete", "move"} else value

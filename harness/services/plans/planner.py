@@ -45,13 +45,22 @@ class Planner:
     """
 
     def __init__(
-        self, service: Service, *, name: str, reference: str, model: Model[Any], actions: frozenset[str]
+        self,
+        service: Service,
+        *,
+        name: str,
+        reference: str,
+        model: Model[Any],
+        actions: frozenset[str],
+        is_strict: bool = False,
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
         self._measured: dict[bytes, ServiceTiming] = {}
         self.given_workload = service.workload
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
-        self._host = host = ServiceHost(reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model)
+        self._host = host = ServiceHost(
+            reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model, is_strict=is_strict
+        )
         variant = Variant(
             nodes=host.node,
             client=host.client,
@@ -107,9 +116,12 @@ class Planner:
             faults=faults,
             client_timeout_ns=timeout_ns,
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
-            settings={**plan.settings, **_fault_settings(plan)},
-            python=Interpreter(service.hash_seed, versions_of(frozenset(self._host.packages))),
+            settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
+            python=self._interpreter(),
         )
+
+    def _interpreter(self) -> Interpreter:
+        return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)))
 
     def _draw_operations(
         self, plan: Plan, rng: SeededRng, *, clients: int, begin_ns: int = 0, moments: Sequence[int] = ()
@@ -139,8 +151,11 @@ class Planner:
         empty = self._empty_plan(plan.nodes, plan.settings, self._service.hash_seed)
         if (key := write_plan(empty)) not in self._measured:
             crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
-            self._measured[key] = self._probe(empty).measure(crashable)
+            self._measured[key] = self._measure(self._probe(empty), crashable)
         return self._measured[key]
+
+    def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
+        return probe.measure(crashable)
 
     def _warm_up(self, hash_seed: int) -> None:
         self._probe(self._empty_plan(self._service.nodes, self._service.settings, hash_seed)).start_up()
@@ -170,10 +185,10 @@ class Planner:
         )
 
 
-def _fault_settings(plan: Plan) -> dict[str, bool]:
+def fault_settings(profile: str, seed: int) -> dict[str, bool]:
     """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
-    resets = has_resets(plan.profile) and SeededRng(stream(plan.seed, "resets")).happens(1, 2)
-    return {name: True for name, is_set in (("power_loss", has_power_loss(plan.profile)), ("resets", resets)) if is_set}
+    resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
+    return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
 
 
 def _in_bursts(operations: Sequence[PlannedOperation], begin_ns: int, heal_ns: int) -> list[PlannedOperation]:

@@ -49,14 +49,14 @@ class Probe:
     """Measures one configuration of a service.
 
     Attributes:
-        run: Runs a plan.
+        run: Runs a plan, and takes the keyword `trace`.
         plan: A plan without operations or faults.
         samples: A few operations of each action.
         targets: The nodes that clients contact.
         scale_ns: The time scale that the user gave, or 0.
     """
 
-    run: Callable[[Plan], Run]
+    run: Callable[..., Run]
     plan: Plan
     samples: Sequence[PlannedOperation]
     targets: Sequence[str]
@@ -93,6 +93,19 @@ class Probe:
         scale_ns = max([timing.scale_ns, *(self._recovery_ns(node, serving, timing) for node in restarted)])
         return timing._replace(scale_ns=scale_ns)
 
+    def uncontacted_nodes(self, timing: ServiceTiming) -> list[str]:
+        """Return the nodes to which a connected client sends nothing, although its operation names them."""
+        timeout_ns = TIMEOUT_NS + timing.latency_ns
+        second_ns = timing.startup_ns + 2 * timeout_ns
+        operations = [
+            replace(self.samples[0], client=client, node=node, at_ns=at_ns)
+            for at_ns in (timing.startup_ns, second_ns)
+            for client, node in enumerate(self.targets)
+        ]
+        sends = self._run(operations, timeout_ns, trace="full").evidence.trace.of_kind("send")
+        links = {(note.node, note.facts[1]) for note in sends if note.time >= second_ns}
+        return [node for client, node in enumerate(self.targets) if (f"c{client}", node) not in links]
+
     def _recovery_ns(self, restarted: str, serving: Collection[str], timing: ServiceTiming) -> int:
         """Return the time from a restart until the nodes that served clients do so again, or 0 if they never do."""
         crash = Fault(fault="crash", nodes=(restarted,), at_ns=timing.startup_ns, undo_after_ns=DOWNTIME_NS)
@@ -109,11 +122,16 @@ class Probe:
                 return max(first_ns.values()) - up_ns
         return 0
 
-    def _run(self, operations: Sequence[PlannedOperation], timeout_ns: int, *faults: Fault) -> Run:
+    def _run(
+        self, operations: Sequence[PlannedOperation], timeout_ns: int, *faults: Fault, trace: str = "notes"
+    ) -> Run:
         last_ns = max(each.at_ns for each in operations)
         phases = Phases(last_ns, last_ns, last_ns, last_ns + (len(operations) + 1) * timeout_ns)
         return self.run(
-            replace(self.plan, operations=tuple(operations), faults=faults, phases=phases, client_timeout_ns=timeout_ns)
+            replace(
+                self.plan, operations=tuple(operations), faults=faults, phases=phases, client_timeout_ns=timeout_ns
+            ),
+            trace=trace,
         )
 
     def _failing_actions(self, run: Run) -> list[str]:

@@ -9,6 +9,7 @@ import json
 import sys
 from collections import deque
 from collections.abc import Iterable, Mapping
+from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -36,14 +37,14 @@ def _load(reference: str) -> Any:
     origin, _, name = reference.rpartition(":")
     sys.argv = [origin]
     if not origin.endswith(".py"):
-        return getattr(importlib.import_module(origin), name)
+        return attrgetter(name)(importlib.import_module(origin))
     stem = Path(origin).stem
     spec = importlib.util.spec_from_file_location(f"{stem}_" if stem in sys.modules else stem, origin)
     assert spec is not None
     assert spec.loader is not None
     module = sys.modules[spec.name] = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
-    return getattr(module, name)
+    return attrgetter(name)(module)
 
 
 def _new_loop() -> asyncio.AbstractEventLoop:

@@ -1,0 +1,157 @@
+"""Builds the black-box tier of a conformance suite around a service."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+import msgspec
+
+from ...checkers.verdict import RunChecker, Verdict
+from ...harness.modules import resolve_model
+from ...harness.platform_support import Feature, require_platform
+from ...harness.services.definition import DEFAULT_FAULTS, Service
+from ...harness.services.nodes import ServiceClient
+from ...harness.services.plans.faults import fault_kinds
+from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
+from ...harness.system import Budget, Experiment, System
+from ...histories.errors import UsageError
+from ...histories.event import Kind
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...impl.node import Invocation
+from ...specs.objects import KeyValue
+from ..availability import check_availability
+from ..claim import Trials
+from ..conformance.exceptions import NO_EXCEPTIONS, with_exception_claim
+from ..conformance.implementation import Implementation
+from ..conformance.stores.operations import LOCAL_READ
+from ..conformance.suite import Suite, SuiteClaim
+from .checker import with_service_coverage
+
+SUITES: Final = (
+    "linearizable-store",
+    "primary-backup",
+    "quorum-store",
+    "available-store",
+    "sharded-store",
+    "transactions",
+    "raft",
+    "multi-paxos",
+)
+"""The suites that take a service."""
+
+CAP_SUITES: Final = ("linearizable-store", "available-store")
+EXPERIMENT: Final = Experiment(
+    write=Invocation(action="put", key="x", argument=1), read=Invocation(action="get", key="x"), model=KeyValue()
+)
+
+NEEDS_NOTES: Final = "a service records no notes; write a node for the white-box tier"
+NOT_APPLICABLE: Final = {
+    "any_primary_writes": "a service's client cannot tell a refusal from a node that is down; see ap.available",
+    NO_EXCEPTIONS: "a service may raise an exception when a connection breaks; its exceptions are listed below",
+}
+"""Why a black-box claim does not apply to services, by the last part of its id."""
+
+
+def build_for_service(
+    suite: Suite, name: str, implementation: Implementation, reference: str
+) -> tuple[System, Sequence[SuiteClaim]]:
+    """Return the system and the claims of a suite for the service in `implementation.nodes`, found at `reference`.
+
+    Raises:
+        UsageError: The suite takes no service, or cannot respect an option of this one.
+    """
+    require_platform(Feature.SERVICES)
+    service = implementation.nodes
+    assert isinstance(service, Service)
+    if suite.name not in SUITES:
+        raise UsageError(f"the suite {suite.name} takes no Service; those that do are {', '.join(SUITES)}")
+    _reject(service, "targets", "never_crash", "initial", why="it uses and crashes every node, and keys start absent")
+    _reject(implementation, "client", "operator", "services", "mutants", "masks", why="they are for simulated nodes")
+    if "membership" in implementation.features:
+        raise UsageError('the nodes of a service are fixed; remove "membership" from `features`')
+    implementation = _with_defaults(suite, implementation, service)
+    if implementation.budget is None:
+        implementation = replace(implementation, budget=_budget(service, suite.build(name, implementation)[0].budget))
+    system, claims = suite.build(name, implementation)
+    variant = system.variants["reference"]
+    declared = {*implementation.settings, *implementation.ranges}
+    if timeouts := [each for each in variant.settings if each.endswith("_ns") and each not in declared]:
+        raise UsageError(
+            f"the suite {suite.name} times its faults by the service's timeouts; "
+            f"give {', '.join(timeouts)} in nanoseconds, as in Implementation(SERVICE, settings={{...}})"
+        )
+    planner = SuitePlanner(
+        replace(service, settings=variant.settings, nodes=system.sizes[0], workload=None),
+        variant,
+        name=name,
+        reference=reference,
+        model=resolve_model("list-append" if suite.name == "transactions" else "kv"),
+        actions=frozenset(service.actions or (*resolve_model(service.model).actions, LOCAL_READ)),
+    )
+    variant = replace(
+        planner.system.variants["reference"],
+        workloads={key: SuiteWorkload(each, planner) for key, each in variant.workloads.items()},
+        ranges=variant.ranges,
+        drops_late=variant.drops_late,
+        ordered_links=variant.ordered_links,
+        records_lines=False,
+    )
+    has_experiment = suite.name in CAP_SUITES and "partition" in system.budget.faults and max(system.sizes) > 1
+    system = replace(system, variants={"reference": variant}, experiment=EXPERIMENT if has_experiment else None)
+    return system, tuple(map(_for_service, with_exception_claim(claims)))
+
+
+def _reject(described: Service | Implementation, *options: str, why: str) -> None:
+    for option in options:
+        if getattr(described, option) not in (None, (), {}):
+            raise UsageError(f"remove `{option}` from the {type(described).__name__} to run a suite on it: {why}")
+
+
+def _with_defaults(suite: Suite, implementation: Implementation, service: Service) -> Implementation:
+    """Return the implementation with the settings, features and size that the service itself declares."""
+    isolation = {"isolation": service.consistency} if suite.name == "transactions" and service.consistency else {}
+    client: Any = ServiceClient  # the suite must not assume the retries of its own client
+    return replace(
+        implementation,
+        client=client,
+        settings={**isolation, **service.settings, **implementation.settings},
+        features={*implementation.features, *(suite.features.keys() & service.actions)},
+        sizes=implementation.sizes or (service.nodes,),
+    )
+
+
+def _budget(service: Service, default: Budget) -> Budget:
+    """Return the suite's budget, with the service's faults if it has chosen any."""
+    has_chosen = set(service.faults) != set(DEFAULT_FAULTS)
+    kinds = frozenset(fault_kinds(service, ",".join(service.faults) or "calm")) if has_chosen else default.faults
+    return replace(default, faults=kinds, torn="torn" in kinds, crashed_max=service.crashed_max)
+
+
+def _for_service(claim: SuiteClaim) -> SuiteClaim:
+    assert isinstance(claim.by, Trials)
+    if reason := NEEDS_NOTES if claim.notes else NOT_APPLICABLE.get(claim.id.rpartition(".")[2]):
+        return replace(claim, not_applicable=reason)
+    checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
+    return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
+
+
+def _check_no_errors(evidence: Evidence) -> Verdict:
+    """Check availability. An exception in `perform` is a failed request, even if its effect is unknown."""
+    events = (
+        msgspec.structs.replace(event, kind=Kind.FAIL)
+        if event.is_client and event.kind is Kind.INFO and event.error != "timeout"
+        else event
+        for event in evidence.history
+    )
+    return check_availability(Evidence(History.of_events(events, header=evidence.history.header), evidence.trace))
+
+
+@dataclass(frozen=True)
+class _WithCoverage:
+    checker: RunChecker
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        return with_service_coverage(self.checker(evidence), evidence)

@@ -1,0 +1,118 @@
+"""Adapts the plans of a conformance suite to a service. The suite decides their operations and faults."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ....histories.errors import UsageError
+from ....impl.node import SECOND, Rng
+from ....specs.model import Model
+from ...plan import Plan, PlannedOperation
+from ...randomness import SeededRng
+from ...system import Stage, Variant
+from ...timing import PlanningWorkload
+from ..definition import Service
+from .planner import Planner, fault_settings
+from .probing import Probe, ServiceTiming
+
+TIME_SCALE: Final = "time_scale_ns"
+"""The setting that holds the time scale of the service. A suite treats it as one of the service's timeouts."""
+
+SAMPLE_INTENSITY: Final = 20
+
+
+class SuitePlanner(Planner):
+    """Probes a service with the operations of a suite's first workload.
+
+    Args:
+        variant: The variant that the suite has built.
+        actions: The actions that the service's client can perform.
+    """
+
+    def __init__(
+        self,
+        service: Service,
+        variant: Variant,
+        *,
+        name: str,
+        reference: str,
+        model: Model[Any],
+        actions: frozenset[str],
+    ) -> None:
+        super().__init__(service, name=name, reference=reference, model=model, actions=actions, is_strict=True)
+        self._sampled = next(iter(variant.workloads.values()))
+
+    def adapt(self, plan: Plan, workload: PlanningWorkload, kinds: Sequence[str]) -> Plan:
+        """Return the plan as the suite's workload adjusts it to the time scale of the service."""
+        timing = self._timing(plan)
+        plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
+        plan = workload.adjust(plan, kinds)
+        profile = ",".join((plan.profile, *self._service.faults))
+        return replace(
+            plan, settings={**plan.settings, **fault_settings(profile, plan.seed)}, python=self._interpreter()
+        )
+
+    def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
+        timing = super()._measure(probe, crashable)
+        if ignored := probe.uncontacted_nodes(timing):
+            raise UsageError(
+                f"`perform` sent nothing to {ignored[0]} for a call that named it; the suite chooses the node of each "
+                "operation, so contact `call.node` first"
+            )
+        return timing
+
+    def _draw_operations(
+        self,
+        plan: Plan,
+        rng: SeededRng,
+        *,
+        clients: int,
+        begin_ns: int = 0,
+        moments: Sequence[int] = (),  # noqa: ARG002  # samples have no faults
+    ) -> list[PlannedOperation]:
+        stage = Stage(
+            nodes=plan.node_ids,
+            clients=clients,
+            begin_ns=begin_ns,
+            heal_ns=3 * SECOND,
+            quiet_ns=4 * SECOND,
+            final_ns=5 * SECOND,
+            settings=plan.settings,
+            intensity=SAMPLE_INTENSITY,
+        )
+        operations = list(self._sampled.operations(stage, rng))
+        if missing := {each.action for each in operations} - self._actions:
+            raise UsageError(
+                f"the suite needs the action {min(missing)}; handle it in `perform`, and list it in the service's `actions`"
+            )
+        return operations
+
+
+@dataclass(frozen=True)
+class SuiteWorkload:
+    """The workload of a suite, for a service. It implements `timing.PlanningWorkload`."""
+
+    given_workload: Any
+    planner: SuitePlanner
+
+    @property
+    def minimum(self) -> Mapping[str, int]:
+        """The operations that must succeed under faults for a run to count."""
+        return dict(self.given_workload.minimum)
+
+    @property
+    def actions(self) -> Sequence[str]:
+        """The actions that must succeed in some run."""
+        return getattr(self.given_workload, "actions", ())
+
+    def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
+        """Return the operations of the suite."""
+        return list(self.given_workload.operations(stage, rng))
+
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
+        """Return the plan of the suite, on the time scale of the service."""
+        return self.planner.adapt(plan, self.given_workload, kinds)

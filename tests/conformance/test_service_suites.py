@@ -1,0 +1,101 @@
+"""The black-box tier of the store suites, and the CAP experiment, on simulated services."""
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld import Refuted, Upheld
+from upheld.claims.registry import load
+from upheld.claims.replay import replay
+from upheld.claims.worlds import open_plan_registry
+from upheld.harness.services.host import close_servers
+from upheld.harness.simulator.run import run_plan
+from upheld.harness.swarm import generate_plan
+from upheld.harness.world import ReplayOptions
+from upheld.histories.errors import UsageError
+from upheld.testing.conforming import Conform
+
+pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
+
+FILE = Path(__file__).resolve().parent / "service_stores.py"
+
+
+@pytest.fixture(autouse=True)
+def _close_servers():
+    yield
+    close_servers()
+
+
+def verdicts(origin, seed, *names):
+    """Return the verdicts of the black-box claims with these names, or of all, on the runs of one seed."""
+    module, runs, found = load(origin), {}, {}
+    for claim in module.claims:
+        name = claim.id.partition(".")[2]
+        if not getattr(claim, "not_applicable", True) and (name in names or not names):
+            if (key := (claim.by.workload, claim.by.faults)) not in runs:
+                plan = generate_plan(module.system, workload=key[0], profile=key[1], seed=seed)
+                runs[key] = run_plan(plan, module.system)
+            found[name] = claim.by.checker(runs[key].evidence)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("target", "claims"),
+    [
+        (":SERVICE@linearizable-store", "valid_reads durable linearizable gives_up_availability available_after_heal"),
+        (":WITH_SESSIONS@available-store", "valid_reads available read_your_writes converges durable recovers"),
+    ],
+)
+def test_correct_service_is_upheld(target, claims):
+    found = verdicts(f"{FILE}{target}", 1)
+    assert {name: type(verdict) for name, verdict in found.items()} == dict.fromkeys(claims.split(), Upheld)
+
+
+@pytest.mark.parametrize(
+    ("target", "claim"),
+    [("STALE@linearizable-store", "linearizable"), ("SERVICE@available-store", "available")],
+)
+def test_service_that_breaks_a_claim_is_refuted(target, claim):
+    assert any(isinstance(verdicts(f"{FILE}:{target}", seed, claim)[claim], Refuted) for seed in range(4))
+
+
+@pytest.mark.parametrize(("name", "expected"), [("SERVICE", "CP"), ("AVAILABLE", "AP")])
+def test_cap_experiment_classifies_a_service(name, expected):
+    experiment = load(f"{FILE}:{name}@linearizable-store").claims[-1]
+    assert experiment.by.examine("reference").evidence["class"] == expected
+
+
+def test_failure_is_shrunk_and_replays_exactly(tmp_path):
+    conform = Conform(sys.modules[__name__], tmp_path, 0, None)
+    result = conform("linearizable-store", "service_stores.py:STALE", claims="gives_up_availability", expect="refuted")
+    (row,) = result.claims
+    assert row.plan_operations <= 4
+    replayed = replay(Path(row.plan), open_plan_registry(Path(row.plan), ReplayOptions(store=tmp_path)))
+    assert not replayed.differs
+    assert replayed.verdicts[row.id].anomaly.kind == "gave-up-consistency"
+
+
+@pytest.mark.parametrize(
+    ("suite", "definition", "message"),
+    [
+        ("paxos", "BASE", "takes no Service"),
+        ("raft", "BASE", "give election_min_ns, election_max_ns, heartbeat_ns"),
+        ("sharded-store", "BASE", "needs the action move"),
+        ("transactions", "BASE", "needs the action txn"),
+        ("quorum-store", "replace(BASE, targets='n1')", "remove `targets`"),
+        ("primary-backup", "replace(BASE, perform=lambda m, c: perform(m, c._replace(node='n1')))", "nothing to n2"),
+        ("primary-backup", "replace(BASE, perform=lambda m, c: perform(m, c) == 1)", "put returned False"),
+        ("linearizable-store", "replace(BASE, actions='get,put,delete', perform=no_deletes)", "delete never succeeded"),
+    ],
+)
+def test_service_that_cannot_take_a_suite_is_a_usage_error(tmp_path, suite, definition, message):
+    file = tmp_path / "unfit.py"
+    file.write_text(
+        "from dataclasses import replace\n"
+        "from service_stores import SERVICE as BASE, perform\n"
+        "def no_deletes(machine, call): return 1 / 0 if call.action == 'delete' else perform(machine, call)\n"
+        f"SERVICE = {definition}\n"
+    )
+    with pytest.raises(UsageError, match=message):
+        verdicts(f"{file}@{suite}", 0)
