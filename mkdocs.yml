@@ -56,9 +56,7 @@ nav:
           - conformance.md
           - suites/raft.md
           - suites/paxos.md
-          - suites/linearizable-store.md
-          - suites/primary-backup.md
-          - suites/quorum-store.md
+          - suites/stores.md
           - suites/available-store.md
           - suites/sharded-store.md
           - suites/partitioning.md
@@ -91,12 +89,14 @@ nav:
           - reference/api.md
           - reference/systems.md
           - reference/claims.md
+          - reference/suites.md
           - reference/mutants.md
           - reference/models.md
           - reference/consistency.md
           - reference/anomalies.md
           - reference/faults.md
           - reference/formats.md
+          - reference/results.md
           - reference/rules.md
   - About:
       - Comparison: comparison.md

@@ -51,7 +51,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         id: The id of the claim.
         chapter: The chapter of the claim.
         system: The name of the system, or "" if the claim is about several or none.
-        variant: The variant that was tested.
+        variant: The variant that was tested: `reference`, `as-written`, `as-meant` or `as-stated`.
         kind: `always`, `sometimes` or `eventually`.
         statement: The claim, in one sentence.
         source: Where the claim is stated.

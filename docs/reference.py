@@ -14,8 +14,10 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File, Files
 
+from upheld.claims.conformance.catalog import all_suites
+from upheld.claims.conformance.suite import SuiteClaim, tier_of
 from upheld.cli import app
-from upheld.cli.listing import LABELS, LISTS
+from upheld.cli.listing import LABELS, LISTS, registry_of
 from upheld.specs.consistency.lattice import refuting
 from upheld.specs.consistency.models import MODELS
 from upheld.specs.consistency.vocabulary import ANOMALIES
@@ -55,8 +57,35 @@ RULES: Final = {
     "Edits of lists and text": "checkers.inference.edit_forms",
     "Convergence of lists and text": "checkers.convergence.lists",
     "Isolation levels": "checkers.isolation",
+    "Following a history": "checkers.following",
+    "Recorded steps": "harness.steps",
+    "Timing of the store suites": "claims.conformance.stores.timing",
+    "Runs of the store suites": "claims.conformance.stores.workloads",
 }
 """For each section of the page of detailed rules, the module whose docstring it shows."""
+
+RESULTS: Final = (
+    "histories.coverage.CoverageEntry",
+    "claims.results.ClaimResult",
+    "claims.results.FailureResult",
+    "claims.results.GroupResult",
+    "claims.code_coverage.CodeCoverage",
+    "checkers.traces.reached.StatesReached",
+    "harness.campaigns.run_group.RunResult",
+    "harness.campaigns.run_group.VerdictSummary",
+    "harness.simulator.node_errors.NodeError",
+    "claims.suite_runs.SuiteResult",
+    "claims.applicability.NotApplicable",
+    "claims.exhaustive.exhaust.ExhaustResult",
+    "harness.campaigns.nearby.NearbyResult",
+    "harness.threads.reporting.rows.Row",
+    "harness.sql.activity.Activity",
+    "specs.protocols.refutations.Refutation",
+    "histories.steps.StepRecord",
+    "reports.services.account.Entry",
+    "harness.world.StoredRun",
+)
+"""The classes whose docstrings describe the fields that `json.md` lists."""
 
 API_MODULES: Final = (
     "upheld",
@@ -126,9 +155,32 @@ def pages() -> Iterator[tuple[str, str]]:
             ]
         ),
     )
+    yield "suites", WIDE + "\n\n".join(["# Claims of the suites", *suites()])
+    yield "results", "\n\n".join(["# Result objects", *results()])
     yield "rules", "\n\n".join(["# Detailed rules", *rules()])
     yield "commands", "\n\n".join(["# Commands", *commands()])
     yield "api", "\n\n".join(["# Python API", *api()])
+
+
+def suites() -> Iterator[str]:
+    """Yield a section for each conformance suite, with its claims about the reference implementation."""
+    yield "An implementation with fewer features may need fewer notes."
+    for suite in all_suites().values():
+        claims = registry_of([f"{suite.reference}@{suite.name}"]).claims.values()
+        rows = (
+            {"claim": claim.id, "tier": tier_of(claim), "notes": claim.notes, "statement": claim.statement}
+            for claim in claims
+            if isinstance(claim, SuiteClaim)
+        )
+        yield f"## {suite.name}\n\n{table(rows)}"
+
+
+def results() -> Iterator[str]:
+    """Yield the docstring of each class that appears in JSON output."""
+    yield "These classes appear in [JSON output](../json.md). Only the fields on that page are sure to remain."
+    for path in RESULTS:
+        module, _, name = path.rpartition(".")
+        yield f"## {name}\n\n```text\n{getdoc(getattr(import_module(f'upheld.{module}'), name))}\n```"
 
 
 def rules() -> Iterator[str]:

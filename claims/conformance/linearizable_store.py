@@ -78,7 +78,8 @@ SUITES: Final = (
     Suite(
         name="linearizable-store",
         summary="a linearizable key-value store under partitions and crashes",
-        page="linearizable-store",
+        page="stores",
+        skeleton="linearizable-store",
         reference="upheld.claims.cap.linearizable_store:REFERENCE",
         build=build,
         notes=StoreNotes,

@@ -57,7 +57,9 @@ def program_origin(suite: Suite, command: str | Sequence[str], folder: Path = Pa
 
 def skeleton_hint(suite: Suite) -> str:
     """Return where to find a file to start from."""
-    return f"`upheld examples` writes a skeleton to examples/suites/{suite.page.replace('-', '_')}.py"
+    return (
+        f"`upheld examples` writes a skeleton to examples/suites/{(suite.skeleton or suite.page).replace('-', '_')}.py"
+    )
 
 
 def suite_module(origin: str) -> ModuleType:

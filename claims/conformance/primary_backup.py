@@ -168,7 +168,8 @@ SUITES: Final = (
     Suite(
         name="primary-backup",
         summary="a key-value store with one primary that replicates to backups",
-        page="primary-backup",
+        page="stores",
+        skeleton="primary-backup",
         reference="upheld.claims.replication.primary_backup:REFERENCE",
         build=build,
         notes=PrimaryBackupNotes,

@@ -216,7 +216,8 @@ SUITES: Final = (
     Suite(
         name="quorum-store",
         summary="a leaderless key-value store with read and write quorums",
-        page="quorum-store",
+        page="stores",
+        skeleton="quorum-store",
         reference="upheld.claims.replication.quorum:REFERENCE",
         build=build,
         notes=QuorumNotes,

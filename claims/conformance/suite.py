@@ -57,7 +57,8 @@ class Suite:
     Attributes:
         name: The name on the command line.
         summary: What the suite tests, as a noun phrase.
-        page: The name of its page in `docs/suites`, and of its skeleton in `examples/suites`, without an extension.
+        page: The name of its page in `docs/suites`, without an extension.
+        skeleton: The name of its skeleton in `examples/suites`, if that differs from `page`.
         reference: The built-in implementation, as `module:Name`.
         build: Takes the name of the system and the implementation. Returns the system, whose only variant is
             `reference`, and its claims. Claims that are easier to understand come first.
@@ -72,6 +73,7 @@ class Suite:
     name: str
     summary: str
     page: str
+    skeleton: str = ""
     reference: str
     build: Callable[[str, Any], tuple[System, Sequence[SuiteClaim]]]
     takes: str = "a node class or an `upheld.conformance.Implementation`"

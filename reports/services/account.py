@@ -27,9 +27,16 @@ LATE_NS: Final = 50_000_000
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
-    """One line of an account. docs/json.md describes its fields.
+    """One line of an account.
 
     Attributes:
+        time_ns, text: The time and the description.
+        kind: `operation`, `fault`, `lifecycle`, `output`, `connection`, `data`, `arrival` or `framing`.
+        machine, to: The machine or sender, and the receiver. Each is empty if there is none.
+        connection: The number of the TCP connection, or None.
+        arrived_ns: When the traffic arrived, or None.
+        losses: The cause of each lost transmission.
+        is_marked: Whether it is an operation of the counterexample.
         is_invocation: Whether it is the start of an operation.
         is_setup: Whether it opens or closes a connection in the normal way.
         binary_size: The number of bytes of the binary data that it shows, or 0.

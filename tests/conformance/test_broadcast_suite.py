@@ -112,7 +112,7 @@ def test_an_invalid_description_is_refused(options: dict[str, Any], message: str
 
 def test_the_page_lists_every_claim() -> None:
     page = (ROOT / "docs/suites/causal-broadcast.md").read_text()
-    assert all(claim.id in page and claim.statement in page for claim in claims_of(SUITE, REFERENCE).values())
+    assert all(f"`{name}`" in page for name in claims_of(SUITE, REFERENCE))
 
 
 def history(text: str) -> History:

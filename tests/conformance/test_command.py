@@ -10,6 +10,7 @@ from types import ModuleType
 import pytest
 
 from upheld.claims.conformance.catalog import all_suites
+from upheld.claims.conformance.loading import skeleton_hint
 from upheld.cli.output import Output
 from upheld.conformance import Implementation
 from upheld.harness.campaigns import runner
@@ -219,7 +220,7 @@ def test_the_fixture_takes_a_class_or_a_file_and_fails_with_the_explanation(tmp_
 @pytest.mark.sampled
 def test_each_suite_has_a_skeleton_and_a_page_that_lists_its_claims_and_features(upheld, suite):
     page = (ROOT / "docs" / "suites" / f"{suite.page}.md").read_text()
-    assert (ROOT / "examples" / "suites" / f"{suite.page.replace('-', '_')}.py").exists()
+    assert (ROOT / skeleton_hint(suite).split()[-1]).is_file()
     claims = json.loads(upheld("list", "claims", f"{suite.reference}@{suite.name}", "--json").out)["claims"]
     names = [row["claim"].rpartition(".")[2] for row in claims]
     assert [name for name in (*names, *suite.features) if f"{name}`" not in page] == []

@@ -169,7 +169,5 @@ def test_notes_do_not_call_the_implementation_reference(upheld):
 
 @pytest.mark.slow
 def test_the_documented_wrapper_is_upheld(upheld):
-    page = (Path(__file__).resolve().parents[2] / "docs/conformance.md").read_text()
-    for name, source in re.findall(r'```python title="(.*?)"\n(.*?)```', page, re.DOTALL):
-        Path(name).write_text(source)
+    Path("wrapped.py").write_text((Path(__file__).resolve().parents[2] / "examples/suites/wrapped.py").read_text())
     assert upheld("conform", "linearizable-store", "wrapped.py", "--claim", "linearizable", "--runs", "10").status == 0

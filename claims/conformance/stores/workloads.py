@@ -1,4 +1,13 @@
-"""The two kinds of run of a store suite: random faults followed by a recovery, and one lasting fault."""
+"""The two kinds of run of a store suite: random faults followed by a recovery, and one lasting fault.
+
+Most claims share the runs with random faults. After the heal and the recovery time, clients read every key through every
+node, and then send three puts and three gets to each node. A request that times out is repeated, and then may wait for
+`recovery_ns`. Some runs restart a node in the middle of a write, connect it to another majority, and send it a second
+write of that key. Some have 12 keys. With `repeated-values`, some write the same values repeatedly, and claims that
+identify a write by its value skip those writes.
+
+A run with a lasting fault has a single partition or crash, and a client beside each node.
+"""
 
 from __future__ import annotations
 
