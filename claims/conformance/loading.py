@@ -93,7 +93,7 @@ def _python_module(origin: str) -> ModuleType:
     name = "reference" if f"{source}:{attribute}" == suite.reference else ".".join(filter(None, (stem, attribute)))
     name, implementation = f"{name}-as-{suite.name}", suite.prepare(target)
     if isinstance(implementation, Implementation) and isinstance(implementation.nodes, Service):
-        from ..services.suites import build_for_service  # noqa: PLC0415  # only services need it
+        from .services import build_for_service  # noqa: PLC0415  # only services need it
 
         reference = f"{source}:{variable}{'.nodes' if target is implementation else ''}"
         return _as_module(origin, *build_for_service(suite, name, implementation, reference))

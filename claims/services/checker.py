@@ -14,7 +14,6 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.folders import KEPT_WHOLE
-from ...harness.services.plans.faults import POWER_LOSS
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
@@ -23,7 +22,6 @@ from ...histories.values import identity
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
-from ..conformance.stores.timing import settings_of
 from .recovery import find_crash_loop, later_deadline_ns, why_silent
 
 FAILED_WRITES_MIN: Final = 3
@@ -99,10 +97,7 @@ class ServiceChecker:
 
 def with_service_coverage(verdict: Verdict, evidence: Evidence) -> Verdict:
     """Return the verdict of another checker with the errors and the approximations of a service's run."""
-    entries = [*_error_entries(evidence.history), *_caveats(evidence, ())]
-    if not settings_of(evidence).get("power_loss"):
-        entries.append(CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored"))
-    verdict = add_entries(verdict, entries)
+    verdict = add_entries(verdict, [*_error_entries(evidence.history), *_caveats(evidence, ())])
     return _unless_kept_whole(verdict, evidence) if isinstance(verdict, Upheld) else verdict
 
 

@@ -252,7 +252,26 @@ class ServiceClient(ServiceNode):
 
 
 class SuiteClient(ServiceClient):
-    """A client whose results are those of a suite's own client, so that the suite's checkers can read them."""
+    """A client whose results are those of a suite's own client, so that the suite's checkers can read them.
+
+    A result is attributed to the last node that sent data, even if the operation completes at a later event.
+    """
+
+    _responder: str | None = None
+
+    def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
+        self._responder = None
+        super().on_invoke(invocation, out)
+
+    def on_message(self, sender: str, message: Message, out: Any, /) -> None:
+        if isinstance(message, Segment) and message.data:
+            self._responder = sender
+        super().on_message(sender, message, out)
+
+    def _complete(self, number: int, result: str) -> None:
+        self.out.replying_node = self._responder
+        super()._complete(number, result)
+        self.out.replying_node = None
 
     def _result(self, value: Any) -> Any:
         if self._action == "cas" and not isinstance(value, bool):

@@ -99,3 +99,20 @@ def test_service_that_cannot_take_a_suite_is_a_usage_error(tmp_path, suite, defi
     )
     with pytest.raises(UsageError, match=message):
         verdicts(f"{file}@{suite}", 0)
+
+
+def test_result_is_attributed_to_the_node_that_answered_a_redirected_client(tmp_path):
+    file = tmp_path / "redirected.py"
+    file.write_text(
+        "import time\n"
+        "from dataclasses import replace\n"
+        "from service_stores import AVAILABLE, perform\n"
+        "def ask_twice(machine, call):\n"
+        "    result = [perform(machine, each) for each in (call, call._replace(node='n2'))][-1]\n"
+        "    time.sleep(0.01)\n"
+        "    return result\n"
+        "SERVICE = replace(AVAILABLE, perform=ask_twice)\n"
+    )
+    system = load(f"{file}@linearizable-store").system
+    run = run_plan(generate_plan(system, workload="lasting-fault", profile="calm", seed=0), system)
+    assert {each.node for each in run.evidence.history.operations} == {"n2"}

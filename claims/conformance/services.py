@@ -8,14 +8,16 @@ from typing import Any, Final
 
 import msgspec
 
+from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.definition import DEFAULT_FAULTS, Service
 from ...harness.services.nodes import ServiceClient
-from ...harness.services.plans.faults import fault_kinds
+from ...harness.services.plans.faults import POWER_LOSS, fault_kinds
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.system import Budget, Experiment, System
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
@@ -24,11 +26,12 @@ from ...impl.node import Invocation
 from ...specs.objects import KeyValue
 from ..availability import check_availability
 from ..claim import Trials
-from ..conformance.exceptions import NO_EXCEPTIONS, with_exception_claim
-from ..conformance.implementation import Implementation
-from ..conformance.stores.operations import LOCAL_READ
-from ..conformance.suite import Suite, SuiteClaim
-from .checker import with_service_coverage
+from ..services.checker import with_service_coverage
+from .exceptions import NO_EXCEPTIONS, with_exception_claim
+from .implementation import Implementation
+from .stores.operations import LOCAL_READ
+from .stores.timing import settings_of
+from .suite import Suite, SuiteClaim
 
 SUITES: Final = (
     "linearizable-store",
@@ -46,6 +49,8 @@ CAP_SUITES: Final = ("linearizable-store", "available-store")
 EXPERIMENT: Final = Experiment(
     write=Invocation(action="put", key="x", argument=1), read=Invocation(action="get", key="x"), model=KeyValue()
 )
+
+NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored")
 
 NEEDS_NOTES: Final = "a service records no notes; write a node for the white-box tier"
 NOT_APPLICABLE: Final = {
@@ -151,7 +156,10 @@ def _check_no_errors(evidence: Evidence) -> Verdict:
 
 @dataclass(frozen=True)
 class _WithCoverage:
+    """A checker whose verdicts list what a run of a service approximated or left out."""
+
     checker: RunChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        return with_service_coverage(self.checker(evidence), evidence)
+        verdict = with_service_coverage(self.checker(evidence), evidence)
+        return verdict if settings_of(evidence).get("power_loss") else add_entries(verdict, [NO_POWER_LOSS])
