@@ -70,12 +70,18 @@ def test_a_fixed_release_passes_the_suite_that_found_the_bug(install: Install, e
     [
         *(("automerge", kind) for kind in KINDS),
         *(("yjs", kind) for kind in KINDS if kind != "list"),
-        ("automerge-classic", "map"),
         ("automerge-classic", "text"),
     ],
 )
 def test_a_current_release_is_upheld(install: Install, example: str, kind: str) -> None:
     assert conform(install(example), f"crdt-{kind}", ADAPTER, *FEW_RUNS).verdict == "upheld"
+
+
+def test_the_map_of_classic_automerge_has_no_arbitration_order(install: Install) -> None:
+    """Of concurrent puts, that of the highest actor wins. No order of all puts agrees with both this and causality."""
+    result = conform(install("automerge-classic"), "crdt-map", ADAPTER, *FEW_RUNS)
+    assert result.refuted == ["semantics"]
+    assert result.claims["semantics"]["anomaly"] == "no-arbitration-order"
 
 
 @pytest.mark.parametrize(("suite", "file"), [("linearizable-store", "store.cjs"), ("crdt-counter", "counter.cjs")])
