@@ -28,7 +28,7 @@ def test_a_panic_is_reported_with_its_line_and_the_state_of_the_node(host: Path)
     claim = conform(host, "raft", "./skeleton", *ONE_NODE).claims["no_exceptions"]
     assert "assignment to entry in nil map" in " ".join(claim["story"])
     assert f"main.go:{line}" in " ".join(claim["story"])
-    assert "leader" in run(host, *UPHELD, "show", claim["plan"], statuses=(0, 1))
+    assert "leader = " in run(host, *UPHELD, "show", Path(claim["plan"]).parent, "--all", statuses=(0, 1))
 
 
 def test_the_counter_is_upheld(host: Path) -> None:

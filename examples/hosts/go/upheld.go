@@ -295,7 +295,7 @@ func answer(seq int64, handler func() json.RawMessage) (line []byte) {
 	defer func() {
 		if value := recover(); value != nil {
 			fmt.Fprintf(os.Stderr, "panic: %v\n%s", value, debug.Stack())
-			report := map[string]any{"seq": seq, "error": fmt.Sprint("panic: ", value), "where": panicLocation()}
+			report := map[string]any{"seq": seq, "error": fmt.Sprint(value), "where": panicLocation()}
 			line = append(encode(report), '\n')
 		}
 	}()
