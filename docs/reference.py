@@ -59,6 +59,9 @@ RULES: Final = {
     "Isolation levels": "checkers.isolation",
     "Following a history": "checkers.following",
     "Recorded steps": "harness.steps",
+    "Plans of the Raft suite": "claims.conformance.raft_plans",
+    "Claims of the Raft suite": "claims.conformance.raft_claims",
+    "Runs of the CRDT suites": "claims.conformance.crdts.workload",
     "Timing of the store suites": "claims.conformance.stores.timing",
     "Runs of the store suites": "claims.conformance.stores.workloads",
 }

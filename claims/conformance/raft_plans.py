@@ -4,6 +4,28 @@ Half of the plans have the random faults of any style. A quarter follow `raft_su
 `raft_scenarios` and `raft_membership`. If the faults include membership changes, about half of the plans have one. In the
 suites, `raft_handovers` and then `raft_repairs` replace a quarter of the plans with random faults. `raft_reelections`
 replaces a quarter of the scenarios, and in the suites also of the successions.
+
+The runs of the suite are thus divided as follows. No plan needs notes.
+
+- 3/8 have random faults. With `membership`, most of them also add or remove nodes.
+- 3/16 have a random sequence of leaders. Each fails at a random stage of its term, and may rejoin with a slow disk and
+  frequent restarts.
+- 3/16 have a scenario: voters that restart during an election, repeated and late votes, figure 8 of the paper, a deposed
+  leader, old AppendEntries after a commit, late replies, a power failure, or a retried write. With `membership`, also a
+  leader that removes itself or others in a minority, a slow new node, or a leaving node that the majority needs.
+- In 1/8, leaders fail during a write, sometimes with slow disks at the followers, and their successors get requests
+  before they have committed anything. Nodes with uncommitted entries are then repaired over lossy links, and one of
+  them becomes the leader without a restart and is asked for the keys.
+- In 1/8, one node loses and regains the leadership without a restart, and gets its old messages again. Some of these
+  runs have a log of 140 writes, and as many pile up at the node while it is paused and has a conflicting suffix.
+
+The last kind needs the faults `partition` and `duplication`, and the three before it `crash`, `pause` and `partition`.
+Without faults, a typical message takes at most a twentieth of `election_min_ns`. Each claim needs 150 conclusive runs, or
+100 with `membership`.
+
+The deadline for progress is 20 election timeouts after the faults end, plus two heartbeats for each earlier request, plus
+the delays of the run's network and disks. With `exactly-once` and the suite's client, no request may go unanswered past
+it. During a partial partition, each node gets a write after 22 election timeouts, and one must succeed within 10 more.
 """
 
 from __future__ import annotations

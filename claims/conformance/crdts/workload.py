@@ -4,7 +4,16 @@ Each run draws its own mix (swarm testing). The edits of a round mostly affect t
 range from none, which is a partition, over single updates in any order, to a full exchange. A sync ends the run.
 
 Some runs make the edits of a round at the same instant, write an empty value, repeat values, or have more than ten keys
-and edits in a row.
+and edits in a row. An edit that has seen another always reads a later time. With `sparse_ids`, some runs have replica ids
+such as 1, 9, 10 and 11, to find numbers that are treated as text. Lists and text get runs that are typed forward and
+backward, and insertions and deletions of ranges.
+
+In a run with equal values, `semantics` and `no_interleaving` are vacuous, and `exactly_once` checks only that each value
+has a write that may remain, and how often each element occurs.
+
+Two insertions form a backward run only if both were made directly after the same element, or both at the start.
+Otherwise keeping forward runs together can force a library to separate them, as in Fugue, and
+`no_interleaving = "both"` allows that.
 """
 
 from __future__ import annotations
