@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
 
-from ...harness.services.definition import Service
 from ...harness.system import Budget, ClientFactory, NodeFactory
 from ...impl.node import Rng
 
@@ -33,7 +32,7 @@ class Implementation:
         masks: Subclasses that disable a redundant rule, as in `Variant`.
     """
 
-    nodes: NodeFactory | Service
+    nodes: NodeFactory | Any
     _: KW_ONLY
     client: ClientFactory | None = None
     settings: Mapping[str, Any] = field(default_factory=dict)

@@ -107,7 +107,7 @@ def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> Modul
 
 
 def _only_implementation(suite: Suite, source: str) -> str:
-    """Return the name of the module's `Implementation`, or else of a class that it defines or imports, or of its service."""
+    """Return the name of the module's `Implementation`, or else of its service, or of a class that it defines or imports."""
     module = import_plugin(source)
     found = {name: value for name, value in vars(module).items() if suite.is_implementation(value)}
     described = {name: value for name, value in found.items() if isinstance(value, Implementation)}
@@ -115,7 +115,7 @@ def _only_implementation(suite: Suite, source: str) -> str:
     imported = {name: value for name, value in found.items() if value.__module__.partition(".")[0] != PACKAGE}
     services = {name: value for name, value in found.items() if isinstance(value, Service)}
     default = {name: value for name, value in services.items() if name == "SERVICE"}
-    candidates = described or defined or imported or default or services
+    candidates = described or default or services or defined or imported
     file = display_path(source)
     if not candidates:
         raise UsageError(

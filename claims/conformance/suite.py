@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, fields
-from typing import Any, Final, cast
+from typing import Any, Final
 
 from ...harness.programs.bridge.connection import Connection
 from ...harness.services.definition import Service
-from ...harness.system import Budget, ClientFactory, NodeFactory, System, Variant, Workload
+from ...harness.system import Budget, ClientFactory, System, Variant, Workload
 from ...histories.errors import UsageError, no_such
 from ...impl.sequential import SequentialNode
 from ..claim import Claim
@@ -129,7 +129,7 @@ def system_of(  # the defaults of a suite
 ) -> System:
     """Return the system of an implementation. The keywords are the suite's defaults; `options` go to `System`."""
     variant = Variant(
-        nodes=cast("NodeFactory", implementation.nodes),  # `build_for_service` replaces a service
+        nodes=implementation.nodes,
         client=implementation.client or client,
         workloads=workloads,
         mutants=implementation.mutants,
