@@ -14,7 +14,7 @@ _KEYWORD: Final = re.compile(
     r'"[^"\n]*"|\b(CONSTANTS?|(?:ACTION_)?CONSTRAINTS?|INVARIANTS?|PROPERTY|PROPERTIES|INIT|NEXT|SPECIFICATION|VIEW'
     r"|SYMMETRY|ALIAS|POSTCONDITIONS?|CHECK_DEADLOCK|_PERIODIC|_RL_REWARD|_POSSIBLE)\b"
 )
-_COMMENT: Final = re.compile(r'("[^"\n]*")|\\\*[^\n]*|\(\*.*?\*\)', re.DOTALL)
+_COMMENT: Final = re.compile(r'("[^"\n]*")|\\\*[^\n]*|\(\*(?:(?!\(\*).)*?\*\)', re.DOTALL)
 _NUMBER: Final = re.compile(r"\b(\w+)\s*=\s*-?\d+\b")
 
 
@@ -28,11 +28,11 @@ class Configuration:
     @classmethod
     def read(cls, path: Path) -> Self:
         """Read a file, or raise `OSError`."""
-        text = _COMMENT.sub(lambda found: found[1] or " ", path.read_text("utf-8-sig", errors="replace"))
+        text = _without_comments(path.read_text("utf-8-sig", errors="replace"))
         keywords = [found for found in _KEYWORD.finditer(text) if found[1]]
         starts = [*(found.start() for found in keywords), len(text)]
         sections = [
-            (found[1].replace("IES", "Y").removesuffix("S"), text[found.end() : end].strip())
+            (_singular(found[1]), text[found.end() : end].strip())
             for found, end in zip(keywords, starts[1:], strict=True)
         ]
         unknown = text[: starts[0]].strip()  # left for TLC to refuse
@@ -63,3 +63,13 @@ class Configuration:
             lambda each: f"{each[1]} = {bounds[each[1]]}" if each[1] in bounds else each[0], constants
         )
         return self.without("CONSTANT").with_section("CONSTANT", changed)
+
+
+def _singular(keyword: str) -> str:
+    return keyword if keyword == "ALIAS" else keyword.replace("IES", "Y").removesuffix("S")
+
+
+def _without_comments(text: str) -> str:
+    """Remove the comments, of which one may contain another, from the innermost outward."""
+    stripped = _COMMENT.sub(lambda found: found[1] or " ", text)
+    return text if stripped == text else _without_comments(stripped)

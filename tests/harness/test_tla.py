@@ -26,6 +26,13 @@ def test_a_configuration_is_read_by_sections(tmp_path):
         configuration.with_bounds({"K": 1})
 
 
+def test_a_configuration_may_have_an_alias_and_nested_comments(tmp_path):
+    path = tmp_path / "M.cfg"
+    path.write_text("(*****)\nINVARIANTS A (* B (* old *)\n VIEW C *) D\nALIAS Shown", "utf-8")
+    configuration = Configuration.read(path)
+    assert str(configuration.without("ALIAS")).split() == ["INVARIANT", "A", "D"]
+
+
 def test_a_message_may_be_printed_within_another():
     lines = [
         "@!@!@STARTMSG 1:1 @!@!@",
