@@ -91,11 +91,9 @@ class Replication(Elections):
     def leaders_are_complete(self, state: State) -> bool:
         """A leader has every entry that was committed in an earlier term."""
         term, index = state.committed.last
-        return all(
-            node.log.term_at(index) == term
-            for node in state.nodes
-            if node.role == "leader" and node.term > state.committed_in
-        )
+        committed_in = max(term, state.committed_in)  # a subclass with its own `commit` may not record the term
+        leaders = (node for node in state.nodes if node.role == "leader" and node.term > committed_in)
+        return all(leader.log.term_at(index) == term for leader in leaders)
 
     @invariant
     def committed_entries_agree(self, state: State) -> bool:

@@ -12,7 +12,11 @@ from upheld.checkers.exploration import build_graph, explore, find_lasso, invari
 from upheld.checkers.exploration.start import start_after
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.histories.errors import UsageError
-from upheld.specs.protocols import Rules, Specification, SpecStep, rules_of
+from upheld.specs.protocols import Rules, Specification, SpecStep, rules_of, step
+from upheld.specs.protocols.mutations import without_update
+from upheld.specs.protocols.raft_log import RaftLog
+from upheld.specs.protocols.raft_log_starts import elect, replicate
+from upheld.specs.protocols.raft_log_state import LogEntry
 from upheld.specs.protocols.refutations import refutations_of
 from upheld.specs.protocols.registry import PROTOCOL_MODULES, specification
 
@@ -118,6 +122,14 @@ def needs_refinement_check(told: dict[str, Any]) -> bool:
 def test_a_protocol_refines_what_it_says_it_does(told: dict[str, Any]) -> None:
     explored = explore(with_refinement_check(rules_for(told)))
     assert (explored.broken, explored.states) == ("", told["states"])
+
+
+def test_a_deposed_leader_may_lack_an_entry_although_a_subclass_does_not_record_the_term_of_a_commit() -> None:
+    protocol = without_update(RaftLog, "commit", "committed_in", "")(nodes=3, terms=2, entries=1)
+    steps = [*elect(0, 1, 1), *elect(1, 2, 2), *replicate(1, LogEntry(1, 2), 2), step("commit", 1, 1)]
+    state = start_after(rules_of(protocol), steps).initial
+    assert (state.nodes[0].role, state.committed.last) == ("leader", (2, 1))
+    assert protocol.leaders_are_complete(state)
 
 
 def test_the_counterexample_to_committing_old_terms_is_figure_8() -> None:
