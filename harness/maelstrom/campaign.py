@@ -143,7 +143,7 @@ class _Tally:
         if result is None:
             return None
         if isinstance(self.setup, Search) and not result.checked.anomaly:
-            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.tried)
+            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.tried, self.setup.settings.accept)
             checked = dataclasses.replace(result.checked, verdict=verdict)
             result = MaelstromResult(checked, self._save(checked))
         if result.checked.anomaly:

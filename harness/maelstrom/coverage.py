@@ -1,4 +1,4 @@
-"""What a run of a Maelstrom program leaves untested. None of it changes the verdict."""
+"""What a run of a Maelstrom program leaves untested. Only a fault that a search missed changes the verdict."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from ...checkers.coverage import add_entries
 from ...checkers.invariants.log_records import transactions
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
 from ...histories.values import identity, to_json
+from ..fault_names import split_faults
 from ..faults.nodes import CRASHES
 from ..plan import Plan
 from ..simulator.run import Run
@@ -40,11 +42,18 @@ def with_gaps(verdict: Verdict, run: Run, *, has_threads: bool) -> Verdict:
     return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
 
 
-def with_search_gaps(verdict: Verdict, kinds: Iterable[str], tried: Collection[str]) -> Verdict:
-    """Return the verdict of a search for these `kinds` with those that began in no run, unless it refutes."""
-    untried = (kind for kind in dict.fromkeys((*MAIN_KINDS, *kinds)) if kind not in tried)
-    names = ("kill" if kind == "crash" else kind for kind in untried)
-    return verdict if isinstance(verdict, Refuted) else _with_untried(verdict, names)
+def with_search_gaps(
+    verdict: Verdict, kinds: Collection[str], tried: Collection[str], accept: Collection[str]
+) -> Verdict:
+    """Return the verdict of a search without a failure. It is not upheld unless each of its `kinds` of fault was `tried`."""
+    untried = split_faults((kind for kind in MAIN_KINDS if kind not in kinds), NEMESES)
+    missed = split_faults((kind for kind in kinds if kind not in tried), NEMESES)
+    entries = (
+        CoverageEntry(kind="fault", name=name, treatment="unchecked", reason="began in no run", remedy="raise --runs")
+        for name in missed
+    )
+    accepted = missed if "undecided" in accept else split_faults(accept, NEMESES)
+    return add_entries(_with_untried(verdict, untried), entries, accept=accepted)
 
 
 def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:

@@ -137,3 +137,19 @@ def test_a_verdict_names_what_was_not_explored(line, options, expected, maelstro
     assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", expected)
     assert any("--time real" in note for note in result["notes"]) == ("races" in expected)
     assert any("not synced" in note for note in result["notes"]) == ("unsynced-files" in expected)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("accept", "expected"), [("", "undecided"), ("loss", "upheld"), ("undecided", "upheld")])
+def test_a_search_in_which_a_requested_fault_never_began(accept, expected, maelstrom, script):
+    options = f"--faults loss,kill,wipe,pause --runs 1 --node-count 1 --accept={accept}"
+    result = maelstrom("echo", script("pass"), options)
+    missed = [each["name"] for each in result["coverage"]["entries"] if each["reason"] == "began in no run"]
+    assert (result["verdict"], missed) == (expected, ["loss"])
+
+
+@pytest.mark.slow
+def test_a_search_in_which_every_run_is_vacuous_is_undecided(maelstrom, script):
+    refuses = "reply.update(type='error', code=11)"
+    result = maelstrom("unique-ids", script(refuses), "--faults loss --runs 2 --jobs 1 --accept all")
+    assert (result["verdict"], result["undecided_runs"]) == ("undecided", 2)
