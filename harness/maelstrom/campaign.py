@@ -6,7 +6,7 @@ import dataclasses
 import sys
 import tempfile
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -84,9 +84,8 @@ def run_campaign(
             chooser.rejected_modes.append(VIRTUAL_TIME_NEEDS_LINUX)
         runner = _SeedRunner(setup, chooser, lookahead, Path(temporary), delegates_real_time=bool(jobs))
         tally = _Tally(setup, store, control, accepts_undecided)
-        runs = (runner.run(seed) for seed in takewhile(lambda _: not control.should_stop(), seeds))
+        runs = chain(runner.calibrate(), map(runner.run, takewhile(lambda _: not control.should_stop(), seeds)))
         with control.stoppable():
-            runner.calibrate()
             for checked in runs:
                 tally.add(checked)
                 if checked.anomaly:
@@ -178,10 +177,27 @@ class _SeedRunner:
     temporary: Path
     delegates_real_time: bool
 
-    def calibrate(self) -> None:
-        """Make the runs that a search needs before it can draw plans."""
-        if isinstance(self.setup, Search):
-            self.setup = calibrate(self.setup, partial(self._run_here, title="measuring the timeouts"))
+    def calibrate(self) -> Iterator[ProgramRun]:
+        """Make the runs that a search needs before it can draw plans.
+
+        Yield the first that violates the protocol under the requested faults. The runs are too short for other checks.
+        """
+        search, failures = self.setup, list[ProgramRun]()
+        if not isinstance(search, Search):
+            return
+
+        def run(plan: Plan, observers: Mapping[str, Observer]) -> ProgramRun:
+            checked = self._run_here(plan, observers, "measuring the timeouts")
+            if (
+                checked.anomaly
+                and checked.verdict.checker == "protocol"
+                and kinds_begun(checked.run) <= {*search.kinds}
+            ):
+                failures.append(checked)
+            return checked
+
+        self.setup = calibrate(search, run)
+        yield from failures[:1]
 
     def run(self, seed: int) -> ProgramRun:
         """Run the plan of a seed. Repeat it with more time if the nodes start slowly or may have stalled."""

@@ -153,3 +153,12 @@ def test_a_search_in_which_every_run_is_vacuous_is_undecided(maelstrom, script):
     refuses = "reply.update(type='error', code=11)"
     result = maelstrom("unique-ids", script(refuses), "--faults loss --runs 2 --jobs 1 --accept all")
     assert (result["verdict"], result["undecided_runs"]) == ("undecided", 2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("faults", "expected"), [("partition", "refuted"), ("loss", "upheld")])
+def test_an_exit_while_the_timeout_is_measured(faults, expected, maelstrom, script, replayed):
+    exits = "if body['type'] == 'echo' and message['src'] == 'c7' and time.monotonic() - began < 0.002: sys.exit(1)"
+    command = script(f"{exits}\n    else: began = time.monotonic()")
+    result = maelstrom("echo", command, f"--faults {faults} --runs 1")
+    assert (result["verdict"], replayed(result)) == (expected, result["digest"])
