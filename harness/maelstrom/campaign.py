@@ -278,7 +278,9 @@ def _is_harmless(verdict: Verdict) -> bool:
 def _slow_start_ns(checked: ProgramRun) -> int:
     """Return the time that the nodes need in order to start, or 0 if the run stands without waiting for them."""
     operations, checker = checked.run.evidence.history.operations, checked.verdict.checker
-    needs_time = checker == "availability" or workload_named(checked.run.plan.workload).converges
+    plan = checked.run.plan
+    lost_recovery = checked.started_ns is None or checked.started_ns > plan.phases.quiet_ns
+    needs_time = checker == "availability" or (workload_named(plan.workload).converges and lost_recovery)
     if not operations or checker == "protocol" or (checked.anomaly and not needs_time):
         return 0
     if checked.started_ns is None:

@@ -162,3 +162,11 @@ def test_an_exit_while_the_timeout_is_measured(faults, expected, maelstrom, scri
     command = script(f"{exits}\n    else: began = time.monotonic()")
     result = maelstrom("echo", command, f"--faults {faults} --runs 1")
     assert (result["verdict"], replayed(result)) == (expected, result["digest"])
+
+
+def test_a_slow_start_does_not_excuse_a_lost_element(maelstrom, script):
+    add = "if body['type'] == 'add' and time.monotonic() > ready: elements.append(body['element'])"
+    read = "if body['type'] == 'read': reply['value'] = elements"
+    start = "else: time.sleep(1); elements, ready = [], time.monotonic() + 0.0001"
+    result = maelstrom("g-set", script(f"{add}\n        {read}\n    {start}"), "--node-count 1 --concurrency 3")
+    assert result["verdict"] == "refuted"
