@@ -39,7 +39,7 @@ from .coverage import kinds_begun, with_search_gaps
 from .plans import MAX_START_NS, Setup, read_settings
 from .runs import ProgramRun
 from .search import Search, calibrate
-from .stalls import may_have_stalled, with_calm_period
+from .stalls import find_unrepeated_stall, may_have_stalled, with_calm_period
 from .workloads import workload_named
 from .world import MaelstromResult, MaelstromWorld
 
@@ -211,6 +211,8 @@ class _SeedRunner:
             longer = self._run_here(replace(with_calm_period(setup, seed), expect=setup.expectation(seed)))
             if not _is_harmless(longer.verdict):
                 return longer
+            if (stall := find_unrepeated_stall(checked.run, longer.run, setup.stall_ns)) is not None:
+                return dataclasses.replace(checked, verdict=stall)
         return checked
 
     def _run_first(self, seed: int) -> ProgramRun:

@@ -25,6 +25,7 @@ from ..simulator.run import Run
 from .plans import Setup, plan_operation, read_settings
 
 ACCEPT_NAME: Final = "stall"
+ANY_ACTION: Final = "request"
 
 PROBES_PER_NODE: Final = 24
 """The number of requests that each node gets in the calm period."""
@@ -82,6 +83,25 @@ def find_stall(run: Run) -> Verdict | None:
     return None
 
 
+def find_unrepeated_stall(run: Run, repeated: Run, stall_ns: int) -> Verdict | None:
+    """Return an undecided verdict if `run` served nothing for its last `stall_ns`, but its repetition did.
+
+    In real time a repetition can take another course. Its calm period then says nothing about the first run.
+    """
+    unserved, quiet_ns = dict(_last_unserved(run)).get(ANY_ACTION), run.plan.phases.quiet_ns
+    since_ns = (unserved[0].invoked_ns or 0) if unserved else quiet_ns
+    served = (each for each in repeated.evidence.history.operations if each.outcome is Kind.OK)
+    differs = any(since_ns <= (each.invoked_ns or 0) and (each.completed_ns or 0) < quiet_ns for each in served)
+    if quiet_ns - since_ns < stall_ns or not differs:
+        return None
+    reason = (
+        f"the cluster stopped serving: no request succeeded from {since_ns / SECOND:.1f} s to the end at "
+        f"{run.ended_ns / SECOND:.1f} s. A second run did not stop there, so it is unknown whether the first would have "
+        f"recovered; pass --accept {ACCEPT_NAME} to allow this"
+    )
+    return undecided_on(run.evidence.history, reason, checker="availability")
+
+
 def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:
     """Yield the requests after the last that succeeded, if any: of all actions together, and then of each action."""
     accepted = read_settings(run.plan).accept
@@ -91,7 +111,7 @@ def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:
     for operation in run.evidence.history.operations:
         may_be_answer = operation.action == "cas" and operation.outcome is Kind.FAIL
         if operation.action not in accepted and not may_be_answer:
-            groups["request"].append(operation)
+            groups[ANY_ACTION].append(operation)
             groups[category_of(operation)].append(operation)
     for category, operations in groups.items():
         if unserved := list(takewhile(lambda each: each.outcome is not Kind.OK, reversed(operations))):

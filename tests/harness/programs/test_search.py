@@ -170,3 +170,11 @@ def test_a_slow_start_does_not_excuse_a_lost_element(maelstrom, script):
     start = "else: time.sleep(1); elements, ready = [], time.monotonic() + 0.0001"
     result = maelstrom("g-set", script(f"{add}\n        {read}\n    {start}"), "--node-count 1 --concurrency 3")
     assert result["verdict"] == "refuted"
+
+
+def test_a_stall_that_does_not_repeat_is_undecided(maelstrom, script, tmp_path):
+    marker = str(tmp_path / "stalled")
+    stops_once = STOPS.replace(": continue", f" and is_first: open({marker!r}, 'w'); continue")
+    line = f"reply['id'] = message['id']\n        {stops_once}\n    else: is_first = not os.path.exists({marker!r})"
+    result = maelstrom("unique-ids", script(line), "--node-count 1 --time-limit 15 --rate 5")
+    assert (result["verdict"], "stopped serving" in result.get("reason", "")) == ("undecided", True)
