@@ -39,7 +39,7 @@ from .coverage import kinds_begun, with_search_gaps
 from .plans import MAX_START_NS, Setup, read_settings
 from .runs import ProgramRun
 from .search import Search, calibrate
-from .stalls import find_unrepeated_stall, may_have_stalled, with_calm_period
+from .stalls import find_unrepeated_stall, may_have_stalled, stall_preconditions, with_calm_period
 from .workloads import workload_named
 from .world import MaelstromResult, MaelstromWorld
 
@@ -398,6 +398,10 @@ class _Shrinker:
             recovery_ns=recovery_ns(plan) if needs_final_reads else (0, 0),
             reads_all=needs_final_reads,
         )
+        settings, is_unavailable = read_settings(plan), result.checked.anomaly == "unavailable"
+        if is_unavailable and settings.stall_ns:
+            self._preconditions = stall_preconditions(plan, self._preconditions.sizes)
+        self._depends_on_ratio = is_unavailable and 0 < settings.availability < 1
 
     def shrink(self, run: int) -> MaelstromResult:
         """Return the result with the shrunk failure, which is run once more to check that it is reproducible."""
@@ -405,8 +409,7 @@ class _Shrinker:
         assert isinstance(original.verdict, Refuted)
         summary = original.verdict.anomaly.explanation[0]
         self._control.announce_failure(original.run.plan.workload, run, summary, self._result.folder)
-        depends_on_ratio = original.anomaly == "unavailable" and read_settings(original.run.plan).availability < 1
-        shrinks, repeats = self._starts_max > 0 and not depends_on_ratio, False
+        shrinks, repeats = self._starts_max > 0 and not self._depends_on_ratio, False
         with self._control.stoppable(), suppress(NondeterministicRun, UncontrolledTime, MemoryError):
             if shrinks:
                 shrink(

@@ -7,8 +7,9 @@ stalled if it serves none of them, or none of one action, in the second half of 
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from itertools import takewhile
 from typing import Final
 
@@ -21,6 +22,7 @@ from ...histories.event import Kind, Operation
 from ...impl.node import SECOND
 from ..plan import Plan
 from ..shrinking.edits import extend_until
+from ..shrinking.failure import Preconditions
 from ..simulator.run import Run
 from .plans import Setup, plan_operation, read_settings
 
@@ -55,6 +57,39 @@ def with_calm_period(setup: Setup, seed: int) -> Plan:
         operations=(*longer.operations, *probes),
         settings=plan.settings | {"stall_ns": setup.stall_ns, "availability": 0.0},  # the original run had enough
         phases=replace(phases, quiet_ns=phases.quiet_ns + calm_ns, end_ns=phases.end_ns + timeout_ns),
+    )
+
+
+@dataclass(frozen=True, kw_only=True)
+class StallPreconditions(Preconditions):
+    """Keeps the whole calm period during shrinking, because a few unserved requests do not show a stall.
+
+    Attributes:
+        probes: The requests of the calm period, as `_list_probes` returns them.
+    """
+
+    probes: Sequence[tuple[int, str]]
+
+    def allows(self, plan: Plan) -> bool:
+        return super().allows(plan) and _list_probes(plan) == self.probes
+
+
+def stall_preconditions(plan: Plan, sizes: frozenset[int]) -> Preconditions:
+    """Return the preconditions for shrinking a stall."""
+    calm_ns = 2 * read_settings(plan).stall_ns
+    return StallPreconditions(sizes=sizes, recovery_ns=(calm_ns, 0), keeps_majority=True, probes=_list_probes(plan))
+
+
+def _list_probes(plan: Plan) -> list[tuple[int, str]]:
+    """Return the offset and action of each request in the calm period that has its own client and its whole timeout."""
+    phases, requests = plan.phases, Counter(each.client for each in plan.operations)
+    begin_ns = phases.quiet_ns - 2 * read_settings(plan).stall_ns
+    return sorted(
+        (each.at_ns - begin_ns, each.action)
+        for each in plan.operations
+        if begin_ns <= each.at_ns < phases.quiet_ns
+        and requests[each.client] == 1
+        and each.at_ns + each.timeout_ns <= phases.end_ns
     )
 
 

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
 from upheld.harness.maelstrom.search import Search, search_kinds
+from upheld.harness.maelstrom.stalls import PROBES_PER_NODE
 from upheld.harness.maelstrom.systems import build_system
 from upheld.harness.maelstrom.workloads import WORKLOADS
 from upheld.harness.plan import Program, parse_plan, read_plan, write_plan
@@ -178,3 +179,16 @@ def test_a_stall_that_does_not_repeat_is_undecided(maelstrom, script, tmp_path):
     line = f"reply['id'] = message['id']\n        {stops_once}\n    else: is_first = not os.path.exists({marker!r})"
     result = maelstrom("unique-ids", script(line), "--node-count 1 --time-limit 15 --rate 5")
     assert (result["verdict"], "stopped serving" in result.get("reason", "")) == ("undecided", True)
+
+
+@pytest.mark.slow
+def test_a_stall_is_shrunk_with_its_whole_calm_period(maelstrom, script, replayed, upheld):
+    stops_after_restart = "if os.path.exists('served') and 'served' not in globals(): continue"
+    serves = "reply['id'] = message['id']; served = open('served', 'w')"
+    command = script(f"{stops_after_restart}\n        {serves}")
+    options = "--node-count 1 --nemesis kill,pause --availability majority --shrink-starts 60"
+    result = maelstrom("unique-ids", command, options)
+    assert (result["verdict"], result["plan_faults"], replayed(result)) == ("refuted", 1, result["digest"])
+    assert result["plan_operations"] == 1 + PROBES_PER_NODE
+    script(serves)
+    assert upheld("replay", result["plan"]).status == 0
