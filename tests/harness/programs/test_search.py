@@ -141,12 +141,12 @@ def test_a_verdict_names_what_was_not_explored(line, options, expected, maelstro
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("accept", "expected"), [("", "undecided"), ("loss", "upheld"), ("undecided", "upheld")])
+@pytest.mark.parametrize(("accept", "expected"), [("", "undecided"), ("wipe", "upheld"), ("undecided", "upheld")])
 def test_a_search_in_which_a_requested_fault_never_began(accept, expected, maelstrom, script):
     options = f"--faults loss,kill,wipe,pause --runs 1 --node-count 1 --accept={accept}"
     result = maelstrom("echo", script("pass"), options)
     missed = [each["name"] for each in result["coverage"]["entries"] if each["reason"] == "began in no run"]
-    assert (result["verdict"], missed) == (expected, ["loss"])
+    assert (result["verdict"], missed) == (expected, ["wipe"])
 
 
 @pytest.mark.slow
