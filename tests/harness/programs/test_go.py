@@ -70,6 +70,27 @@ def test_node_without_a_race_is_upheld(maelstrom):
     assert (result["verdict"], result["time"]) == ("upheld", "says")
 
 
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        pytest.param("", ["data-races", "request-races"], id="one client for each node"),
+        pytest.param("--concurrency 2n", ["data-races"], id="two clients for each node"),
+        pytest.param("--faults partition --runs 3 --jobs 1", ["data-races"], id="search"),
+    ],
+)
+def test_verdict_names_the_races_that_were_not_explored(maelstrom, options, expected):
+    result = maelstrom("unique-ids", f"{RACY} correct", options)
+    assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", expected)
+    assert any("go test -race" in note for note in result["notes"])
+    assert any("--concurrency 2n" in note for note in result["notes"]) == ("request-races" in expected)
+
+
+def test_search_finds_a_race(maelstrom, replayed):
+    result = maelstrom("unique-ids", f"{RACY} mutex", "--faults partition,loss,delay --runs 20 --jobs 1")
+    assert (result["verdict"], result["time"], result["repeats"]) == ("refuted", "says", True)
+    assert replayed(result) == result["digest"]
+
+
 def test_plan_that_does_not_interleave_runs_each_goroutine_until_it_blocks(maelstrom, upheld):
     path = Path(maelstrom("unique-ids", f"{RACY} mutex", "--concurrency 5n")["plan"])
     plan = json.loads(path.read_text())
