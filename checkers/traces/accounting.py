@@ -138,7 +138,8 @@ def vacuous_reason(validator: Validator, steps: Sequence[Steps], logs: Iterable[
     opening = "no field of the log was compared with the protocol's state"
     if validator.expected:
         expected, logged = (", ".join(sorted(map(str, names))) for names in (validator.expected, validator.logged))
-        return f"{opening}: expected_fields names {expected}, but the events have {logged or 'no fields'}"
+        advice = "; return {} if the log has no variables" * bool(validator.relation.graph)
+        return f"{opening}: expected_fields names {expected}, but the events have {logged or 'no fields'}{advice}"
     if _depends_on_order(validator, steps):
         return ""
     return f"{opening}, and its events were allowed in every order tried; return a field from expected_fields"

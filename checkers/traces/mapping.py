@@ -66,7 +66,7 @@ class TraceMapping(Protocol):
         domain is noted in the first 1,000 steps, but a message whose domain is its class must be in `state.messages`.
 
     Mistakes that make a valid log undecided unless accepted:
-        - The name of a field: it is missing from all events, or from all of one action, and they have a similar one; or
+        - The name of a field: it is missing from events that have a similar one; or
           the mapping overwrites or removes it; or `expected_fields` returns the event's own value for it, and no other
           field is checked.
         - `skipped`: a line passes only as `[]`, although `steps` also yields a step for it. This is only a note if a

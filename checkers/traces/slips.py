@@ -122,9 +122,9 @@ class Slips:
                 reason="expected_fields returns the event's own value, so any value passes",
                 remedy="compute it from the state, or omit it",
             )
-        for name, actions in self._gaps().items():
-            for action, typo in self._typos(name, actions):
-                reason = f"expected by the mapping, but the events of {action} have {typo!r} instead"
+        for name in dict.fromkeys(name for shape in self.shapes for name in shape.expected if name in shape.logged):
+            for action, typo in self._typos(name):
+                reason = f"expected by the mapping, but events of {action} have {typo!r} instead"
                 remedy = "correct the name in the log, or rename it in the mapping's read"
                 yield CoverageEntry(kind="field", name=str(name), treatment="unchecked", reason=reason, remedy=remedy)
         for name, event in self.overwritten.items():
@@ -145,12 +145,12 @@ class Slips:
         }
         return {name: actions for name, actions in gaps.items() if actions}
 
-    def _typos(self, name: str, actions: Sequence[str]) -> Iterator[tuple[str, str]]:
-        """Yield each of `actions` whose events have a misspelling of `name`, with that misspelling."""
+    def _typos(self, name: str) -> Iterator[tuple[str, str]]:
+        """Yield each action with an event that has a misspelling of `name` in its place, and that misspelling."""
         distinct = {each for shape in self.shapes for each in shape.expected}
         distinct.update(each for shape in self.shapes if name in shape.logged for each in shape.logged)
-        for action, logged, _ in self.shapes:
-            if action in actions:
+        for action, logged, expected in self.shapes:
+            if action and name in expected and name not in logged:
                 yield from (
                     (action, each) for each in logged if each not in distinct and _is_typo(str(name), str(each))
                 )

@@ -6,7 +6,7 @@ mapping yields is first resolved to the edges that it can stand for.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from typing import Any, Final
 
@@ -51,12 +51,13 @@ class Edge:
 class StateGraph:
     """A graph with the `initial` nodes, and functions that return a node's variables and its edges.
 
-    An edge is given as its action, its arguments and the node that it leads to.
+    An edge is given as its action, its arguments and the node that it leads to. An edge whose action is one of the
+    `unnamed` ones may belong to any action.
 
     Attributes:
         rules: The graph as a protocol whose steps are resolved.
         has_reached_end: Whether a step was sought in a state without edges.
-        unlabeled: The actions whose logged arguments were not compared, because an edge has none.
+        unlabeled: The actions whose name or arguments were not compared, because an edge lacks them.
     """
 
     def __init__(
@@ -66,6 +67,7 @@ class StateGraph:
         actions: Sequence[str],
         variables: Callable[[Any], Mapping[str, Any]],
         edges: Callable[[Any], Iterable[tuple[str, tuple[Any, ...], Hashable]]],
+        unnamed: Collection[str] = (),
     ) -> None:
         @cache
         def state_of(node: Hashable) -> GraphState:
@@ -79,6 +81,7 @@ class StateGraph:
             return [each.chosen[0] for each in steps_from(state)]
 
         self._name, self._actions, self._steps_from = name, actions, steps_from
+        self._unnamed = set(unnamed).intersection(actions)
         first, *others = map(state_of, initial)
         self.rules = Rules(
             initial=first,
@@ -101,9 +104,12 @@ class StateGraph:
         wanted, offered = steps[0], self._steps_from(state)
         if wanted.action != ANY_ACTION and wanted.action not in self._actions:
             problem = no_such("action", str(wanted.action), self._actions, of=f"the graph of {self._name}")
-            raise UsageError(f"{problem}; an action that is never enabled within the bounds is not in the graph")
+            raise UsageError(
+                f"{problem}; TLC omits an action that is never enabled, and may label an edge with an enclosing or an "
+                "inner operator, which --labels can correct"
+            )
         self.has_reached_end |= not offered
-        found = [each for each in offered if wanted.action in {ANY_ACTION, each.action} and self._fits(wanted, each)]
+        found = [each for each in offered if self._fits(wanted, each)]
         if not found and wanted.action != ANY_ACTION:
             yield (SpecStep(wanted.action, (Edge(wanted.chosen),)),)
         for each in found:
@@ -117,8 +123,12 @@ class StateGraph:
         return f"the state allows {'only ' * bool(enabled)}{', '.join(enabled[:LISTED_STEPS_MAX]) or 'no step'}{more}"
 
     def _fits(self, wanted: SpecStep, offered: SpecStep) -> bool:
-        """Return whether an edge has the arguments of a step, in which None stands for any value."""
+        """Return whether an edge has the action and the arguments of a step, in which None stands for any value."""
         arguments = offered.chosen[0].arguments
+        if wanted.action not in {ANY_ACTION, offered.action}:
+            if offered.action in self._unnamed:
+                self.unlabeled[offered.action] = None
+            return offered.action in self._unnamed
         if all(each is None for each in wanted.chosen):
             return True
         if not arguments:

@@ -35,7 +35,7 @@ class SimulationOptions:
     ] = None
     depth: Annotated[int | None, Option(min=1, metavar="N", help="Most steps in a random run. Default: 100.")] = None
     accept: Annotated[
-        str | None, Option(metavar="NAME,...|all", help="Decide although the random runs did not reach these.")
+        str | None, Option(metavar="NAME,...|all", help="Decide although these were not reached or checked.")
     ] = None
 
     def simulation(self, seed: int | None, *, has_timeout: bool, exhaustive: Mapping[str, bool]) -> Simulation | None:
@@ -104,6 +104,16 @@ def explore(
 
     if deadlock and no_deadlock:
         raise UsageError("--deadlock and --no-deadlock contradict each other; omit one")
+    accept = tuple(filter(None, map(str.strip, (sampling.accept or "").split(","))))
+    if protocol.endswith(".tla"):
+        unused = {"--mutant": mutant, "--start": start, "--fingerprints": fingerprints, "--symmetry": symmetry}
+        unused |= {"--liveness": liveness, "--refinement": refinement}
+        unused |= {"--simulate": sampling.simulate, "--runs": sampling.runs, "--depth": sampling.depth}
+        for option in (name for name, value in unused.items() if value):
+            raise UsageError(f"{option} has no effect on a .tla file, whose .cfg file says what TLC checks; omit it")
+        chosen = {"jobs": jobs, "states_max": states, "timeout_s": timeout, "accept": accept}
+        chosen |= {"deadlock": deadlock if deadlock or no_deadlock else None}
+        return _explore_tla(output, Path(protocol), config, parse_bounds(bounds or []), chosen, itf, details=details)
     if start and liveness:
         raise UsageError("--liveness checks whole runs, so it cannot begin at --start; omit one")
     exhaustive = {
@@ -114,14 +124,6 @@ def explore(
         "--states": states != STATES_DEFAULT,
     }
     simulation = sampling.simulation(output.seed, has_timeout=timeout is not None, exhaustive=exhaustive)
-    if protocol.endswith(".tla"):
-        unused = {"--mutant": mutant, "--start": start, "--simulate": simulation, "--fingerprints": fingerprints}
-        unused |= {"--liveness": liveness, "--refinement": refinement, "--symmetry": symmetry}
-        for option in (name for name, value in unused.items() if value):
-            raise UsageError(f"{option} has no effect on a .tla file, whose .cfg file says what TLC checks; omit it")
-        limits = {"jobs": jobs, "states_max": states, "timeout_s": timeout}
-        limits |= {"deadlock": deadlock if deadlock or no_deadlock else None}
-        return _explore_tla(output, Path(protocol), config, parse_bounds(bounds or []), limits, itf, details=details)
     if config:
         raise UsageError("--config is for a .tla file; omit it")
     if jobs > 1 and not CAN_FORK:
@@ -138,7 +140,7 @@ def explore(
         timeout_s=timeout,
         deadlock=deadlock if deadlock or no_deadlock else None,
         simulation=simulation,
-        accept=tuple(filter(None, map(str.strip, (sampling.accept or "").split(",")))),
+        accept=accept,
         start=specification.steps_to(start),
     )
     subject = " ".join(

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...specs.protocols import Specification, rules_of
 from ...specs.protocols.registry import PROTOCOL_MODULES, specification
@@ -110,7 +111,16 @@ def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labe
 
 def load_tla(model: TlaModel, labels: LabelOptions, states_max: int | None) -> Loaded:
     """Have TLC dump the graph of a TLA+ specification, and load that."""
-    return _loaded([model.path], source_of_graph(dump_graph(model, states_max), labels))
+    graph = dump_graph(model, states_max)
+    source = source_of_graph(graph, labels)
+    ambiguous = ", ".join(entry.name for entry in source.coverage if entry.kind == "action")
+    if ambiguous and not any(edge.arguments for edge in graph.edges):  # as with an old TLC
+        reason = f"TLC wrote none, so the driver could choose any outcome of {ambiguous}"
+        remedy = "if an action has arguments, pass --labels, or use a TLC of March 2025 or later"
+        source.coverage.append(
+            CoverageEntry(kind="field", name="arguments", treatment="unchecked", reason=reason, remedy=remedy)
+        )
+    return _loaded([model.path], source)
 
 
 def _loaded(paths: Sequence[Path], source: Source) -> Loaded:

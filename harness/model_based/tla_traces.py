@@ -39,6 +39,7 @@ def check_against_model(
         source.actions,
         source.variables,
         lambda node: [(each.action, tuple(each.arguments.values()), each.target) for each in source.transitions(node)],
+        unnamed=model.next_state_names,
     )
     (setattr if isinstance(mapping, type) else object.__setattr__)(mapping, "protocol", graph)
     verdict = replace(check(), model=model.path.name)
@@ -51,8 +52,8 @@ def check_against_model(
         for name in model.configuration.text_of("INVARIANT").split()
     ]
     if graph.unlabeled:
-        reason = f"TLC did not write those of {', '.join(graph.unlabeled)}, so any edge of the action was allowed"
-        remedy = "use a TLC of March 2025 or later, or pass --labels"
+        reason = f"TLC labels edges only {', '.join(graph.unlabeled)}, so they were allowed for any arguments or action"
+        remedy = "pass --labels; a TLC of March 2025 or later also writes most arguments"
         entries.append(
             CoverageEntry(kind="field", name="arguments", treatment="unchecked", reason=reason, remedy=remedy)
         )

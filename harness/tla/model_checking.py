@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from typing import Any, Final
 
+from ...checkers.coverage import add_entries
 from ...checkers.exploration.check import PropertyResult
 from ...checkers.exploration.itf import to_itf
 from ...checkers.exploration.result import DEADLOCK
 from ...checkers.exploration.run import Behavior, format_run
 from ...checkers.exploration.verdicts import CHECKER
 from ...checkers.verdict import Anomaly, conclude
+from ...histories.coverage import CoverageEntry
 from ...histories.text import counted
 from ...specs.formats.tla_values import StateParser, TlaSyntaxError, parse_call
 from ...specs.formats.values import FrozenMap
 from ...specs.protocols import SpecStep
 from ...usercode.time_limits import TimeUp, time_limit
-from .tlc import WARNING, TlaModel, TlcOutput, run_tlc
+from .tlc import STOPPED, WARNING, TlaModel, TlcOutput, run_tlc
 
 # From `EC.java` in TLC.
 VIOLATIONS: Final = {
@@ -35,6 +37,10 @@ IN_INITIAL_STATE: Final = (2107, 2108)
 STATE, STUTTERING, BACK_TO_STATE = 2217, 2218, 2122
 INITIAL_STATES: Final = (2190, 2191, 2207, 2208)
 DEPTH, ACTION_COVERAGE = 2194, 2772
+CHECKS_LIVENESS, SYMMETRY_WITH_LIVENESS = 2212, 2279
+
+CONSTRAINED: Final = "constraint"
+"""The name under which liveness within a constraint is accepted."""
 
 _ACTION: Final = re.compile(r"<(.*?) ?line \d+, col \d+ to line", re.DOTALL)
 
@@ -47,6 +53,7 @@ def check_with_tlc(
     states_max: int | None = None,
     timeout_s: float | None = None,
     counts_actions: bool = False,
+    accept: Collection[str] = (),
     on_progress: Callable[[int], None] = lambda _: None,
 ) -> PropertyResult:
     """Check everything that the model's configuration lists.
@@ -58,6 +65,7 @@ def check_with_tlc(
         states_max: The number of states beyond which TLC is stopped when it next reports its progress.
         timeout_s: The time after which it is stopped.
         counts_actions: Whether to name the actions that were never enabled, which slows TLC down.
+        accept: The names of the unchecked coverage entries that the user accepts.
         on_progress: Receives the number of states so far.
 
     Raises:
@@ -66,6 +74,8 @@ def check_with_tlc(
     configuration, output, cut_short = model.configuration, TlcOutput(), ""
     if deadlock is None:
         deadlock = configuration.text_of("CHECK_DEADLOCK") != "FALSE"
+    # Old versions refuse CHECK_DEADLOCK, and an ALIAS would replace the variables of the counterexample.
+    model = replace(model, configuration=configuration.without("CHECK_DEADLOCK", "ALIAS"))
     options = ["-workers", str(jobs), *["-deadlock"] * (not deadlock), *["-coverage", "9999"] * counts_actions]
 
     def should_stop() -> bool:
@@ -73,16 +83,19 @@ def check_with_tlc(
         on_progress(output.states)
         if states_max is not None and output.states > states_max and not (output.errors or output.is_complete):
             cut_short = f"there are more than {states_max:,} states; raise --states, or lower the constants"
-        return bool(cut_short)
+        return bool(cut_short or output.texts(SYMMETRY_WITH_LIVENESS))
 
     try:
         with time_limit(timeout_s):
-            # Old versions refuse CHECK_DEADLOCK, and an ALIAS would replace the variables of the counterexample.
-            checked = replace(model, configuration=configuration.without("CHECK_DEADLOCK", "ALIAS"))
-            run_tlc(checked, options, output, should_stop)
+            run_tlc(model, options, output, should_stop)
+            if output.texts(SYMMETRY_WITH_LIVENESS):  # TLC could then miss a violation, or report a false one
+                model = replace(model, configuration=model.configuration.without("SYMMETRY"))
+                output, cut_short = TlcOutput(), ""
+                run_tlc(model, options, output, should_stop)
     except TimeUp:
         cut_short = f"the time limit of {timeout_s:g} s was reached; raise --timeout, or lower the constants"
     anomaly, run = _violation(output)
+    cut_short = cut_short or STOPPED * output.was_stopped
     if not (anomaly or cut_short or output.is_complete):
         raise output.failure(model)
     is_complete = not (anomaly or cut_short)
@@ -91,13 +104,14 @@ def check_with_tlc(
         evidence["depth"] = int(depth[0])
     verdict = conclude(
         anomaly,
-        undecided_reason=cut_short or _unsound_reason(model, output),
+        undecided_reason=cut_short,
         vacuous=_vacuous_reason(model, output, checks_deadlock=deadlock),
         checker=CHECKER,
         method=f"visiting {'all ' * is_complete}{counted(output.states, 'state')} with TLC",
         evidence=evidence,
         notes=tuple(_notes(model, output, is_complete=is_complete, checks_deadlock=deadlock)),
     )
+    verdict = add_entries(verdict, _constrained_liveness(model, output) if is_complete else (), accept=accept)
     return PropertyResult(about="configuration", verdict=verdict, run=run)
 
 
@@ -132,11 +146,15 @@ def _behavior(states: list[str]) -> Behavior:
     )
 
 
-def _unsound_reason(model: TlaModel, output: TlcOutput) -> str:
-    symmetry_with_liveness = 2279
-    if not output.texts(symmetry_with_liveness):
-        return ""
-    return f"with SYMMETRY, TLC can miss a violation of liveness; remove it from {model.configuration.path}"
+def _constraints(model: TlaModel) -> str:
+    return ", ".join(" ".join(map(model.configuration.text_of, ("CONSTRAINT", "ACTION_CONSTRAINT"))).split())
+
+
+def _constrained_liveness(model: TlaModel, output: TlcOutput) -> Iterator[CoverageEntry]:
+    if output.texts(CHECKS_LIVENESS) and (constraints := _constraints(model)):
+        reason = f"TLC does not check liveness on the runs that leave {constraints}, which may be all of them"
+        remedy = "bound the model in its actions instead"
+        yield CoverageEntry(kind="state", name=CONSTRAINED, treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def _vacuous_reason(model: TlaModel, output: TlcOutput, *, checks_deadlock: bool) -> str:
@@ -159,8 +177,10 @@ def _notes(model: TlaModel, output: TlcOutput, *, is_complete: bool, checks_dead
     checked = " ".join(map(text_of, ("INVARIANT", "PROPERTY", "POSTCONDITION"))).split()
     if checked := [*checked, *["absence of deadlock"] * checks_deadlock]:
         yield f"checked: {', '.join(checked)}"
-    if constraints := f"{text_of('CONSTRAINT')} {text_of('ACTION_CONSTRAINT')}".split():
-        yield f"only within {', '.join(constraints)}"
+    if constraints := _constraints(model):
+        yield f"only within {constraints}"
+    if reductions := [f"{keyword} {text_of(keyword)}" for keyword in ("SYMMETRY", "VIEW") if text_of(keyword)]:
+        yield f"states were merged by {' and '.join(reductions)}; TLC does not check that this is sound"
     coverage = [(found[1], text) for text in output.texts(ACTION_COVERAGE) if (found := _ACTION.search(text))]
     enabled = {action for action, text in coverage if not text.endswith(":0")}
     if unused := sorted({action for action, _ in coverage} - enabled):

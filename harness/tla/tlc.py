@@ -24,6 +24,8 @@ RELEASES: Final = "https://github.com/tlaplus/tlaplus/releases"
 ERROR, BUG, WARNING = 1, 2, 3
 SUCCESS, STATISTICS, PROGRESS = 2193, 2199, 2200
 
+STOPPED: Final = 'the model stopped TLC before it had visited all states; remove TLCSet("exit", ...) or stopAfter'
+
 SHOWN_LINES_MAX: Final = 25
 
 _START: Final = re.compile(r"@!@!@STARTMSG (\d+):(\d+) @!@!@")
@@ -53,6 +55,12 @@ class TlaModel:
                 "`SPECIFICATION Spec` and `INVARIANT TypeOK`, or name another with --config"
             ) from error
 
+    @property
+    def next_state_names(self) -> set[str]:
+        """The names that the next-state relation may have. TLC labels an edge so if it does not know its action."""
+        in_module = re.findall(r"\[\]\s*\[\s*(\w+)\s*\]_", self.path.read_text("utf-8", errors="replace"))
+        return {"Next", *self.configuration.text_of("NEXT").split(), *in_module}
+
 
 class Message(NamedTuple):
     """A message of TLC. Other output, such as that of its parser and of `Print`, has the code 0."""
@@ -80,13 +88,24 @@ class TlcOutput:
     @property
     def is_complete(self) -> bool:
         """Whether TLC has visited all states without an error."""
-        return bool(self.texts(SUCCESS) and self.texts(STATISTICS)) and not self.errors
+        return bool(self.texts(SUCCESS)) and bool(self.texts(STATISTICS)) and not (self.errors or self.was_stopped)
+
+    @property
+    def was_stopped(self) -> bool:
+        """Whether TLC reports success although states are left, as after `TLCSet("exit", TRUE)`."""
+        return bool(self.texts(SUCCESS)) and any(" 0 states left" not in text for text in self.texts(STATISTICS))
 
     def failure(self, model: TlaModel) -> UsageError:
         """Return the error to raise if TLC could not check the model."""
+        if self.was_stopped:
+            return UsageError(f"{model.path}: {STOPPED}")
         other = [] if self.states else [text for text in self.texts(0) if not _PARSER_PROGRESS.match(text)]
         lines = [line for text in (*other, *(each.text for each in self.errors)) for line in text.splitlines() if line]
         shown = "".join(f"\n  {line}" for line in lines[:SHOWN_LINES_MAX]) or " it ended without a result"
+        if "Cannot find source file for module" in shown:
+            shown += (
+                "\nModules such as TLAPS.tla and CommunityModules.jar go beside the specification or on the CLASSPATH"
+            )
         return UsageError(f"{model.path}: TLC cannot check it with {model.configuration.path}:{shown}")
 
 
@@ -156,4 +175,4 @@ def _java_and_classpath(folder: Path) -> tuple[str, str]:
         steps = ["install Java 11 or later, and put it on the PATH or set JAVA_HOME"] * (not java)
         steps += [f"download {JAR} from {RELEASES}, and keep it beside the specification or set TLA2TOOLS"] * (not jar)
         raise UsageError(f"a TLA+ specification is run by TLC; {'; '.join(steps)}")
-    return java, os.pathsep.join(map(str, (jar, *listed)))
+    return java, os.pathsep.join(map(str, (jar, *listed, *sorted(folder.glob("CommunityModules*.jar")))))

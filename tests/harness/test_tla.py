@@ -71,6 +71,16 @@ class Tosses:
         return state
 
 
+def test_an_edge_without_an_action_may_be_any_step():
+    edges = {0: [("Take", (), 1)], 1: [("Next", (), 2)], 2: [("Give", (), 0)]}
+    mapping = Tosses()
+    mapping.protocol = StateGraph(
+        "M", [0], ["Take", "Next", "Give"], lambda node: {"side": node}, edges.__getitem__, ["Next"]
+    )
+    assert verdict_name(check_logs(mapping, {"log": [{"step": ["Take"]}, {"step": ["Give"], "side": 2}]})) == "upheld"
+    assert list(mapping.protocol.unlabeled) == ["Next"]
+
+
 class UnloggedTosses(Tosses):
     def unlogged_steps(self, _event, _state):
         yield step("Toss")

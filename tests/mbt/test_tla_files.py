@@ -25,6 +25,8 @@ Spec == Init /\ [][Next]_vars
 Fits == Cardinality(seated) <= 1
 Occupied == seated # {}
 SomeoneComes == <>Occupied
+EventuallyFits == <>Fits
+Stop == TLCSet("exit", visits > 0)
 Bound == visits <= 2
 Mistyped == seated + 1 = 2
 Asserts == Assert(visits < 2, "too many visits")
@@ -54,6 +56,11 @@ class Driver:
         self.seated.remove(guest)
     def state(self):
         return {"seated": self.seated, "visits": self.visits}
+class OneGuest(Driver):
+    def enter(self):
+        super().enter("a")
+    def leave(self):
+        self.seated = set()
 class Forgetful(Driver):
     def leave(self, guest):
         self.seated, self.visits = set(), 0
@@ -86,6 +93,9 @@ def spec(tmp_path):
         (BASE + "INVARIANT Fits", ["--bounds", "Capacity=2"], 1, "visits 1 → 2"),
         (BASE + "INVARIANT Occupied", [], 1, "violated by the initial state"),
         (BASE + "PROPERTY SomeoneComes", [], 1, "no further step"),
+        (BASE + "PROPERTY EventuallyFits", [], 3, "--accept constraint"),
+        (BASE + "PROPERTY EventuallyFits SYMMETRY Symmetry", ["--accept", "constraint"], 0, "all 7 states"),
+        (BASE + "INVARIANT Fits CONSTRAINT Stop", [], 3, "stopped TLC"),
         (BASE, ["--bounds", "Capacity=0"], 1, "Deadlock"),
         (BASE + "INVARIANT Fits CHECK_DEADLOCK FALSE", ["--bounds", "Capacity=0"], 3, "no action is enabled"),
         (BASE, ["--no-deadlock"], 3, "lists no INVARIANT"),
@@ -107,6 +117,11 @@ def test_a_driver_is_compared_with_the_exact_graph(spec, driver, status):
     assert found == status, output
 
 
+def test_a_driver_that_ignores_an_argument_never_passes(spec):
+    status, output = spec(BASE, "test", "Seats.tla", "--driver=driver.py:OneGuest")
+    assert status == 1 or (status == 3 and "field arguments" in output), output
+
+
 def visit(guest):
     return [{"did": "Enter", "guest": guest, "seated": [guest]}, {"did": "Leave", "guest": guest}]
 
@@ -120,7 +135,9 @@ def visit(guest):
         (BASE, [visit("a")[0], visit("b")[0]], 1, "Capacity = 1; if the run went beyond"),
         (BASE, visit("a") * 3, 3, "may have left CONSTRAINT Bound"),
         (BASE.replace("CONSTRAINT", "ACTION_CONSTRAINT"), visit("a") * 3, 3, "may have removed a step"),
-        (BASE, [{"did": "Burn"}], 2, "not in the graph"),
+        (BASE + "CONSTRAINT Stop", visit("a") * 2, 2, "stopped TLC"),
+        (BASE, [*visit("a"), {"did": "Enter", "Seated": ["a", "b"]}], 3, "have 'Seated' instead"),
+        (BASE, [{"did": "Burn"}], 2, "never enabled"),
     ],
 )
 def test_trace(spec, tmp_path, configuration, events, status, text):
