@@ -80,7 +80,7 @@ def _is_experiment(history: History, nodes: Sequence[str]) -> bool:
     The protocol's operations are atomic, so it does not describe other runs. Shrinking an experiment can produce one.
     """
     faults: Any = history.of("nemesis")
-    if [each.action for each in faults] != ["partition", "undo-partition"]:
+    if [each.action for each in faults] != ["partition", "undo-partition"] or not history.operations:
         return False
     begin, end = faults
     sides = begin.value

@@ -4,6 +4,8 @@ The store has many writers, and the protocol has one. In the run of a version, t
 store has that version or a later one, and 0 elsewhere. A read is validated in two runs. In that of the version that it
 returned, it takes place at its completion and must return 1. In that of the next version, it takes place at its
 invocation and must return 0. Replicas only move to later versions, so this implies the other runs. Values must be unique.
+
+An operation whose value no replica has noted has no known version, and is not validated.
 """
 
 from __future__ import annotations

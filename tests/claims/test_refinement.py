@@ -138,8 +138,8 @@ def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld
 
 @pytest.mark.parametrize(
     "change",
-    [{"faults": ()}, {"operations": (PlannedOperation(0, 0, "read", "ann"),)}],
-    ids=["no partition", "early read"],
+    [{"faults": ()}, {"operations": ()}, {"operations": (PlannedOperation(0, 0, "read", "ann"),)}],
+    ids=["no partition", "no operation", "early read"],
 )
 def test_a_run_that_is_no_experiment_is_vacuous(change: dict[str, Any]) -> None:
     (group,) = run_groups([REFINEMENTS["feed.refines"]], REGISTRY, Options())
