@@ -120,6 +120,11 @@ def load_tla(model: TlaModel, labels: LabelOptions, states_max: int | None) -> L
         source.coverage.append(
             CoverageEntry(kind="field", name="arguments", treatment="unchecked", reason=reason, remedy=remedy)
         )
+    if constraint := model.configuration.text_of("ACTION_CONSTRAINT"):
+        reason = (
+            "is an ACTION_CONSTRAINT, so a step that it removes is not tested, and is a mismatch if the code takes it"
+        )
+        source.coverage.append(CoverageEntry(kind="graph", name=constraint, treatment="interpreted", reason=reason))
     return _loaded([model.path], source)
 
 

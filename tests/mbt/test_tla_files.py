@@ -122,6 +122,12 @@ def test_a_driver_that_ignores_an_argument_never_passes(spec):
     assert status == 1 or (status == 3 and "field arguments" in output), output
 
 
+def test_the_verdict_on_a_driver_names_an_action_constraint(spec):
+    configuration = BASE.replace("CONSTRAINT", "ACTION_CONSTRAINT")
+    _, output = spec(configuration, "test", "Seats.tla", "--driver=driver.py:Forgetful", "--labels=lines.py:labels")
+    assert "is an ACTION_CONSTRAINT" in output, output
+
+
 def visit(guest):
     return [{"did": "Enter", "guest": guest, "seated": [guest]}, {"did": "Leave", "guest": guest}]
 
