@@ -15,6 +15,7 @@ For example:
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from inspect import getattr_static
 from itertools import chain
 from typing import Any, Protocol, TypeAlias
 
@@ -25,6 +26,7 @@ from .errors import blaming_mapping, located_error
 from .lines import Event, Lines, as_lines
 from .prepared import PreparedLog, blame_line
 from .provenance import find_failure
+from .state_graphs import StateGraph
 
 __all__ = [
     "Event", "Interpretation", "LogMap", "TraceMapping", "TraceMappingOptions", "for_first_event", "get_expected_fields",
@@ -210,7 +212,7 @@ def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap,
     Raises:
         UsageError: The mapping failed. The same may be raised while the events are iterated.
     """
-    all_lines = list(map(as_lines, logs))
+    all_lines, protocol = list(map(as_lines, logs)), getattr_static(mapping, "protocol", None)
     peeked = [(next(log, None), log) for log in map(iter, all_lines)]
     for lines, (first, _) in zip(all_lines, peeked, strict=True):
         if first is not None:
@@ -224,6 +226,8 @@ def open_logs(mapping: LogMap, logs: Iterable[Iterable[Event]]) -> tuple[LogMap,
             mapping = for_events(list(chain.from_iterable(full_logs)))
         except Exception as error:  # noqa: BLE001  # the user's code may raise anything
             raise _blame_for_events(error, for_events, all_lines)  # noqa: B904  # the cause is set
+    if isinstance(protocol, StateGraph):  # a configured mapping has no protocol, or one of its own
+        protocol.attach_to(mapping)
     read = get_read(mapping)
     if read is None:
         for lines in all_lines:

@@ -42,7 +42,10 @@ def closest_mismatch(validator: Validator, event: Event) -> Mismatch | None:
 
 
 def _mismatches(relation: Relation, event: Event, state: Any) -> Iterator[Mismatch]:
-    for steps in relation.interpretations(event, state):
+    interpretations = relation.interpretations(event, state)
+    if relation.graph and not interpretations:
+        yield Mismatch(-1, f"the mapping offers no enabled step: {relation.graph.obstacle(state)}")
+    for steps in interpretations:
         after = state
         for each in steps:
             before, after = after, relation.apply(after, (each,))

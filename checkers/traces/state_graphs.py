@@ -92,6 +92,14 @@ class StateGraph:
         self.has_reached_end = False
         self.unlabeled: dict[str, None] = {}
 
+    def attach_to(self, mapping: Any) -> None:
+        """Make the graph the protocol of a mapping, even of a frozen one, or raise `UsageError`."""
+        try:
+            (setattr if isinstance(mapping, type) else object.__setattr__)(mapping, "protocol", self)
+        except (AttributeError, TypeError) as error:
+            problem = f"the protocol of the mapping {type(mapping).__name__} cannot be replaced by {self._name}"
+            raise UsageError(f"{problem}; use an ordinary class, without a property of that name") from error
+
     def resolve(self, state: GraphState, steps: tuple[SpecStep, ...]) -> Iterator[tuple[SpecStep, ...]]:
         """Yield the paths from `state` that `steps` can stand for. One that breaks off ends in an edge without a target.
 
@@ -135,6 +143,8 @@ class StateGraph:
             self.unlabeled[offered.action] = None
             return True
         if len(arguments) != len(wanted.chosen):
+            if wanted.action == ANY_ACTION:
+                return False
             raise UsageError(f"the mapping gave {wanted}, but {self._name} has steps such as {offered}")
         return all(each is None or agrees(each, value) for each, value in zip(wanted.chosen, arguments, strict=True))
 

@@ -41,7 +41,7 @@ def check_against_model(
         lambda node: [(each.action, tuple(each.arguments.values()), each.target) for each in source.transitions(node)],
         unnamed=model.next_state_names,
     )
-    (setattr if isinstance(mapping, type) else object.__setattr__)(mapping, "protocol", graph)
+    graph.attach_to(mapping)
     verdict = replace(check(), model=model.path.name)
     if isinstance(verdict, Refuted):
         return _within_bounds(verdict, model, has_reached_end=graph.has_reached_end)

@@ -99,3 +99,25 @@ class UnloggedTosses(Tosses):
 )
 def test_a_step_stands_for_every_edge_with_its_label(mapping, events, expected):
     assert verdict_name(check_logs(mapping(), {"log": events})) == expected
+
+
+def test_any_action_with_arguments_stands_for_the_edges_with_as_many():
+    edges = {0: [("Put", (1,), 1), ("Move", (1, 2), 2)], 1: [], 2: []}
+    mapping = Tosses()
+    mapping.protocol = StateGraph("M", [0], ["Put", "Move"], lambda node: {"side": node}, edges.__getitem__)
+    assert verdict_name(check_logs(mapping, {"log": [{"step": ["*", 1], "side": 1}]})) == "upheld"
+    rejected = check_logs(mapping, {"log": [{"step": ["*", 2]}]})
+    assert "the state allows only Put(1), Move(1, 2)" in rejected.anomaly.explanation[-1]
+
+
+@pytest.mark.parametrize("method", ["starting", "for_events"])
+def test_the_mapping_that_a_log_configures_keeps_the_graph(method):
+    mapping = Tosses()
+    setattr(mapping, method, lambda _: Tosses())
+    StateGraph("M", [0], ["Toss"], lambda node: {"side": node}, lambda _: [("Toss", (), 0)]).attach_to(mapping)
+    assert verdict_name(check_logs(mapping, {"log": [{"step": ["Toss"], "side": 1}]})) == "refuted"
+
+
+def test_a_protocol_that_cannot_be_replaced_is_an_error():
+    with pytest.raises(UsageError, match="cannot be replaced"):
+        Tosses().protocol.attach_to(type("Fixed", (), {"protocol": property()})())
