@@ -33,8 +33,11 @@ class SetNotes:
         """Yield an event for each element of each noted state, with the `updates` that are new to the replica.
 
         An update is noted before it is durable, so it counts only once a state includes it. It has the `tags` that
-        its replica had for the element.
+        its replica had for the element. A run of another data type has no events.
         """
+        extra: Any = evidence.history.header.extra
+        if extra["settings"]["type"] != "or-set":
+            return
         updates: dict[str, NoteEvent] = {}
         elements: dict[str, None] = {}
         applied: dict[str, set[str]] = defaultdict(set)
