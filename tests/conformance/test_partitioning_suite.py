@@ -11,7 +11,7 @@ import pytest
 from suite_checks import claims_of
 
 import upheld
-from upheld import Refuted, Upheld, UsageError
+from upheld import Refuted, Undecided, Upheld, UsageError
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.exceptions import with_exception_claim
 from upheld.claims.conformance.loading import program_origin, suite_module
@@ -52,8 +52,8 @@ def verdicts(system, claims, seeds=range(2), mutants=()):
     return [(claim.id.partition(".")[2], claim.by.checker(run.evidence)) for run in runs for claim in claims]
 
 
-def build(target, mutants=()):
-    system, claims = SUITE.build("tested", Implementation(target, settings={"keys": 1000}, mutants=mutants))
+def build(target, mutants=(), **settings):
+    system, claims = SUITE.build("tested", Implementation(target, settings={"keys": 1000, **settings}, mutants=mutants))
     return system, with_exception_claim(claims)
 
 
@@ -100,6 +100,21 @@ def test_a_program_also_runs_with_two_hash_seeds(tmp_path):
 @pytest.mark.parametrize(("tolerance", "is_found"), [(0.0, True), (0.1, True), (0.3, False)])
 def test_a_share_may_deviate_by_the_tolerance(tolerance, is_found):
     assert bool(find_imbalance({"a": 6500, "b": 3500}, "ids", ["x"] * 10_000, tolerance)) == is_found
+
+
+def test_a_wide_tolerance_does_not_hide_a_node_without_keys():
+    assert find_imbalance(dict(zip("abcde", (0, 1000, 1000, 1000, 1000), strict=True)), "ids", ["x"] * 4000, 0.8)
+
+
+@pytest.mark.slow
+def test_a_ring_with_few_points_passes_with_the_advised_tolerance():
+    assert not refuted(verdicts(*build(naive_rings.few_points, imbalance=5 / 2**0.5)))
+
+
+@pytest.mark.slow
+def test_a_tolerance_that_allows_everything_is_no_pass():
+    found = verdicts(*build(naive_rings.modulo, needless_moves=0.99))
+    assert {type(verdict) for name, verdict in found if name in MOVES} == {Undecided}
 
 
 @pytest.mark.parametrize(("moved_max", "needless_max", "is_found"), [(2, 1, False), (1, 1, True), (2, 0, True)])

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations, pairwise
-from math import sqrt
 from typing import Any, NamedTuple
 
 from ....checkers.grouping import group_by
@@ -15,7 +14,7 @@ from ....histories.evidence import Evidence
 from ....impl.conformance.partitioning import changed_node, key_family
 from ..stores.operations import successful
 from ..stores.timing import settings_of
-from .measures import CHI_SQUARE_MAX, find_excess_movement, find_imbalance
+from .measures import find_excess_movement, find_imbalance, with_sampling_error
 
 
 class Placement(NamedTuple):
@@ -103,17 +102,23 @@ class SameOwners:
         return _citing(Anomaly(kind, (headline, share)), one, other, advice=f"The usual causes are {cause}.")
 
 
+def _keys_max(node_count: int, settings: Mapping[str, Any]) -> float:
+    """Return the most keys that one node may have."""
+    return with_sampling_error((1 + settings["imbalance"]) * settings["keys"] / node_count)
+
+
 def check_balance(evidence: Evidence) -> Verdict:
     """Check that each node's share of the keys is within the setting `imbalance` of an equal share."""
-    placements = [each for each in _valid_placements(evidence) if len(each.nodes) > 1]
+    settings, placements = settings_of(evidence), _valid_placements(evidence)
     for each in placements:
         counts = {node: each.owners.count(node) for node in each.nodes}
-        if anomaly := find_imbalance(counts, str(each.operation.key), each.keys, settings_of(evidence)["imbalance"]):
+        if anomaly := find_imbalance(counts, str(each.operation.key), each.keys, settings["imbalance"]):
             advice = (
                 f"The nodes are {each.members}. A ring needs more points per node, or a larger setting `imbalance`."
             )
             return conclude(_citing(anomaly, each, advice=advice), checker="balance")
-    return conclude(vacuous="" if placements else "no keys were placed on several nodes", checker="balance")
+    is_at_risk = any(_keys_max(len(each.nodes), settings) < len(each.keys) for each in placements)
+    return conclude(vacuous="" if is_at_risk else "one node was allowed to have all keys", checker="balance")
 
 
 @dataclass(frozen=True)
@@ -123,31 +128,37 @@ class MovesLittle:
     on_join: bool
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Return the verdict on consecutive placements of each process. A run counts only if a key moved."""
-        has_moved = False
-        for group in group_by(
-            _valid_placements(evidence), lambda each: (each.operation.node, each.operation.key)
-        ).values():
-            for before, after in pairwise(group):
-                node = changed_node(before.nodes, after.nodes)
-                if node is not None and (node in after.nodes) == self.on_join:
-                    has_moved = has_moved or before.owners != after.owners
-                    if anomaly := self._find_excess(before, after, node, settings_of(evidence)):
-                        return conclude(anomaly, checker="moves-little")
+        """Return the verdict on consecutive placements of each process.
+
+        A run counts only if a key moved, and if the tolerances do not allow every key to move between other nodes.
+        """
+        settings, has_moved = settings_of(evidence), False
+        needless_max = with_sampling_error(settings["needless_moves"] * settings["keys"])
+        groups = group_by(_valid_placements(evidence), lambda each: (each.operation.node, each.operation.key))
+        for before, after in (pair for group in groups.values() for pair in pairwise(group)):
+            node = changed_node(before.nodes, after.nodes)
+            if node is None or (node in after.nodes) != self.on_join:
+                continue
+            has_moved = has_moved or before.owners != after.owners
+            moved_max = _keys_max(max(len(before.nodes), len(after.nodes)), settings) + needless_max
+            if anomaly := self._find_excess(before, after, node, moved_max, needless_max):
+                return conclude(anomaly, checker="moves-little")
+        if needless_max >= settings["keys"]:
+            return conclude(vacuous="`needless_moves` allows every key to move", checker="moves-little")
         return conclude(vacuous="" if has_moved else "no key moved", checker="moves-little")
 
     def _find_excess(
-        self, before: Placement, after: Placement, node: str, settings: Mapping[str, Any]
+        self, before: Placement, after: Placement, node: str, moved_max: float, needless_max: float
     ) -> Anomaly | None:
-        keys = before.keys
-        share, needless_max = (
-            len(keys) / max(len(before.nodes), len(after.nodes)),
-            settings["needless_moves"] * len(keys),
-        )
-        moved_max = (1 + settings["imbalance"]) * share + sqrt(CHI_SQUARE_MAX * share) + needless_max
         change = f"Adding {node} to {before.members}" if self.on_join else f"Removing {node} from {before.members}"
         anomaly = find_excess_movement(
-            keys, before.owners, after.owners, change=change, node=node, moved_max=moved_max, needless_max=needless_max
+            before.keys,
+            before.owners,
+            after.owners,
+            change=change,
+            node=node,
+            moved_max=moved_max,
+            needless_max=needless_max,
         )
         advice = f"At most {moved_max:,.0f} may move (`imbalance`), and {needless_max:,.0f} between other nodes (`needless_moves`)."
         return anomaly and _citing(anomaly, before, after, advice=advice)

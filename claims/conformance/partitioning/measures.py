@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from math import sqrt
 from typing import Final
 
 from ....checkers.verdict import Anomaly
@@ -12,9 +13,16 @@ CHI_SQUARE_MAX: Final = 40.52
 
 
 def chi_square(counts: Mapping[str, int], tolerance: float = 0.0) -> float:
-    """Return Pearson's statistic for the deviations of the nodes' counts beyond this fraction of an equal share."""
-    expected = sum(counts.values()) / len(counts)
-    return sum(max(0.0, abs(count - expected) - tolerance * expected) ** 2 for count in counts.values()) / expected
+    """Return Pearson's statistic for the nodes' counts, against the nearest counts within the tolerance."""
+    share = sum(counts.values()) / len(counts)
+    low, high = (1 - tolerance) * share, (1 + tolerance) * share
+    pairs = ((count, min(max(count, low), high)) for count in counts.values())
+    return sum((count - expected) ** 2 / expected for count, expected in pairs if count != expected)
+
+
+def with_sampling_error(expected: float) -> float:
+    """Return the largest count that sampling explains, given its expected value."""
+    return expected + sqrt(CHI_SQUARE_MAX * expected)
 
 
 def find_imbalance(

@@ -23,6 +23,7 @@ from .workload import Changes
 SETTINGS: Final = {"imbalance": 0.5, "needless_moves": 0.0, "keys": 4_000}
 """The defaults. With 100 points per node, a share has a standard deviation of 10%, so it is 6 of them from refutation."""
 
+TOLERANCE_LIMITS: Final = {"imbalance": 4, "needless_moves": 1}
 KEYS: Final = range(1_000, 100_001)
 RUNS: Final = 20
 TAKES: Final = (
@@ -47,10 +48,10 @@ def _settings(implementation: Implementation) -> Mapping[str, Any]:
         raise UsageError(
             f"the setting `keys` must be an integer from {KEYS[0]} to {KEYS[-1]}, got {settings['keys']!r}"
         )
-    for name in ("imbalance", "needless_moves"):
-        if type(settings[name]) not in {int, float} or not 0 <= settings[name] < 1:
+    for name, limit in TOLERANCE_LIMITS.items():
+        if type(settings[name]) not in {int, float} or not 0 <= settings[name] < limit:
             raise UsageError(
-                f"the setting `{name}` must be at least 0 and below 1, such as 0.2; got {settings[name]!r}"
+                f"the setting `{name}` must be at least 0 and below {limit}, such as 0.2; got {settings[name]!r}"
             )
     return settings
 
@@ -110,8 +111,10 @@ def build(name: str, target: Any) -> tuple[System, Sequence[SuiteClaim]]:
             SameOwners(across_processes=False),
         ),
         claim("balanced", "Each node gets about an equal share of the keys.", check_balance),
-        claim("join_moves_little", "A join moves only the keys that the new node takes.", MovesLittle(on_join=True)),
-        claim("leave_moves_little", "A leave moves only the keys of the node that leaves.", MovesLittle(on_join=False)),
+        claim("join_moves_little", "A join moves only the new node's share of the keys.", MovesLittle(on_join=True)),
+        claim(
+            "leave_moves_little", "A leave moves only the leaving node's share of the keys.", MovesLittle(on_join=False)
+        ),
     )
 
 
