@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from upheld import SequentialNode
-from upheld.conformance import MS, Implementation, MoveShard, Redirect, Result, ShardGet, ShardNotes, ShardPut
-from upheld.impl.node import Request, Value
+from upheld import Budget, SequentialNode
+from upheld.conformance import MS, SECOND, Implementation, MoveShard, Redirect, Result, ShardGet, ShardNotes, ShardPut
+from upheld.impl.node import Error, Request, Value
 
 
 class Shard(Request, frozen=True):
@@ -111,8 +111,37 @@ class WaitsForFirstNode(Node):
         await super().handle(sender, message)
 
 
+class WaitsForTarget(Node):
+    """A correct store that acknowledges a move at once, but serves the shard until the target is reachable."""
+
+    def __init__(self, context):
+        super().__init__(context)
+        self.moving = set()
+
+    async def handle(self, sender, message):
+        if isinstance(message, MoveShard) and message.shard in self.moving:
+            self.out.send(sender, Error(message.msg_id, Error.TEMPORARILY_UNAVAILABLE))
+        else:
+            await super().handle(sender, message)
+
+    def move(self, shard):
+        self.moving.add(shard.number)
+        self.spawn(self.move_later, shard.number, shard.owner)
+
+    async def move_later(self, number, to):
+        await self.insist(to, Shard(0, number, to), every_ns=self.context.settings["retry_ns"])
+        self.moving.remove(number)
+        shard = self.shards[number]
+        super().move(Shard(0, number, to, shard.epoch + 1, shard.rows))
+
+
 HANDOVER = Implementation(
     Node,
     settings={"retry_ns": 100 * MS},
     mutants=(AcceptsOldOffers, MovesOneKey, DoesNotResume, UndoesMoves, IgnoresMoves, WaitsForFirstNode),
+)
+DELAYED_MOVES = Implementation(
+    WaitsForTarget,
+    settings={"retry_ns": 100 * MS, "recovery_ns": SECOND},
+    budget=Budget(faults=frozenset({"partition", "loss"})),
 )

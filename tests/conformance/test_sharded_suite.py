@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from naive_shards import HANDOVER
+from naive_shards import DELAYED_MOVES, HANDOVER
 from suite_checks import assert_upheld, refutes
 
 from upheld.claims.conformance.catalog import suite_named
@@ -18,6 +18,11 @@ SUITE = "sharded-store"
 @pytest.mark.slow
 def test_a_correct_store_is_not_refuted(target):
     assert_upheld(SUITE, target, range(2))
+
+
+@pytest.mark.slow
+def test_a_partition_may_delay_a_move_beyond_the_recovery_time():
+    assert_upheld(SUITE, DELAYED_MOVES, range(15, 20), only="recovers")
 
 
 @pytest.mark.parametrize(

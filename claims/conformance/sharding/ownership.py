@@ -35,32 +35,43 @@ def _moves_before(request: Operation, evidence: Evidence) -> list[Operation]:
     ]
 
 
-def settled_owner(request: Operation, evidence: Evidence) -> str | None:
+def _completion_deadline_ns(move: Operation, timeline: Timeline) -> int:
+    """Return when an acknowledged move must be complete: `recovery_ns` later, or after the heal if a fault intervenes."""
+    bound_ns, acknowledged_ns = recovery_bound_ns(timeline.evidence), move.completed_ns or FOREVER
+    if any(fault.time.begin_ns < acknowledged_ns + bound_ns for fault in timeline.faults):
+        return max(acknowledged_ns, timeline.heal_ns or FOREVER) + bound_ns
+    return acknowledged_ns + bound_ns
+
+
+def settled_owner(request: Operation, timeline: Timeline) -> str | None:
     """Return the owner of a get's or a put's shard, or None if the moves leave it open.
 
-    It is known if the last move began after all others were acknowledged, and was acknowledged `recovery_ns` ago.
+    It is known if the last move began after all others were acknowledged, and has had time to complete.
     """
+    evidence = timeline.evidence
     if request.action == "move" or not is_valid(request, evidence):
         return None
     moves = _moves_before(request, evidence)
     if not moves:
         return evidence.trace.nodes[_shard(request, evidence)]
     is_last = all(each.outcome is Kind.OK for each in moves) and all(each.precedes(moves[-1]) for each in moves[:-1])
-    settled_ns = (moves[-1].completed_ns or FOREVER) + recovery_bound_ns(evidence)
+    settled_ns = _completion_deadline_ns(moves[-1], timeline)
     return str(moves[-1].argument) if is_last and settled_ns <= (request.invoked_ns or 0) else None
 
 
 def check_moves_take_effect(evidence: Evidence) -> Verdict:
     """Check that only the owner of a shard serves it, unless that node has crashed. A run counts if a shard moved."""
-    down, after_moves = Timeline(evidence).down, 0
+    timeline, after_moves = Timeline(evidence), 0
     for request in successful(evidence.history, {"get", "put"}):
-        owner = settled_owner(request, evidence)
-        if owner is None or down[owner]:
+        owner = settled_owner(request, timeline)
+        if owner is None or timeline.down[owner]:
             continue
         moves = _moves_before(request, evidence)
         after_moves += bool(moves)
         if request.node != owner:
-            headline = f"{request.node} served key {request.key}, whose shard belongs to {owner}."
+            headline = (
+                f"{request.node} served key {request.key}, whose shard belongs to {owner}. Only the owner may reply."
+            )
             anomaly = anomaly_from_operations("wrong-owner", headline, [*moves[-1:], request])
             return conclude(anomaly, checker="moves-take-effect")
     vacuous = "" if after_moves else "no shard was used after an acknowledged move"

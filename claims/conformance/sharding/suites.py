@@ -33,11 +33,12 @@ def _owners_after_recovery(evidence: Evidence) -> dict[int, str]:
     """Return the owner for each operation that was sent to it `recovery_ns` after the last crash, by invocation."""
     crash_ns = max((note.time for note in evidence.trace.of_kind("crash")), default=FOREVER)
     recovered_ns, history = crash_ns + recovery_bound_ns(evidence), evidence.history
+    timeline = Timeline(evidence)
     return {
         each.invocation: owner
         for each in history.operations
         if (each.invoked_ns or 0) > recovered_ns
-        if (owner := settled_owner(each, evidence)) and owner == asked_node(each, history)
+        if (owner := settled_owner(each, timeline)) and owner == asked_node(each, history)
     }
 
 
