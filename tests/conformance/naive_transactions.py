@@ -60,9 +60,12 @@ class Shard(SequentialNode):
             case Decide():
                 self.finish(message.name, message.decision)
 
+    def owner(self, key):
+        return self.context.peers[key % len(self.context.peers)]
+
     async def coordinate(self, request):
-        name, peers = f"{self.context.id}/{self.fresh()}", self.context.peers
-        owners = [peers[key % len(peers)] for _, key, _ in request.steps]
+        name = f"{self.context.id}/{self.fresh()}"
+        owners = [self.owner(key) for _, key, _ in request.steps]
         parts = {
             shard: Vote(
                 0, name, tuple(step for step, owner in zip(request.steps, owners, strict=True) if owner == shard)
@@ -134,8 +137,33 @@ class NeverInquires(Shard):
         """Do nothing."""
 
 
+class CannotUpgradeLocks(Shard):
+    """Aborts a transaction that writes a key after reading it."""
+
+    async def coordinate(self, request):
+        steps = request.steps
+        if any(action != "r" and ("r", key, None) in steps[:at] for at, (action, key, _) in enumerate(steps)):
+            return Error(request.msg_id, Error.TXN_CONFLICT)
+        return await super().coordinate(request)
+
+
+class AbortsAfterCommit(Shard):
+    """Tells the client of every third transaction that it aborted, whatever the decision."""
+
+    async def coordinate(self, request):
+        reply = await super().coordinate(request)
+        return reply if request.msg_id % 3 else Error(request.msg_id, Error.TXN_CONFLICT)
+
+
+class OneShard(Shard):
+    def owner(self, key):
+        return self.context.peers[0]
+
+
 TWO_PHASE = Implementation(
-    Shard, settings={"vote_ns": 200 * MS}, mutants=(LocksOnlyWrites, ForgetsCommits, NeverInquires)
+    Shard,
+    settings={"vote_ns": 200 * MS},
+    mutants=(LocksOnlyWrites, ForgetsCommits, NeverInquires, CannotUpgradeLocks, AbortsAfterCommit, OneShard),
 )
 READ_COMMITTED = replace(TWO_PHASE, settings={**TWO_PHASE.settings, "isolation": "read-committed"})
 WITHOUT_READ_LOCKS = replace(READ_COMMITTED, nodes=LocksOnlyWrites, mutants=())

@@ -9,9 +9,12 @@ from naive_transactions import READ_COMMITTED, TWO_PHASE, WITHOUT_READ_LOCKS
 from suite_checks import assert_upheld, claims_of, refutes
 
 from upheld import UsageError
+from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.sharding.transactions import REFERENCE
 from upheld.conformance import Result, TransactClient
 from upheld.harness.randomness import SeededRng, stream
+from upheld.harness.simulator.run import run_plan
+from upheld.harness.swarm import generate_plan
 from upheld.impl.node import Context, Invocation, RecordingOutbox
 
 SUITE = "transactions"
@@ -31,6 +34,8 @@ def test_a_correct_store_is_not_refuted(target):
         (TWO_PHASE, "never-inquires", "ac5"),
         (TWO_PHASE, "never-inquires", "commits_uncontended"),
         (READ_COMMITTED, "forgets-commits", "all_or_nothing"),
+        (TWO_PHASE, "cannot-upgrade-locks", "commits_uncontended"),
+        (TWO_PHASE, "aborts-after-commit", "all_or_nothing"),
         (REFERENCE, "ignores-one-vote", "ac3"),
         (REFERENCE, "aborts-anyway", "ac4"),
     ],
@@ -55,3 +60,11 @@ def test_ac4_needs_the_vote_timeout():
 def test_an_unknown_level_is_an_error():
     with pytest.raises(UsageError, match="snapshot"):
         claims_of(SUITE, replace(TWO_PHASE, settings={"isolation": "snapshots"}))
+
+
+@pytest.mark.parametrize(("mutants", "spans_shards"), [((), True), (("one-shard",), False)])
+def test_the_white_box_tier_needs_a_commit_across_shards(mutants, spans_shards):
+    system, (*_, claim) = suite_named(SUITE).build("tested", TWO_PHASE)
+    plan = generate_plan(system, workload=claim.by.workload, profile="calm", seed=1, mutants=mutants)
+    (feature,) = claim.features
+    assert bool(feature.uses(run_plan(plan, system).evidence)) == spans_shards

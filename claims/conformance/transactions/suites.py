@@ -19,10 +19,10 @@ from ..recovery import WithRecovery, recovery_bound_ns
 from ..stores.common import BOUND, store_system
 from ..stores.timing import longest_timeout_ns, recovery_ns
 from ..suite import Suite, SuiteClaim
-from .atomicity import check_all_or_nothing
+from .atomicity import CROSS_SHARD, check_all_or_nothing
 from .claims import commitment_claims, isolation_claims
 from .uncontended import WORKLOAD, Pace, Uncontended, uncontended_claim
-from .workloads import CONTENTION
+from .workloads import CONTENTION, draw_steps
 
 
 def _pace(settings: Mapping[str, Any]) -> Pace:
@@ -48,7 +48,8 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
     """
     check_durations(implementation.settings, "vote_ns")
     level = _declared_level(implementation)
-    workloads = {key: WithRecovery(each) for key, each in {**CONTENTION, WORKLOAD: Uncontended(_pace)}.items()}
+    given = {**CONTENTION, WORKLOAD: Uncontended(_pace, draw_steps)}
+    workloads = {key: WithRecovery(each) for key, each in given.items()}
     system = store_system(name, implementation, client=TransactClient, workloads=workloads, sizes=(2, 3, 4, 5))
     trials = partial(Trials, system=name, workload="rw-register", faults="storm")
     ac1, ac2, ac3, ac4, ac5 = commitment_claims(
@@ -64,16 +65,12 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         *isolation_claims("txn", trials, level, title, "the transactions show no anomaly that it forbids"),
         SuiteClaim(
             id="txn.all_or_nothing",
-            statement="After the recovery, a transaction has taken effect on all of its shards or, unless it "
-            "committed, on none.",
+            statement="After the recovery, a transaction has taken effect on all of its shards or on none, as its client "
+            "was told.",
             by=trials(check_all_or_nothing, workload="list-append"),
         ),
         uncontended_claim("txn", name, _pace),
-        ac1,
-        ac2,
-        ac3,
-        ac4,
-        ac5,
+        *(replace(claim, features=(CROSS_SHARD,)) for claim in (ac1, ac2, ac3, ac4, ac5)),
     )
 
 

@@ -33,6 +33,7 @@ from ...combinators import with_further_check
 from ...parameters import USUAL_FAULTS
 from ..stores.timing import settings_of
 from ..suite import SuiteClaim
+from .workloads import Steps
 
 WORKLOAD: Final = "uncontended"
 TRANSACTIONS: Final = 12
@@ -61,14 +62,10 @@ Pacing: TypeAlias = Callable[[Mapping[str, Any]], Pace]
 """Returns the pace for the settings of a run."""
 
 
-def _plan_transactions(times_ns: Sequence[int], node: str, values: Iterator[int], rng: Rng) -> list[PlannedOperation]:
-    """Plan one client's transactions. Each reads a key, and then reads and writes any others."""
-    planned = []
-    for at_ns in times_ns:
-        first, *others = rng.shuffled(range(KEYS))[: 1 + rng.below(KEYS)]
-        steps = [("w", key, next(values)) if rng.below(3) else ("r", key, None) for key in others]
-        planned.append(PlannedOperation(0, at_ns, "txn", argument=(("r", first, None), *steps), node=node))
-    return planned
+def _on_distinct_keys(keys: range, values: Iterator[int], rng: Rng) -> Steps:
+    """Return a transaction that reads a key, and then reads and writes any others."""
+    first, *others = rng.shuffled(keys)[: 1 + rng.below(len(keys))]
+    return ("r", first, None), *(("w", key, next(values)) if rng.below(3) else ("r", key, None) for key in others)
 
 
 @dataclass(frozen=True)
@@ -77,17 +74,19 @@ class Uncontended:
 
     Attributes:
         pacing: The times between the transactions.
+        draw: Returns the steps of a transaction, given the keys and the unused values.
         malformed: Whether a malformed transaction is sent, too.
     """
 
     pacing: Pacing
+    draw: Callable[[range, Iterator[int], Rng], Steps] = _on_distinct_keys
     malformed: bool = False
     minimum: Mapping[str, int] = field(default_factory=dict)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the transactions of the fault phase."""
         times_ns = spread(rng, TRANSACTIONS, stage.begin_ns, stage.heal_ns)
-        return _plan_transactions(times_ns, rng.choice(stage.nodes), count(1), rng)
+        return self._plan(times_ns, rng.choice(stage.nodes), count(1), rng)
 
     def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
         """Add a final phase that begins once the earlier transactions have been decided everywhere."""
@@ -100,11 +99,16 @@ class Uncontended:
         final_ns = heal_ns + (timeout_ns + settling_ns + plan_delays(plan)["lingering_ns"] if heal_ns else 0) + gap_ns
         end_ns = final_ns + TRANSACTIONS * gap_ns
         coordinator = plan.operations[0].node if plan.operations else coordinator
-        later = _plan_transactions(range(final_ns, end_ns, gap_ns), coordinator, count(TRANSACTIONS * KEYS), rng)
+        later = self._plan(range(final_ns, end_ns, gap_ns), coordinator, count(TRANSACTIONS * KEYS), rng)
         if self.malformed:
             later.append(PlannedOperation(1, final_ns, "txn", argument=rng.choice(MALFORMED)))
         phases = Phases(heal_ns, heal_ns, final_ns, end_ns + timeout_ns)
         return replace(plan, operations=(*plan.operations, *later), phases=phases)
+
+    def _plan(self, times_ns: Sequence[int], node: str, values: Iterator[int], rng: Rng) -> list[PlannedOperation]:
+        return [
+            PlannedOperation(0, at_ns, "txn", None, self.draw(range(KEYS), values, rng), node) for at_ns in times_ns
+        ]
 
 
 def _uncontended(timeline: Timeline, pace: Pace) -> Iterator[Operation]:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import count
-from typing import Final
+from typing import Final, TypeAlias
 
 from ....harness.plan import PlannedOperation
 from ....harness.system import Stage, Workload
@@ -19,6 +19,17 @@ SHAPES: Final = ("rx wx", "rx wy", "rx ry wx", "rx ry wy", "rx ry", "rx ry rz rx
 """The steps of transactions: `r` reads and `w` writes one of the distinct keys x, y and z."""
 
 SHAPES_MIN: Final = 2
+
+Steps: TypeAlias = tuple[tuple[str, int, int | None], ...]
+
+
+def draw_steps(keys: range, values: Iterator[int], rng: Rng, shapes: Sequence[str] = SHAPES, write: str = "w") -> Steps:
+    """Return a transaction of one of the shapes, on random keys. `write` is the action of its writes."""
+    key_of = dict(zip("xyz", rng.shuffled(keys), strict=False))
+    return tuple(
+        ("r", key_of[step[1]], None) if step[0] == "r" else (write, key_of[step[1]], next(values))
+        for step in rng.choice(shapes).split()
+    )
 
 
 def plan_contention(write: str, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
@@ -38,11 +49,7 @@ def plan_contention(write: str, stage: Stage, rng: Rng) -> Sequence[PlannedOpera
     for client in range(stage.clients):
         next_node = places(stage, rng)
         for at_ns in sorted(round_ns + rng.below(jitter_ns) for round_ns in rounds):
-            key_of = dict(zip("xyz", rng.shuffled(keys), strict=False))
-            steps = tuple(
-                ("r", key_of[step[1]], None) if step[0] == "r" else (write, key_of[step[1]], next(values))
-                for step in rng.choice(shapes).split()
-            )
+            steps = draw_steps(keys, values, rng, shapes, write)
             planned.append(PlannedOperation(client=client, at_ns=at_ns, action="txn", argument=steps, node=next_node()))
     reads = tuple(("r", key, None) for key in keys)
     return [*planned, PlannedOperation(client=0, at_ns=stage.final_ns, action="txn", argument=reads)]
