@@ -27,7 +27,7 @@ from ...specs.objects import KeyValue
 from ..availability import check_availability
 from ..claim import Trials
 from ..services.checker import with_service_coverage
-from .exceptions import NO_EXCEPTIONS, with_exception_claim
+from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
 from .stores.timing import settings_of
@@ -55,7 +55,6 @@ NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {PO
 NEEDS_NOTES: Final = "a service records no notes; write a node for the white-box tier"
 NOT_APPLICABLE: Final = {
     "any_primary_writes": "a service's client cannot tell a refusal from a node that is down; see ap.available",
-    NO_EXCEPTIONS: "a service may raise an exception when a connection breaks; its exceptions are listed below",
 }
 """Why a black-box claim does not apply to services, by the last part of its id."""
 
@@ -139,8 +138,16 @@ def _for_service(claim: SuiteClaim) -> SuiteClaim:
     assert isinstance(claim.by, Trials)
     if reason := NEEDS_NOTES if claim.notes else NOT_APPLICABLE.get(claim.id.rpartition(".")[2]):
         return replace(claim, not_applicable=reason)
+    if claim.by.checker is check_no_exceptions:
+        return replace(claim, statement="No assertion fails.", by=replace(claim.by, checker=_check_assertions))
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
     return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
+
+
+def _check_assertions(evidence: Evidence) -> Verdict:
+    """Check that no assertion failed. A service may raise other exceptions, as when a connection breaks."""
+    failed = tuple(each for each in evidence.exceptions if each.partition(" ns: ")[2].startswith("AssertionError"))
+    return check_no_exceptions(msgspec.structs.replace(evidence, exceptions=failed))
 
 
 def _check_no_errors(evidence: Evidence) -> Verdict:

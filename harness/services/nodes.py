@@ -258,9 +258,10 @@ class SuiteClient(ServiceClient):
     """
 
     _responder: str | None = None
+    _argument: Any = None
 
     def on_invoke(self, invocation: Invocation, out: Any, /) -> None:
-        self._responder = None
+        self._responder, self._argument = None, invocation.argument
         super().on_invoke(invocation, out)
 
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
@@ -276,6 +277,8 @@ class SuiteClient(ServiceClient):
     def _result(self, value: Any) -> Any:
         if self._action == "cas" and not isinstance(value, bool):
             self._refuse(f"cas returned {value!r:.60}; return True or False")
-        if self._action == "put" and value is False:
-            self._refuse("put returned False; raise an exception if a write fails")
+        if self._action in {"put", "move"} and value is False:
+            self._refuse(f"{self._action} returned False; raise an exception if it fails")
+        if self._action == "txn" and not (isinstance(value, list) and len(value) == len(self._argument)):
+            self._refuse(f"txn returned {value!r:.60}; return its steps, with the value of each read")
         return None if self._action in {"put", "delete", "move"} else value

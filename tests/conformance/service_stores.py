@@ -79,6 +79,16 @@ class LocalReads(Node):
         self.reply(client, self.merge(key)[1])
 
 
+class AssertsAtRestart(LocalReads):
+    def run(self):
+        marker = Path("started")
+        is_restart = marker.exists()
+        marker.unlink(missing_ok=True)
+        assert not is_restart
+        marker.touch()
+        super().run()
+
+
 class Gossiping(LocalReads):
     """Writes locally, and sends all its data to its peers when it is idle."""
 
@@ -113,5 +123,6 @@ def perform(_, call):
 
 SERVICE = Service(lambda machine: Node(machine).run(), perform, faults="partition,crash,delay", time_scale=0.3)
 STALE = replace(SERVICE, start=lambda machine: LocalReads(machine).run())
+ASSERTING = replace(SERVICE, start=lambda machine: AssertsAtRestart(machine).run())
 AVAILABLE = replace(SERVICE, start=lambda machine: Gossiping(machine).run())
 WITH_SESSIONS = Implementation(AVAILABLE, settings={"gossip_ns": SECOND}, features=["read-your-writes"])

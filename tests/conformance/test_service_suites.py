@@ -49,12 +49,18 @@ def verdicts(origin, seed, *names):
 )
 def test_correct_service_is_upheld(target, claims):
     found = verdicts(f"{FILE}{target}", 1)
-    assert {name: type(verdict) for name, verdict in found.items()} == dict.fromkeys(claims.split(), Upheld)
+    assert {name: type(verdict) for name, verdict in found.items()} == dict.fromkeys(
+        [*claims.split(), "no_exceptions"], Upheld
+    )
 
 
 @pytest.mark.parametrize(
     ("target", "claim"),
-    [("STALE@linearizable-store", "linearizable"), ("SERVICE@available-store", "available")],
+    [
+        ("STALE@linearizable-store", "linearizable"),
+        ("SERVICE@available-store", "available"),
+        ("ASSERTING@linearizable-store", "no_exceptions"),
+    ],
 )
 def test_service_that_breaks_a_claim_is_refuted(target, claim):
     assert any(isinstance(verdicts(f"{FILE}:{target}", seed, claim)[claim], Refuted) for seed in range(4))
@@ -86,6 +92,8 @@ def test_failure_is_shrunk_and_replays_exactly(tmp_path):
         ("quorum-store", "replace(BASE, targets='n1')", "remove `targets`"),
         ("primary-backup", "replace(BASE, perform=lambda m, c: perform(m, c._replace(node='n1')))", "nothing to n2"),
         ("primary-backup", "replace(BASE, perform=lambda m, c: perform(m, c) == 1)", "put returned False"),
+        ("transactions", "replace(BASE, actions='txn', perform=lambda m, c: [])", "return its steps"),
+        ("transactions", "replace(BASE, actions='txn', perform=no_appends)", "needs the step"),
         ("linearizable-store", "replace(BASE, actions='get,put,delete', perform=no_deletes)", "delete never succeeded"),
     ],
 )
@@ -95,6 +103,9 @@ def test_service_that_cannot_take_a_suite_is_a_usage_error(tmp_path, suite, defi
         "from dataclasses import replace\n"
         "from service_stores import SERVICE as BASE, perform\n"
         "def no_deletes(machine, call): return 1 / 0 if call.action == 'delete' else perform(machine, call)\n"
+        "def no_appends(machine, call):\n"
+        "    perform(machine, call._replace(action='get', key='k'))\n"
+        "    return [step for step in call.argument if {'r': 1, 'w': 1}[step[0]]]\n"
         f"SERVICE = {definition}\n"
     )
     with pytest.raises(UsageError, match=message):

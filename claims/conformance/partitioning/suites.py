@@ -118,7 +118,7 @@ def build(name: str, target: Any) -> tuple[System, Sequence[SuiteClaim]]:
     )
 
 
-REFERENCE: Final = Implementation(Rendezvous, mutants=MUTANTS)  # type: ignore[arg-type]  # this suite takes an adapter
+REFERENCE: Final = Implementation(Rendezvous, mutants=MUTANTS)
 
 SUITES: Final = (
     Suite(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
@@ -9,6 +10,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ....histories.errors import UsageError
+from ....histories.event import Kind
 from ....impl.node import SECOND, Rng
 from ....specs.model import Model
 from ...plan import Plan, PlannedOperation
@@ -23,6 +25,13 @@ TIME_SCALE: Final = "time_scale_ns"
 """The setting that holds the time scale of the service. A suite treats it as one of the service's timeouts."""
 
 SAMPLE_INTENSITY: Final = 20
+
+
+def _can_append(probe: Probe) -> bool:
+    """Return whether a transaction with an append succeeds, and does not treat it as a write."""
+    sample = replace(probe.samples[0], argument=(("append", 0, 1), ("r", 0, None)))
+    operations = dataclasses.replace(probe, samples=[sample]).start_up().evidence.history.operations
+    return any(each.outcome is Kind.OK and each.result != (("append", 0, 1), ("r", 0, 1)) for each in operations)
 
 
 class SuitePlanner(Planner):
@@ -62,6 +71,11 @@ class SuitePlanner(Planner):
             raise UsageError(
                 f"`perform` sent nothing to {ignored[0]} for a call that named it; the suite chooses the node of each "
                 "operation, so contact `call.node` first"
+            )
+        if probe.samples[0].action == "txn" and not _can_append(probe):
+            raise UsageError(
+                'the suite needs the step ["append", key, element]; make `perform` add the element to the key\'s list, '
+                "and return the whole list for a read"
             )
         return timing
 
