@@ -301,7 +301,7 @@ fn serve<T>(mut description: Value, mut handle: impl FnMut(&mut BTreeMap<u64, T>
                 let text = payload.downcast_ref::<String>().map(String::as_str);
                 let text = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
                 let location = PANIC_LOCATION.take().unwrap_or_default();
-                format!("{}\n", json!({"seq": seq, "error": format!("panic: {text}"), "where": location}))
+                format!("{}\n", json!({"seq": seq, "error": text, "where": location}))
             }
         };
         output.write_all(answer.as_bytes()).expect("cannot write an answer");
