@@ -15,6 +15,7 @@ from ..platforms import shell
 from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
+from .conformance.exceptions import exception_claim
 from .registry import Registry
 from .services.coverage import by_relevance, untried_faults
 
@@ -88,15 +89,28 @@ class RunAccount:
         return "\n".join(lines)
 
     def panic_reason(self) -> str:
-        """Return the panic of native code that keeps the claim from being upheld, or "". A suite has a claim about these."""
+        """Return the panic of native code, or in a suite any exception, that keeps the claim from being upheld, or ""."""
         group = self.campaign.group
-        if group.mutants or names_suite(group.origin) or self.claim.kind == "sometimes" or self.accepts("panic"):
+        if group.mutants or self.claim.kind == "sometimes" or self.accepts("panic"):
             return ""
+        if names_suite(group.origin):
+            return self._unchecked_exception_reason()
         for error, count in self.campaign.errors.values():
             if error.type == "PanicException":
                 found = f"native code panicked at {error.location}, first with seed {count.seed}"
                 return f"{found}\nTo count a panic as a crash of the node, pass --accept panic"
         return ""
+
+    def _unchecked_exception_reason(self) -> str:
+        """Return the first exception in these runs if the suite's claim about exceptions did not check them, or ""."""
+        claim = exception_claim(self.registry.claims_of(self.campaign.group.system.name))
+        raised = next((each for each in self.coverage() if each.kind == "exception"), None)
+        if claim is None or raised is None or claim.id in self.campaign.tallies:
+            return ""
+        return (
+            f"a handler raised an exception: {raised.name}\n"
+            f"`upheld conform` explains it if {claim.id} is also selected. To count it as a crash, pass --accept panic"
+        )
 
     def _feature_entries(self) -> Iterator[CoverageEntry]:
         """Yield an entry for each action of the workload that never succeeded, and for each feature of the claim."""

@@ -15,9 +15,9 @@ from ..harness.modules import program_of, split_origin
 from ..histories.errors import UsageError, no_such
 from ..platforms import shell
 from .applicability import NotApplicable, split_applicable
-from .claim import Claim, ids_matching
+from .claim import Claim, Trials, ids_matching
 from .code_coverage import CodeCoverage
-from .conformance.exceptions import NO_EXCEPTIONS
+from .conformance.exceptions import NO_EXCEPTIONS, exception_claim
 from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
 from .results import ClaimResult, GroupResult
@@ -99,15 +99,18 @@ def run_suite(
         each.is_undecided or each.id in named or (each.id in of_tier and each.missing_notes) for each in others
     )
     select = None if named else partial(_worth_shrinking, applicable)
+    if exception_claim(claim for claim in everything if claim.id in left_out):
+        options = replace(options, accept=(*options.accept, "panic"))
     result = verify_claims(applicable, registry, replace(options, records_lines=True), select=select)
+    rows = _with_other_exceptions(result.claims, applicable, registry, options)
     (source, suffix), program = split_origin(origin), program_of(origin)
     name, _, suite = suffix.partition("@")
-    verdicts = [row.verdict for row in result.claims if row.required]
+    verdicts = [row.verdict for row in rows if row.required]
     return SuiteResult(
         suite=suite,
         implementation=shell.join(program.command) if program else source + name,
         verdict=most_severe_name([*verdicts, *(["undecided"] if lacks_requested or not verdicts else [])]),
-        claims=sorted(result.claims, key=_rank),
+        claims=sorted(rows, key=_rank),
         tiers={claim.id: tier_of(claim) for claim in applicable},
         not_applicable=others,
         skipped=[claim.id for claim in everything if claim not in selected],
@@ -116,6 +119,25 @@ def run_suite(
         code=result.code,
         is_program=program is not None,
     )
+
+
+def _with_other_exceptions(
+    rows: list[ClaimResult], claims: Sequence[Claim], registry: Registry, options: Options
+) -> list[ClaimResult]:
+    """Return the results, with the claim about exceptions refuted if a handler raised one in another run group.
+
+    That claim has the workload and the faults of only one group, so it is tested again on the seeds of the other.
+    """
+    claim = exception_claim(claims)
+    raised = next((row for row in rows if any(each.kind == "exception" for each in row.coverage)), None)
+    if claim is None or raised is None or any(row.id == claim.id and row.verdict == "refuted" for row in rows):
+        return rows
+    own, other = claim.by, registry.claim(raised.id).by
+    assert isinstance(own, Trials)
+    assert isinstance(other, Trials)
+    moved = replace(claim, by=replace(other, checker=own.checker, blames=own.blames))
+    (again,) = verify_claims([moved], registry, replace(options, runs=raised.evidence["seeds"])).claims
+    return [again if row.id == claim.id and again.verdict == "refuted" else row for row in rows]
 
 
 def _matching(names: Collection[str], claims: Sequence[Claim]) -> set[str]:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...harness.simulator.node_errors import DETAILS_SEPARATOR
 from ...histories.evidence import Evidence
-from ..claim import Trials
+from ..claim import Claim, Trials
 from .suite import SuiteClaim
 
 NO_EXCEPTIONS: Final = "no_exceptions"
@@ -24,6 +24,12 @@ def check_no_exceptions(evidence: Evidence) -> Verdict:
     first, *details = evidence.exceptions[0].split(DETAILS_SEPARATOR)
     explanation = (f"A handler raised an exception: {first}", *details, "The simulator treats an exception as a crash.")
     return Refuted(Anomaly(kind="exception", explanation=explanation), checker="no exceptions", operations=operations)
+
+
+def exception_claim(claims: Iterable[Claim]) -> SuiteClaim | None:
+    """Return the claim about exceptions, or None if it is not among the claims or does not apply."""
+    applicable = (claim for claim in claims if isinstance(claim, SuiteClaim) and not claim.not_applicable)
+    return next((claim for claim in applicable if claim.id.endswith(f".{NO_EXCEPTIONS}")), None)
 
 
 def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:

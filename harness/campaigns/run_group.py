@@ -52,7 +52,7 @@ EVENTS_FACTOR: Final = 4
 EXTENSIONS_MAX: Final = 3
 """How often a run is extended for one claim. A longer run may have new requests that are cut off."""
 
-TALLIED_KINDS: Final = frozenset({"error", "caveat"})
+TALLIED_KINDS: Final = frozenset({"error", "caveat", "exception"})
 """The kinds of entry in the coverage of a run that a campaign adds up."""
 
 PLAN_ADVICE: Final = (

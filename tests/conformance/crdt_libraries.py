@@ -30,6 +30,13 @@ class SummingCounter(CounterAdapter):
         return float(self.total)
 
 
+class CounterThatRaisesAtThree(SummingCounter):
+    def apply(self, update):
+        if self.total == 3:
+            raise OverflowError("too large")
+        super().apply(update)
+
+
 class SessionCounter(CounterAdapter):
     """Counts from zero in each session, so it needs a new id after a restart. A delta is the entries that differ."""
 

@@ -12,6 +12,9 @@ from primary import Store
 
 MISTAKE = sys.argv[1]
 
+IDLE_NS = 2 * 10**9
+"""Only the workload `lasting-fault` waits this long before its first request."""
+
 EFFECTS = {
     "unknown-effect": ["flush"],
     "untyped-message": ["send", "n2", {"term": 1}],
@@ -27,8 +30,14 @@ EFFECTS = {
 class Faulty(Store):
     puts = 0
 
+    def on_start(self, out):
+        self.started_ns, self.has_served = self.monotonic_ns, False
+
     def on_message(self, sender, message, out):
         super().on_message(sender, message, out)
+        was_idle, self.has_served = not self.has_served and self.monotonic_ns - self.started_ns > IDLE_NS, True
+        if was_idle and self.id == "n3" and MISTAKE == "panic-after-idling":
+            raise RuntimeError("the session has expired")
         if message["type"] != "put" or self.id != self.primary:
             return
         Faulty.puts += 1

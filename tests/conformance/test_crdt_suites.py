@@ -114,6 +114,15 @@ def test_every_mutant_of_a_reference_is_refuted(adapter: type[Any], mutant: str)
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("options", "status"), [([], 3), (["--skip=no_exceptions"], 0)])
+def test_an_exception_is_no_pass_of_another_claim(upheld, options: list[str], status: int) -> None:
+    source = f"{FILE}:CounterThatRaisesAtThree"
+    result = upheld("conform", "crdt-counter", source, "--claim=converges", "--runs=10", *options)
+    assert result.status == status
+    assert "OverflowError in `a" in " ".join(result.out.split())
+
+
+@pytest.mark.slow
 def test_a_panic_is_shrunk_explained_and_replayed(upheld) -> None:
     result = upheld("conform", "crdt-text", f"{FILE}:TextThatPanics", "--claim", "no_exceptions", "--json")
     (claim,) = json.loads(result.out)["claims"]

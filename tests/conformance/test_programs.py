@@ -292,6 +292,26 @@ def test_a_failure_that_needs_earlier_runs_is_not_a_refutation(upheld: Command) 
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
+@pytest.mark.parametrize(
+    ("options", "status"),
+    [
+        pytest.param(["--claim=no_exceptions"], 0, id="its own workload does not panic"),
+        pytest.param(["--claim=no_exceptions", "--claim=gives_up_availability"], 1, id="with the other workload"),
+        pytest.param(["--claim=gives_up_availability"], 3, id="not selected"),
+        pytest.param(["--claim=gives_up_availability", "--skip=no_exceptions"], 0, id="skipped"),
+    ],
+)
+def test_a_panic_in_another_workload_is_no_pass(upheld: Command, options: list[str], status: int) -> None:
+    result = upheld("conform", SUITE, "--bin", faulty("panic-after-idling"), "--faults=partition", "--runs=2", *options)
+    assert result.status == status
+    assert ("--accept panic" in " ".join(result.out.split())) == (status == 3)
+    if status == 1:
+        assert "the session has expired" in result.out
+        assert upheld("replay", "latest").status == 1
+
+
+@pytest.mark.slow
 def test_workers_give_the_result_of_one_process(upheld: Command) -> None:
     arguments = [
         "conform",

@@ -9,6 +9,7 @@ from typing import Final
 
 from ....checkers.crdt.black_box.explain import show
 from ....checkers.verdict import Anomaly, Refuted, RunChecker, Verdict
+from ....histories.coverage import CoverageEntry
 from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
 from .causes import suggest_causes
@@ -40,10 +41,11 @@ class WithCalls:
     advice: str = ""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Return the checker's verdict."""
+        """Return the checker's verdict. Unless it is a refutation, its coverage lists the library's exceptions."""
         verdict = self.checker(evidence)
         if not isinstance(verdict, Refuted):
-            return verdict
+            raised = map(_exception_entry, evidence.trace.of_kind("raised"))
+            return replace(verdict, coverage=verdict.coverage.with_entries(raised))
         anomaly, notes = verdict.anomaly, _until(evidence.trace, verdict.anomaly)
         calls = _Calls(notes)
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
@@ -51,6 +53,11 @@ class WithCalls:
             rest += error_details(self.profile.adapter)
         lines = (headline, *calls.lines(), *rest, *suggest_causes(self.profile, notes), *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
+
+
+def _exception_entry(note: Note) -> CoverageEntry:
+    name, reason = f"{note.fact('type')} in `{note.fact('method')}`", f"first at {note.node}: {note.fact('error')}"
+    return CoverageEntry(kind="exception", name=name, treatment="interpreted", count=1, reason=reason)
 
 
 def _until(trace: Trace, anomaly: Anomaly) -> list[Note]:
