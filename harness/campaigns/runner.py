@@ -21,9 +21,13 @@ from ...usercode.sources import IMPORTED
 from ...usercode.stopping import RunControl, controlling
 from ...usercode.time_limits import Stop, TimeUp, repeat_caught_limit
 from ..modules import names_built_in, names_service, split_origin
+from ..plan import parse_plan, write_plan
+from ..programs.bridge.connection import ProtocolError
+from ..simulator.run import Simulator
 from ..styles import style_of
 from ..styles.calibration import Calibration, known_calibrations
 from ..system import AS_STATED
+from ..world import PLAN_FILE
 from . import hash_seeds
 from .campaign import ROUND_MIN, Campaign, HandlerFailed
 from .determinism import check_digests
@@ -81,6 +85,9 @@ def running(options: Options) -> Iterator[Runner]:
         except HandlerFailed as error:
             runner.save_handler_error(error)
             raise
+        except ProtocolError as error:
+            runner.save_protocol_error(error)
+            raise
         except NondeterministicRun as error:
             if error.can_simulate:  # only the commands that run campaigns have this option
                 error.args = (f"{error} (or simulate the call with --determinism virtual)",)
@@ -100,6 +107,7 @@ class Runner:
         self._executor, self._report = options.engine, options.progress
         self._callbacks: dict[str, Callable[[Any], None]] = {}
         self._required_jobs: set[str] = set()
+        self._groups: dict[str, RunGroup] = {}  # the first one, by system
         self._lost: dict[str, str] = {}  # the reason, by job
         self._checks: dict[str, str] = {}  # the job that checks determinism, by group
         self._first_digests: dict[str, str] = {}
@@ -149,6 +157,7 @@ class Runner:
 
     def calibrate(self, groups: Sequence[RunGroup]) -> list[RunGroup]:
         """Calibrate the styles of each group in one worker, for all workers. Return the groups, with any loss recorded."""
+        self._groups = {group.system.name: group for group in reversed(groups)} | self._groups
         styled = {group.name: group for group in groups if group.has_styles}
         keys = {name: f"calibrating {_label(group)}" for name, group in styled.items()}
         seed = next(filter(style_of, count(self.options.seed)))
@@ -280,6 +289,17 @@ class Runner:
                 saved = campaign.minimal.get((claim, kind))
                 where = f"; see {display_path(saved.folder)}" if saved and saved.folder else ""
                 error.args = (f"{error}\nBefore that, {claim} was refuted{where}",)
+
+    def save_protocol_error(self, error: ProtocolError) -> None:
+        """Save the plan during which a program violated the protocol, and add its replay command to the message."""
+        plan, store = parse_plan(error.plan) if error.plan else None, self.options.store
+        if plan is None or store is None or (group := self._groups.get(plan.system)) is None:
+            return
+        name = f"{plan.variant}-error-{plan.seed}"
+        plan = store.with_module(msgspec.structs.replace(plan, claims=group.claims[:1]), name, group.origin)
+        with suppress(OSError):  # `error` matters more
+            folder = store.write(plan.system, name, {PLAN_FILE: write_plan(plan)}, world=Simulator.name)
+            error.args = (f"{error}\nTo repeat the run: {shell.join(['upheld', 'replay', display_path(folder)])}",)
 
     def _begin(self, campaigns: Sequence[Campaign], failures_to_shrink: Callable[[], Sequence[FailureKey]]) -> None:
         """Note which failures to shrink when the campaigns end, and whether the store can hold their runs. Calibrate."""

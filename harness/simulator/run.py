@@ -25,7 +25,8 @@ from ...usercode.time_limits import Stop
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..ordered_links import with_ordered_links
-from ..plan import Plan
+from ..plan import Plan, write_plan
+from ..programs.bridge.connection import ProtocolError
 from ..system import System
 from ..timing import plan_delays
 from ..world import PlanRunner
@@ -218,6 +219,9 @@ class Simulator(PlanRunner[Plan, Run]):
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 try:
                     simulation.run()
+                except ProtocolError as error:
+                    error.plan = write_plan(plan)
+                    raise
                 except (KeyboardInterrupt, Stop):
                     if self.on_stop:
                         events.discard_partial_event()

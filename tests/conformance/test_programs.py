@@ -312,6 +312,15 @@ def test_a_panic_in_another_workload_is_no_pass(upheld: Command, options: list[s
 
 
 @pytest.mark.slow
+def test_a_violation_of_the_protocol_can_be_replayed(upheld: Command) -> None:
+    result = upheld("conform", SUITE, "--bin", faulty("stray-output"))
+    *message, command = result.err.splitlines()
+    replayed = upheld(*shell.split(command.removeprefix("To repeat the run: upheld ")))
+    assert (result.status, replayed.status) == (2, 2)
+    assert next(line for line in message if line.startswith("The event: ")) in replayed.err
+
+
+@pytest.mark.slow
 def test_workers_give_the_result_of_one_process(upheld: Command) -> None:
     arguments = [
         "conform",

@@ -63,6 +63,16 @@ class ProgramError(Exception):
         return _details(self.event, self.stderr)
 
 
+class ProtocolError(UsageError):
+    """The program hangs, or wrote something other than a valid answer.
+
+    Attributes:
+        plan: The JSON of the plan that was running, or empty.
+    """
+
+    plan = b""
+
+
 class _Answer(msgspec.Struct, forbid_unknown_fields=True):
     seq: int
     ok: Any = None
@@ -163,7 +173,7 @@ class Connection:
 
         Raises:
             ProgramError: The program reported an error or exited.
-            UsageError: It hangs, or wrote something other than the answer.
+            ProtocolError: It hangs, or wrote something other than the answer.
             MemoryError: It ran out of memory.
         """
         if self._process is None:
@@ -180,12 +190,12 @@ class Connection:
         self.transcript.append((request, b"{}" if may_vary else line))
         return self._decode(line, number)
 
-    def mistake(self, problem: str) -> UsageError:
+    def mistake(self, problem: str) -> ProtocolError:
         """End the process, and return the error for a violation of the protocol at the latest event."""
         run = "" if self._seed is None else f" (seed {self._seed})"
         lines = (f"`{self.name}`{run} {problem}", *_details(show_event(self._request), self._standard_error()))
         self.close()
-        return UsageError("\n".join(lines))
+        return ProtocolError("\n".join(lines))
 
     def _exchange(self, request: bytes, seconds: float) -> bytes:
         assert self._process is not None
