@@ -127,6 +127,18 @@ class LocksOnlyWrites(Shard):
         return {key for action, key, _ in steps if action != "r"}
 
 
+class ForgetsReadLocks(Shard):
+    """Recovers only the writes of its prepared transactions."""
+
+    def __init__(self, context):
+        super().__init__(context)
+        self.recovered = list(self.prepared.values())
+
+    def locks(self, steps):
+        is_recovered = any(steps is each for each in self.recovered)
+        return {key for action, key, _ in steps if action != "r" or not is_recovered}
+
+
 class ForgetsCommits(Shard):
     def log_commit(self, name):
         """Do nothing, so that a participant that misses the decision is told to abort."""
@@ -163,7 +175,15 @@ class OneShard(Shard):
 TWO_PHASE = Implementation(
     Shard,
     settings={"vote_ns": 200 * MS},
-    mutants=(LocksOnlyWrites, ForgetsCommits, NeverInquires, CannotUpgradeLocks, AbortsAfterCommit, OneShard),
+    mutants=(
+        LocksOnlyWrites,
+        ForgetsReadLocks,
+        ForgetsCommits,
+        NeverInquires,
+        CannotUpgradeLocks,
+        AbortsAfterCommit,
+        OneShard,
+    ),
 )
 READ_COMMITTED = replace(TWO_PHASE, settings={**TWO_PHASE.settings, "isolation": "read-committed"})
 WITHOUT_READ_LOCKS = replace(READ_COMMITTED, nodes=LocksOnlyWrites, mutants=())

@@ -6,15 +6,18 @@ from dataclasses import replace
 
 import pytest
 from naive_transactions import READ_COMMITTED, TWO_PHASE, WITHOUT_READ_LOCKS
-from suite_checks import assert_upheld, claims_of, refutes
+from suite_checks import assert_upheld, claims_of, refutes, verdicts
 
-from upheld import UsageError
+from upheld import Refuted, UsageError
 from upheld.claims.conformance.catalog import suite_named
+from upheld.claims.conformance.transactions.commitment import CommitsUnanimously
+from upheld.claims.conformance.transactions.in_doubt import EVERY
 from upheld.claims.sharding.transactions import REFERENCE
 from upheld.conformance import Result, TransactClient
 from upheld.harness.randomness import SeededRng, stream
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
+from upheld.histories.trace import Note
 from upheld.impl.node import Context, Invocation, RecordingOutbox
 
 SUITE = "transactions"
@@ -45,12 +48,35 @@ def test_a_planted_bug_is_found(target, mutant, claim):
     assert refutes(SUITE, target, mutant, claim, range(40))
 
 
+@pytest.mark.slow
+def test_a_conflict_right_after_a_restart_exposes_lost_locks():
+    seeds = range(EVERY - 1, 3 * EVERY, EVERY)
+    assert refutes(SUITE, TWO_PHASE, "forgets-read-locks", "isolation", seeds)
+    assert_upheld(SUITE, TWO_PHASE, seeds[:1], nodes=3)
+
+
 @pytest.mark.parametrize("result", [None, (), (("r", 2, 5),), (("w", 1, 5),), (("r", 1),), (7,)])
 def test_the_client_rejects_a_result_with_other_steps(result):
     client = TransactClient(Context("c0", ("n1",), None, SeededRng(stream(0, "client"))))
     client.on_invoke(Invocation("txn", argument=(("r", 1, None),)), RecordingOutbox())
     with pytest.raises(ValueError, match="the same steps"):
         client.on_message("n1", Result(1, result), RecordingOutbox())
+
+
+def test_an_abort_after_faults_is_explained_as_such():
+    found = verdicts(SUITE, TWO_PHASE, range(6), mutant="cannot-upgrade-locks", only="commits_uncontended")
+    assert {verdict.anomaly.explanation[0] for _, verdict in found if isinstance(verdict, Refuted)} == {
+        "A transaction that ran alone and without faults did not commit (it was aborted):",
+        "A transaction that ran alone after the recovery from faults did not commit (it was aborted):",
+    }
+
+
+@pytest.mark.parametrize(("earlier", "expected"), [(["yes"], "and later votes no"), ([], "without a prior yes vote")])
+def test_a_second_vote_is_not_explained_as_a_missing_one(earlier, expected):
+    events = [*(("n2", "prepared", vote) for vote in earlier), ("n1", "concluded", "commit"), ("n2", "prepared", "no")]
+    notes = [Note(time=time, node=node, kind=kind, facts=("t", word)) for time, (node, kind, word) in enumerate(events)]
+    *_, anomaly = map(CommitsUnanimously().observe, notes)
+    assert expected in anomaly.explanation[0]
 
 
 def test_ac4_needs_the_vote_timeout():

@@ -72,6 +72,7 @@ class CommitsUnanimously(SafetyProperty):
     observed_notes = frozenset({"prepared", "concluded"})
 
     def _begin(self) -> None:
+        self._first_votes: dict[tuple[str, Value], Note] = {}
         self._no_votes: dict[Value, Note] = {}
         self._committed: dict[Value, Note] = {}
 
@@ -81,6 +82,7 @@ class CommitsUnanimously(SafetyProperty):
             return None
         transaction, value = note.facts
         if note.kind == "prepared":
+            self._first_votes.setdefault((note.node, transaction), note)
             vote: Note | None = note
             commit = self._committed.get(transaction)
             if value == "no":
@@ -92,6 +94,14 @@ class CommitsUnanimously(SafetyProperty):
             return None
         if vote is None or commit is None:
             return None
+        first = self._first_votes[vote.node, transaction]
+        if first is not vote and first.fact("vote") == "yes":
+            headline = (
+                f"Participant {vote.node} votes yes on transaction {transaction}, which commits, "
+                f"and later votes {vote.fact('vote')}:"
+            )
+            rule = "A participant votes once. It must recognize a duplicate request, also after the decision."
+            return anomaly_from_notes("commits-without-vote", headline, first, vote, commit, because=rule)
         headline = (
             f"Coordinator {commit.node} commits transaction {transaction} without a prior yes vote from participant "
             f"{vote.node}:"

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Final
 
 from ....checkers.isolation.levels import LEVELS, STRICT
-from ....harness.system import System
+from ....harness.system import System, Workload
 from ....histories.errors import UsageError, no_such
 from ....impl.conformance.transactions import CommitNotes, TransactClient
 from ....specs.consistency.elle_names import isolation_level_named
@@ -21,8 +21,9 @@ from ..stores.timing import longest_timeout_ns, recovery_ns
 from ..suite import Suite, SuiteClaim
 from .atomicity import CROSS_SHARD, check_all_or_nothing
 from .claims import commitment_claims, isolation_claims
+from .in_doubt import WithRestartsInDoubt
 from .uncontended import WORKLOAD, Pace, Uncontended, uncontended_claim
-from .workloads import CONTENTION, draw_steps
+from .workloads import CONTENTION, WRITES, draw_steps
 
 
 def _pace(settings: Mapping[str, Any]) -> Pace:
@@ -48,7 +49,8 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
     """
     check_durations(implementation.settings, "vote_ns")
     level = _declared_level(implementation)
-    given = {**CONTENTION, WORKLOAD: Uncontended(_pace, draw_steps)}
+    contention = {key: WithRestartsInDoubt(each, WRITES[key]) for key, each in CONTENTION.items()}
+    given: dict[str, Workload] = {**contention, WORKLOAD: Uncontended(_pace, draw_steps)}
     workloads = {key: WithRecovery(each) for key, each in given.items()}
     system = store_system(name, implementation, client=TransactClient, workloads=workloads, sizes=(2, 3, 4, 5))
     trials = partial(Trials, system=name, workload="rw-register", faults="storm")

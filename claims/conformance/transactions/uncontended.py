@@ -137,8 +137,10 @@ def check_uncontended_commit(pacing: Pacing, evidence: Evidence) -> Verdict:
     bound_ns = 20 * round_trip_ns
     required = [each for each in _uncontended(timeline, pace) if not is_cut_off(each, bound_ns, timeline)]
     if failed := next((each for each in required if each.outcome is not Kind.OK), None):
+        when = "after the recovery from faults" if timeline.faults else "and without faults"
+        outcome = failed.error or ("it was aborted" if failed.outcome is Kind.FAIL else "its outcome is unknown")
         explanation = (
-            f"A transaction that ran alone and without faults did not commit ({failed.error or 'no response'}):",
+            f"A transaction that ran alone {when} did not commit ({outcome}):",
             f"  at {milliseconds(failed.invoked_ns or 0)}: {failed}",
         )
         return Refuted(Anomaly("not-committed", explanation, operations=(failed,)), checker=checker)

@@ -25,10 +25,16 @@ Steps: TypeAlias = tuple[tuple[str, int, int | None], ...]
 
 def draw_steps(keys: range, values: Iterator[int], rng: Rng, shapes: Sequence[str] = SHAPES, write: str = "w") -> Steps:
     """Return a transaction of one of the shapes, on random keys. `write` is the action of its writes."""
-    key_of = dict(zip("xyz", rng.shuffled(keys), strict=False))
+    shuffled = rng.shuffled(keys)
+    return steps_of(rng.choice(shapes), shuffled, values, write)
+
+
+def steps_of(shape: str, keys: Sequence[int], values: Iterator[int], write: str) -> Steps:
+    """Return the transaction of this shape whose x, y and z are the first of the keys."""
+    key_of = dict(zip("xyz", keys, strict=False))
     return tuple(
         ("r", key_of[step[1]], None) if step[0] == "r" else (write, key_of[step[1]], next(values))
-        for step in rng.choice(shapes).split()
+        for step in shape.split()
     )
 
 
@@ -55,7 +61,9 @@ def plan_contention(write: str, stage: Stage, rng: Rng) -> Sequence[PlannedOpera
     return [*planned, PlannedOperation(client=0, at_ns=stage.final_ns, action="txn", argument=reads)]
 
 
+WRITES: Final = {"rw-register": "w", "list-append": "append"}
+"""The action of the writes of each workload."""
+
 CONTENTION: Final[Mapping[str, Workload]] = {
-    "rw-register": Usage(partial(plan_contention, "w"), {"txn": 2}),
-    "list-append": Usage(partial(plan_contention, "append"), {"txn": 2}),
+    name: Usage(partial(plan_contention, write), {"txn": 2}) for name, write in WRITES.items()
 }
