@@ -70,6 +70,25 @@ class PushesSingleWrites(Replica):
         self.gossip([key])
 
 
+class SilentAfterRestart(Replica):
+    """Knows only in memory that it has something to replicate."""
+
+    has_written = False
+
+    def gossip(self, keys):
+        if self.has_written:
+            super().gossip(keys)
+
+    async def put(self, key, value):
+        self.has_written = True
+        await super().put(key, value)
+
+
+class PrefersLastNodes(Replica):
+    def wins(self, row, current):
+        return (row[1:2], row) > (current[1:2], current)
+
+
 class WaitsForMajority(Replica):
     async def put(self, key, value):
         await super().put(key, value)
@@ -81,5 +100,5 @@ GOSSIP = Implementation(
     Replica,
     settings={"gossip_ns": 300 * MS},
     features=("read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"),
-    mutants=(KeepsOwnOnTies, NeverSyncs, PushesSingleWrites, WaitsForMajority),
+    mutants=(KeepsOwnOnTies, NeverSyncs, PushesSingleWrites, SilentAfterRestart, PrefersLastNodes, WaitsForMajority),
 )

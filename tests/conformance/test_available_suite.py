@@ -6,9 +6,10 @@ from dataclasses import replace
 
 import pytest
 from naive_available import GOSSIP
-from suite_checks import assert_upheld, claims_of, refutes
+from suite_checks import assert_upheld, claims_of, refutes, verdicts
 
-from upheld import UsageError
+from upheld import Refuted, UsageError
+from upheld.claims.conformance.available.workload import RESTART_EVERY
 from upheld.claims.replication.profiles import REFERENCE
 
 SUITE = "available-store"
@@ -30,6 +31,7 @@ def test_a_correct_store_is_not_refuted(target):
         (GOSSIP, "never-syncs", "monotonic_reads"),
         (GOSSIP, "pushes-single-writes", "monotonic_writes"),
         (FOLLOWING, "pushes-single-writes", "writes_follow_reads"),
+        (FOLLOWING, "prefers-last-nodes", "writes_follow_reads"),
         (GOSSIP, "waits-for-majority", "available"),
         (REFERENCE, "first-only", "any_primary_writes"),
     ],
@@ -37,6 +39,14 @@ def test_a_correct_store_is_not_refuted(target):
 @pytest.mark.sampled
 def test_a_planted_bug_is_found(target, mutant, claim):
     assert refutes(SUITE, target, mutant, claim, range(60))
+
+
+@pytest.mark.slow
+def test_a_restart_after_the_last_write_exposes_forgotten_replication():
+    seeds = range(RESTART_EVERY - 1, 4 * RESTART_EVERY, RESTART_EVERY)
+    found = verdicts(SUITE, GOSSIP, seeds, mutant="silent-after-restart", nodes=3, only="converges")
+    assert sum(isinstance(verdict, Refuted) for _, verdict in found) >= 3
+    assert_upheld(SUITE, GOSSIP, seeds[:2], nodes=3)
 
 
 def test_a_guarantee_that_no_client_could_observe_is_an_error():

@@ -8,11 +8,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from ....harness.plan import Plan, PlannedOperation
+from ....harness.plan import Fault, Plan, PlannedOperation
 from ....harness.randomness import SeededRng, stream
 from ....harness.system import Stage
 from ....harness.workloads import final_reads, operation, spread, with_constant_delays, written_values
 from ....impl.node import MS, Rng
+from ..stores.timing import longest_timeout_ns
 
 WRITERS: Final = ("wx", "wx rx", "wx wx rx", "wx wy", "wx wy wx wy", "rx wy", "rx wx", "rx ry wx")
 READER: Final = "rx ry rx ry rx"
@@ -20,6 +21,31 @@ READER: Final = "rx ry rx ry rx"
 
 BURSTS_NS: Final = (1, 5 * MS, 50 * MS, 300 * MS)
 """The windows in which the clients begin a round. The shortest makes writes simultaneous."""
+
+RESTART_EVERY: Final = 7
+"""One in this many runs restarts the last writer. It is coprime to the period of the styles."""
+
+
+def _with_restart_after_last_write(plan: Plan) -> Plan:
+    """End the writes with one at a node that is cut off, and that restarts before the heal.
+
+    The node must remember what it has yet to replicate, which any later write could hide. Only the faults that end
+    before that write are kept, so that the node is up and no other one is down.
+    """
+    rng, timeout_ns = SeededRng(stream(plan.seed, "last write")), longest_timeout_ns(plan.settings)
+    node, write_ns = rng.choice(plan.node_ids), plan.phases.heal_ns - timeout_ns
+    faults = [
+        fault
+        for fault in plan.faults
+        if fault.at_ns is not None and fault.undo_after_ns is not None and fault.at_ns + fault.undo_after_ns < write_ns
+    ]
+    faults.append(Fault(fault="partition", at_ns=write_ns, sides=((node,),)))
+    faults.append(Fault(fault="crash", at_ns=write_ns + timeout_ns // 2, undo_after_ns=timeout_ns // 4, nodes=(node,)))
+    client = 1 + max(each.client for each in plan.operations)
+    value = 1 + max(each.argument or 0 for each in plan.operations)
+    last = PlannedOperation(client, write_ns, "put", rng.choice(plan.operations).key, value, node)
+    kept = (each for each in plan.operations if each.action != "put" or each.at_ns < write_ns)
+    return replace(plan, style="", faults=tuple(faults), operations=(*kept, last))
 
 
 @dataclass(frozen=True)
@@ -54,8 +80,11 @@ class Sessions:
         client_of = {node: client for client, node in enumerate(homes)}
         return [*planned, *(replace(read, client=client_of[read.node]) for read in final_reads(stage, keys))]
 
-    def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
-        """In some runs, let simultaneous writes reach their replicas at the same clock reading."""
+    def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
+        """In some runs, restart the last writer, or let simultaneous writes arrive at the same clock reading."""
+        may_restart = plan.nodes >= 3 and {"crash", "partition"}.issubset(kinds)
+        if may_restart and plan.seed % RESTART_EVERY == RESTART_EVERY - 1:
+            plan = _with_restart_after_last_write(plan)
         return (
             with_constant_delays(plan) if SeededRng(stream(plan.seed, "equal clock readings")).happens(1, 3) else plan
         )
