@@ -6,6 +6,8 @@ from bisect import bisect
 from functools import cache
 from hashlib import md5
 
+from upheld.conformance import Partitioner
+
 
 def _hash(text):
     return md5(text.encode(), usedforsecurity=False).digest()
@@ -40,3 +42,21 @@ def raises(key, nodes):
 
 def returns_index(key, nodes):
     return nodes.index(ring(key, nodes))
+
+
+class Rotating(Partitioner):
+    """Depends on the number of changes, but not on the process."""
+
+    def __init__(self):
+        self.nodes, self.changes = [], 0
+
+    def add(self, node):
+        self.nodes.append(node)
+        self.changes += 1
+
+    def remove(self, node):
+        self.nodes.remove(node)
+        self.changes += 1
+
+    def locate(self, key):
+        return self.nodes[(_hash(key)[0] + self.changes) % len(self.nodes)]

@@ -90,6 +90,19 @@ def test_a_mutant_of_the_adapter_refutes_only_its_claim(mutant, expected):
 
 
 @pytest.mark.slow
+def test_processes_are_compared_only_after_the_same_changes():
+    found = refuted(verdicts(*build(naive_rings.Rotating), range(5)))
+    assert "same_in_any_order" in found
+    assert "same_in_every_process" not in found
+
+
+@pytest.mark.slow
+def test_a_missing_owner_is_explained_by_the_exception():
+    verdict = dict(verdicts(*build(naive_rings.raises), range(1)))["valid_owners"]
+    assert "IndexError" in verdict.anomaly.explanation[0]
+
+
+@pytest.mark.slow
 def test_a_program_also_runs_with_two_hash_seeds(tmp_path):
     shutil.copy(Path(upheld.__file__).parent / "examples" / "hosts" / "python" / "host.py", tmp_path)
     (tmp_path / "modulo.py").write_text(f"import sys; sys.path.insert(0, '.')\n{PROGRAM}")

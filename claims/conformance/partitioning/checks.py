@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from ....checkers.grouping import group_by
 from ....checkers.verdict import Anomaly, Verdict, conclude
+from ....harness.simulator.node_errors import DETAILS_SEPARATOR
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....impl.conformance.partitioning import changed_node, key_family
@@ -18,12 +19,16 @@ from .measures import find_excess_movement, find_imbalance, with_sampling_error
 
 
 class Placement(NamedTuple):
-    """The owner of each key in the result of an operation. An owner that is not among the nodes is ""."""
+    """The owner of each key in the result of an operation. An owner that is not among the nodes is "".
+
+    `changes` has the nodes of each request to the same process, up to and including this one.
+    """
 
     operation: Operation
     nodes: tuple[str, ...]
     keys: Sequence[str]
     owners: Sequence[str]
+    changes: tuple[tuple[str, ...], ...]
 
     @property
     def members(self) -> str:
@@ -34,11 +39,14 @@ class Placement(NamedTuple):
 def _placements(evidence: Evidence) -> Iterator[Placement]:
     operations = sorted(successful(evidence.history, {"locate"}), key=lambda each: each.completion or 0)
     notes = [note for note in evidence.trace.of_kind("located") if note.node not in evidence.trace.nodes]
+    changes: dict[str | None, tuple[tuple[str, ...], ...]] = {}
     for operation, note in zip(operations, notes, strict=True):
         nodes: Any = operation.argument
+        changes[operation.node] = (*changes.get(operation.node, ()), nodes)
         digits = str(note.fact("owners"))
         names = {"?": "", **{str(index): node for index, node in enumerate(nodes)}}
-        yield Placement(operation, nodes, key_family(str(operation.key), len(digits)), [names[each] for each in digits])
+        keys, owners = key_family(str(operation.key), len(digits)), [names[each] for each in digits]
+        yield Placement(operation, nodes, keys, owners, changes[operation.node])
 
 
 def _valid_placements(evidence: Evidence) -> list[Placement]:
@@ -60,7 +68,10 @@ def check_owners(evidence: Evidence) -> Verdict:
         anomaly = _citing(Anomaly("not-a-member", (headline,)), each, advice=f"The other results include: {strangers}.")
     unanswered = next((each for each in evidence.history.operations if each.outcome is Kind.INFO), None)
     if anomaly is None and unanswered is not None and unanswered.completion is not None:
-        anomaly = Anomaly("no-owner", ("A request got no owners:", f"  {unanswered}"), operations=(unanswered,))
+        headline = "A request got no owners:"
+        if evidence.exceptions:
+            headline = f"A request failed with an exception: {evidence.exceptions[0].partition(DETAILS_SEPARATOR)[0]}"
+        anomaly = Anomaly("no-owner", (headline, f"  {unanswered}"), operations=(unanswered,))
     return conclude(anomaly, vacuous="" if placements else "no key was located", checker="valid-owners")
 
 
@@ -69,7 +80,7 @@ class SameOwners:
     """Checks that two placements of the same keys on the same set of nodes are equal.
 
     Attributes:
-        across_processes: Whether to compare the two processes, for equal lists of nodes. Otherwise it compares
+        across_processes: Whether to compare the two processes, after the same changes. Otherwise it compares
             placements within one process.
     """
 
@@ -86,7 +97,7 @@ class SameOwners:
 
     def _compares(self, one: Placement, other: Placement) -> bool:
         is_one_process = one.operation.node == other.operation.node
-        return not is_one_process and one.nodes == other.nodes if self.across_processes else is_one_process
+        return not is_one_process and one.changes == other.changes if self.across_processes else is_one_process
 
     def _explain(self, one: Placement, other: Placement) -> Anomaly:
         differing = [each for each in zip(one.keys, one.owners, other.owners, strict=True) if each[1] != each[2]]
