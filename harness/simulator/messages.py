@@ -47,6 +47,12 @@ def _require_frozen(struct: type[msgspec.Struct], enclosing: tuple[type, ...]) -
     fields = typing.get_type_hints(struct, localns={"Mapping": Mapping})
     for name in struct.__struct_fields__:
         mutable_part = _find_mutable(fields[name], (*enclosing, struct))
+        if mutable_part in {"tuple", "frozenset"}:
+            example = "tuple[int, ...]" if mutable_part == "tuple" else "frozenset[int]"
+            raise UsageError(
+                f"{struct.__name__}.{name} has a {mutable_part} without an element type, so its elements may be "
+                f"mutable. Declare their type, as in {example}"
+            )
         if mutable_part is not None:
             raise _mutable_field_error(struct, name, mutable_part)
 

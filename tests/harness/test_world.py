@@ -307,6 +307,12 @@ class Inner(Message, frozen=True):
     names: dict[str, int] | None
 
 
+class Bare(Message, frozen=True):
+    """Does not declare the type of its elements."""
+
+    rows: tuple
+
+
 class Fine(Message, frozen=True):
     """Immutable all the way down."""
 
@@ -323,6 +329,7 @@ from upheld.impl.node import Value  # noqa: E402  # as modules with postponed an
     [
         (Changeable([1]), r"Changeable\.entries is mutable \(list\)"),
         (Deep((("a", Inner({})),)), r"Inner\.names is mutable \(dict\)"),
+        (Bare(()), r"Bare\.rows has a tuple without an element type.*tuple\[int, \.\.\.\]"),
         ("hello", "str is not a message"),
     ],
 )
