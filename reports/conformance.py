@@ -50,11 +50,13 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         parts += [indented(rest)] if rest and first is None else []  # the advice would distract from the failure
     parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
     if result.verdict == "upheld":
-        limit = suite_named(result.suite).not_simulated
-        if result.is_program:
-            unreached = unreached_in_program(result.groups, limit)
+        suite = suite_named(result.suite)
+        if not result.is_program:
+            unreached = unreached_lines(result.code, result.groups, suite.not_simulated)
+        elif suite.not_tested_in_program:
+            unreached = [f"not tested: {suite.not_tested_in_program}"]
         else:
-            unreached = unreached_lines(result.code, result.groups, limit)
+            unreached = unreached_in_program(result.groups, suite.not_simulated)
         parts += [Text(escape(line), style="yellow") for line in unreached]
     if result.skipped:
         parts.append(Text(f"skipped: {format_names(result.skipped)}", style="dim"))

@@ -66,6 +66,7 @@ class Suite:
         is_implementation: Returns whether an object in the user's module could be the implementation.
         features: The description of each optional feature, by name.
         not_simulated: The main thing that the runs cannot show, for the output of a pass.
+        not_tested_in_program: What the output of a program's pass names instead, if the suite simulates no cluster.
         notes: The class of typed notes, whose methods a program calls by name.
         from_program: Returns the argument for `build` from a program. If None, the program hosts nodes.
     """
@@ -80,6 +81,7 @@ class Suite:
     is_implementation: Callable[[Any], bool] = field(default=lambda value: is_node_implementation(value))  # noqa: PLW0108  # defined below
     features: Mapping[str, str] = field(default_factory=dict)
     not_simulated: str = HANDLER_RACES
+    not_tested_in_program: str = ""
     notes: type[Any] | None = None
     from_program: Callable[[Connection], Any] | None = None
 

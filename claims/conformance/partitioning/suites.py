@@ -130,5 +130,6 @@ SUITES: Final = (
         takes=TAKES,
         is_implementation=lambda value: isinstance(value, Implementation) or _is_partitioner(value),
         not_simulated="weights, replicas and concurrent calls",
+        not_tested_in_program="weights, replicas and concurrent calls; joins and leaves if each request builds a new ring",
     ),
 )
