@@ -2,6 +2,8 @@
 
 A plan is drawn for a system whose timeout is `UNIT_NS`, and is then scaled to the program's timeout. A program's timers
 are not visible, so `calibrate` measures that timeout from the messages that its nodes repeat while they are cut off.
+
+Some bugs need a fault that outlasts many timeouts, such as a limit on retries. A few seeds therefore have Maelstrom's schedule.
 """
 
 from __future__ import annotations
@@ -29,7 +31,7 @@ from ..styles.calibration import UNIT_MAX_NS, Calibration, count_events, fault_p
 from ..system import Stage, System
 from ..timing import UNIT_NS, scale_schedule
 from .operations import KeyPool, final_key_reads
-from .plans import MAX_START_NS, Setup, plan_final_operations, plan_operation
+from .plans import MAX_START_NS, NEMESES, Setup, plan_final_operations, plan_operation
 from .runs import ProgramRun
 from .systems import build_system
 from .workloads import workload_named
@@ -51,6 +53,12 @@ PATIENCE_FACTORS: Final = (1, 1, 4)
 
 SAMPLED_INVOCATIONS: Final = 100
 """Enough generated operations to include every action of a workload."""
+
+LONG_PERIOD: Final = 8
+"""One in this many seeds has Maelstrom's schedule. It is coprime to the period of the styles, so that none is left out."""
+
+LONG_OPERATIONS: Final = 150
+"""The mean number of operations on Maelstrom's schedule, whatever the rate, which bounds the cost of such a run."""
 
 RunPlan: TypeAlias = Callable[[Plan, Mapping[str, Observer]], ProgramRun]
 
@@ -88,6 +96,9 @@ class Search(Setup):
 
     def draw(self, seed: int, style: str | None = None) -> tuple[Plan, Iterator[Invocation]]:
         """Draw a plan in the given style, or else in that of the seed."""
+        nemeses = tuple(name for name, kind in NEMESES.items() if kind in self.kinds)
+        if style is None and nemeses and seed % LONG_PERIOD == 2:  # early, so that a short search has one too
+            return self._draw_long(seed, nemeses)
         workload, base = workload_named(self.workload), self.empty_plan(seed)
         rng = SeededRng(stream(seed, "search"))
         patience = rng.choice(PATIENCE_FACTORS)
@@ -124,6 +135,14 @@ class Search(Setup):
         if self.settings.needs_majority and not workload.converges:  # whose checkers expect every node to survive
             plan = _with_permanent_crashes(plan, rng)
         return plan, operations.invocations
+
+    def _draw_long(self, seed: int, nemeses: tuple[str, ...]) -> tuple[Plan, Iterator[Invocation]]:
+        """Draw a plan on Maelstrom's schedule, just long enough for each nemesis to complete one fault."""
+        limit_ns = 3 * max(self.interval_ns, self.calibration.unit_ns)
+        rate = LONG_OPERATIONS * SECOND / limit_ns
+        setup = replace_fields(self, nemeses=nemeses, limit_ns=limit_ns, rate=rate, recovery_ns=self.stall_ns)
+        plan, invocations = Setup.draw(setup, seed)
+        return replace(plan, profile=",".join(self.kinds), settings=plan.settings | {"is_search": True}), invocations
 
     def _system(self, plan: Plan, operations: _Operations) -> System:
         """Return the system for which plans are drawn. Its nodes are never started."""

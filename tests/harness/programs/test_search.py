@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
-from upheld.harness.maelstrom.search import Search, search_kinds
+from upheld.harness.maelstrom.search import LONG_OPERATIONS, LONG_PERIOD, Search, search_kinds
 from upheld.harness.maelstrom.stalls import PROBES_PER_NODE
 from upheld.harness.maelstrom.systems import build_system
 from upheld.harness.maelstrom.workloads import WORKLOADS
@@ -33,8 +33,8 @@ def search(workload, **options):
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_plans_are_valid_in_every_style_and_can_be_drawn_again(workload):
     setup = search(workload)
-    plans = [replace(setup.plan(seed), expect=setup.expectation(seed)) for seed in range(len(ROTATION))]
-    assert tuple(plan.style for plan in plans) == ROTATION
+    plans = [replace(setup.plan(seed), expect=setup.expectation(seed)) for seed in range(2 * len(ROTATION))]
+    assert {plan.style for plan in plans} == set(ROTATION)
     for plan in plans:
         check_plan(plan, build_system(plan, prefers_cooperative=False)[0])
         assert 10 * SECOND <= plan.phases.heal_ns <= 40 * SECOND
@@ -42,6 +42,15 @@ def test_plans_are_valid_in_every_style_and_can_be_drawn_again(workload):
             {each.client for each in plan.operations}
         )
         assert replace(draw_original(parse_plan(write_plan(plan)), Search), expect=plan.expect) == plan
+
+
+def test_some_seeds_have_long_faults_and_few_operations():
+    setup = search("broadcast", interval_ns=100 * SECOND, rate=20)
+    plans = [setup.plan(seed) for seed in range(LONG_PERIOD)]
+    (long,) = (plan for plan in plans if plan.phases.heal_ns > 40 * SECOND)
+    assert {each.fault for each in long.faults} == {"partition", "crash", "pause", "wipe"}
+    assert min(each.undo_after_ns for each in long.faults) >= 50 * SECOND
+    assert len(long.operations) < 2 * LONG_OPERATIONS
 
 
 def test_a_minority_crashes_for_good_only_if_a_majority_must_serve():
@@ -192,3 +201,12 @@ def test_a_stall_is_shrunk_with_its_whole_calm_period(maelstrom, script, replaye
     assert result["plan_operations"] == 1 + PROBES_PER_NODE
     script(serves)
     assert upheld("replay", result["plan"]).status == 0
+
+
+@pytest.mark.slow
+def test_a_search_finds_a_node_that_gives_up_after_many_timeouts(maelstrom, script, replayed):
+    remembers = "last = globals().get('last') or time.monotonic()"
+    gives_up = "if time.monotonic() - last > 5: reply['echo'] = 'too late'"
+    command = script(f"{remembers}\n        {gives_up}\n        else: last = time.monotonic()")
+    result = maelstrom("echo", command, "--faults pause --runs 3 --node-count 1 --jobs 1")
+    assert (result["verdict"], result["seed"], replayed(result)) == ("refuted", 2, result["digest"])
