@@ -17,14 +17,14 @@ func UpheldSwitch(kind int)
 
 // These replace the functions in assembly. They are atomic because the program has one thread, which is never preempted.
 var (
-	LoadInt32, StoreInt32, AddInt32, SwapInt32, CompareAndSwapInt32      = upheldOperations[int32]()
-	LoadInt64, StoreInt64, AddInt64, SwapInt64, CompareAndSwapInt64      = upheldOperations[int64]()
-	LoadUint32, StoreUint32, AddUint32, SwapUint32, CompareAndSwapUint32 = upheldOperations[uint32]()
-	LoadUint64, StoreUint64, AddUint64, SwapUint64, CompareAndSwapUint64 = upheldOperations[uint64]()
+	LoadInt32, StoreInt32, AddInt32, AndInt32, OrInt32, SwapInt32, CompareAndSwapInt32        = upheldOperations[int32]()
+	LoadInt64, StoreInt64, AddInt64, AndInt64, OrInt64, SwapInt64, CompareAndSwapInt64        = upheldOperations[int64]()
+	LoadUint32, StoreUint32, AddUint32, AndUint32, OrUint32, SwapUint32, CompareAndSwapUint32 = upheldOperations[uint32]()
+	LoadUint64, StoreUint64, AddUint64, AndUint64, OrUint64, SwapUint64, CompareAndSwapUint64 = upheldOperations[uint64]()
 )
 
 func upheldOperations[T int32 | int64 | uint32 | uint64]() (
-	load func(*T) T, store func(*T, T), add, swap func(*T, T) T, compareAndSwap func(*T, T, T) bool,
+	load func(*T) T, store func(*T, T), add, and, or, swap func(*T, T) T, compareAndSwap func(*T, T, T) bool,
 ) {
 	load = func(addr *T) T {
 		UpheldSwitch(upheldAtomic)
@@ -38,6 +38,16 @@ func upheldOperations[T int32 | int64 | uint32 | uint64]() (
 		UpheldSwitch(upheldAtomic)
 		*addr += delta
 		return *addr
+	}
+	and = func(addr *T, mask T) (old T) {
+		UpheldSwitch(upheldAtomic)
+		old, *addr = *addr, *addr&mask
+		return old
+	}
+	or = func(addr *T, mask T) (old T) {
+		UpheldSwitch(upheldAtomic)
+		old, *addr = *addr, *addr|mask
+		return old
 	}
 	swap = func(addr *T, new T) (old T) {
 		UpheldSwitch(upheldAtomic)

@@ -68,7 +68,7 @@ PATCHES: Final = (
 def _remove_atomic_functions() -> Iterator[Patch]:
     """Rename the functions that `atomic.go` replaces."""
     for action, number in product(
-        ("Load", "Store", "Add", "Swap", "CompareAndSwap"), ("Int32", "Int64", "Uint32", "Uint64")
+        ("Load", "Store", "Add", "And", "Or", "Swap", "CompareAndSwap"), ("Int32", "Int64", "Uint32", "Uint64")
     ):
         name = action + number
         yield Patch(f"sync/atomic/{'doc_64' if '64' in number else 'doc'}.go", f"func {name}(", f"func unused{name}(")
@@ -94,10 +94,16 @@ INTERLEAVING_PATCHES: Final = (
     _append("internal/sync/mutex.go", "func (m *Mutex) Unlock() {", f"defer {_AT_LOCK}"),
     _append("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", _AT_LOCK),
     _append("sync/rwmutex.go", "func (rw *RWMutex) RUnlock() {", f"defer {_AT_LOCK}"),
-    # Before atomic operations.
+    # Before atomic operations, except those on uintptr and unsafe.Pointer, to which the runtime links.
     *_remove_atomic_functions(),
+    _append("sync/atomic/type.go", "func (x *Pointer[T]) Load() *T {", _AT_ATOMIC),
     _append("sync/atomic/type.go", "func (x *Pointer[T]) Store(val *T) {", _AT_ATOMIC),
+    _append("sync/atomic/type.go", "func (x *Pointer[T]) Swap(new *T) (old *T) {", _AT_ATOMIC),
+    _append("sync/atomic/type.go", "func (x *Pointer[T]) CompareAndSwap(old, new *T) (swapped bool) {", _AT_ATOMIC),
+    _append("sync/atomic/value.go", "func (v *Value) Load() (val any) {", _AT_ATOMIC),
     _append("sync/atomic/value.go", "func (v *Value) Store(val any) {", _AT_ATOMIC),
+    _append("sync/atomic/value.go", "func (v *Value) Swap(new any) (old any) {", _AT_ATOMIC),
+    _append("sync/atomic/value.go", "func (v *Value) CompareAndSwap(old, new any) (swapped bool) {", _AT_ATOMIC),
 )
 
 INTERLEAVING_FLAGS: Final = ("-gcflags=all=-d=ssa/intrinsics/off", "-gcflags=std=")

@@ -55,7 +55,20 @@ def test_planted_bug_is_found_and_shrunk(maelstrom, replayed):
 
 @pytest.mark.parametrize(
     "race",
-    ["mutex", "read-after-unlock", "rwmutex", "semaphore", "channel", "load-store", "add-load", "pointer", "map"],
+    [
+        "mutex",
+        "read-after-unlock",
+        "rwmutex",
+        "semaphore",
+        "channel",
+        "load-store",
+        "add-load",
+        "pointer",
+        "pointer-cas",
+        "value-swap",
+        "or",
+        "map",
+    ],
 )
 def test_race_is_found_and_shrunk(maelstrom, replayed, race):
     options = "--concurrency 2n --time-limit 60 --rate 5 --shrink-starts 300"

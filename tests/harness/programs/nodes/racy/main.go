@@ -15,6 +15,7 @@ var (
 	counter   int64
 	typed     atomic.Int64
 	pointer   atomic.Pointer[int64]
+	boxed     atomic.Value
 	table     sync.Map
 	mutex     sync.Mutex
 	rw        sync.RWMutex
@@ -76,6 +77,25 @@ var ways = map[string]func() int64{
 		pointer.Store(&id)
 		return id
 	},
+	"pointer-cas": func() int64 {
+		old := pointer.Load()
+		id := *old + 1
+		pointer.CompareAndSwap(old, &id)
+		return id
+	},
+	"value-swap": func() int64 {
+		id := boxed.Load().(int64)
+		boxed.Swap(id + 1)
+		return id
+	},
+	"or": func() int64 {
+		id := typed.Or(0)
+		counter++
+		next := counter
+		typed.And(0)
+		typed.Or(next)
+		return id
+	},
 	"map": func() int64 {
 		id, _ := table.LoadOrStore("id", int64(0))
 		table.Store("id", id.(int64)+1)
@@ -115,6 +135,7 @@ func handle(request message) {
 
 func main() {
 	pointer.Store(new(int64))
+	boxed.Store(int64(0))
 	go func() {
 		for value := int64(0); ; {
 			select {
