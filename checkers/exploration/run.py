@@ -92,14 +92,14 @@ def is_a_run(rules: Rules, run: Behavior) -> bool:
     )
 
 
-def format_run(run: Behavior, *, show_initial: bool = False) -> list[str]:
+def format_run(run: Behavior, *, show_initial: bool = False, first_index: int = 0) -> list[str]:
     """Return a line for each step, followed by the changes that it made. `show_initial` adds the first state."""
     lines = []
     if show_initial:
         lines += _wrap(f"{0:>4}  initial state: {format_value(run.states[0])}", 8)
     for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):
         lines += _wrap(f"{number:>4}  {step}", 8)
-        for change in changes(before, after):
+        for change in changes(before, after, first_index=first_index):
             lines += _wrap(f"{'':10}{change}", 12)
     return lines
 

@@ -57,6 +57,7 @@ class StateGraph:
     Attributes:
         rules: The graph as a protocol whose steps are resolved.
         has_reached_end: Whether a step was sought in a state without edges.
+        with_arguments: For each action that has arguments in the graph, whether a step has given one.
         unlabeled: The actions whose name or arguments were not compared, because an edge lacks them.
     """
 
@@ -90,6 +91,7 @@ class StateGraph:
             invariants={},
         )
         self.has_reached_end = False
+        self.with_arguments: dict[str, bool] = {}
         self.unlabeled: dict[str, None] = {}
 
     def attach_to(self, mapping: Any) -> None:
@@ -137,7 +139,10 @@ class StateGraph:
             if offered.action in self._unnamed:
                 self.unlabeled[offered.action] = None
             return offered.action in self._unnamed
-        if all(each is None for each in wanted.chosen):
+        has_arguments = any(each is not None for each in wanted.chosen)
+        if arguments and wanted.action != ANY_ACTION:
+            self.with_arguments[wanted.action] = self.with_arguments.get(wanted.action) or has_arguments
+        if not has_arguments:
             return True
         if not arguments:
             self.unlabeled[offered.action] = None

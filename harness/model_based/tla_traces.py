@@ -45,6 +45,9 @@ def check_against_model(
     verdict = replace(check(), model=model.path.name)
     if isinstance(verdict, Refuted):
         return _within_bounds(verdict, model, has_reached_end=graph.has_reached_end)
+    if omitted := [action for action, is_given in graph.with_arguments.items() if not is_given]:
+        note = f"the mapping never gave the arguments of {', '.join(omitted)}, so any were allowed"
+        verdict = replace(verdict, notes=(*verdict.notes, note))
     entries = [
         CoverageEntry(
             kind="invariant", name=name, treatment="ignored", reason="is checked only by `upheld spec explore`"

@@ -131,7 +131,8 @@ def _violation(output: TlcOutput) -> tuple[Anomaly | None, dict[str, Any] | None
         run = _behavior(states) if states else None
     except TlaSyntaxError:  # such as a set that is printed as a formula
         run = None
-    lines = format_run(run, show_initial=True) if run else [line for text in states for line in text.splitlines()]
+    as_printed = [line for text in states for line in text.splitlines()]
+    lines = format_run(run, show_initial=True, first_index=1) if run else as_printed
     anomaly = Anomaly(kind=VIOLATIONS[error.code], explanation=(*head, *lines, *ending))
     return anomaly, to_itf(run, about=head[0], back_to=back_to) if run else None
 
