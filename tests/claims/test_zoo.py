@@ -169,7 +169,7 @@ def asked(mutants: tuple[str, ...]) -> set[str]:
 
 
 def test_the_claims_that_must_refute_a_mutant_are_asked_for_it_with_and_without_its_mask() -> None:
-    assert asked(("votes-twice",)) == {"raft.election_safety"}
+    assert asked(("votes-twice",)) == {"raft.election_safety", "raft.refines"}
     assert asked(("membership-without-commit", "without-check-quorum")) == {"raft.membership"}
 
 

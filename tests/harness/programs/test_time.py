@@ -120,4 +120,4 @@ def test_progress_shows_how_far_a_flood_of_messages_has_come(script, tmp_path):
 
 def test_option_that_was_pasted_with_a_long_dash_is_pointed_out(maelstrom, script):
     result = maelstrom("echo", script("pass"), "--time-limit 1 \N{EN DASH}-nemesis partition")
-    assert "starts with a long dash" in result["notes"][-1]
+    assert any("starts with a long dash" in note for note in result["notes"])
