@@ -54,11 +54,13 @@ class ClientGroup:
         is_strict: Whether they accept, ignore and reject the same replies as Maelstrom.
         timeout_ns: The timeout of an operation.
         written_logs: The Kafka logs with an acknowledged send.
+        highest_commits: For each Kafka log, the highest offset that a client has tried to commit.
     """
 
     is_strict: bool
     timeout_ns: int
     written_logs: set[str] = field(default_factory=set)
+    highest_commits: dict[str, int] = field(default_factory=dict)
 
 
 class RpcClient(ABC):
@@ -220,6 +222,8 @@ class KafkaClient(RpcClient):
             argument = [log for log in argument if log in self.group.written_logs]
         if self._uncommitted:  # commit only after the poll is recorded, or a timeout here would look like a lost write
             offsets, self._uncommitted = self._uncommitted, {}
+            for log, offset in offsets.items():
+                self.group.highest_commits[log] = max(offset, self.group.highest_commits.get(log, offset))
             yield {"type": "commit_offsets", "offsets": offsets}
         if action == "poll":
             polled = _field(
@@ -230,6 +234,17 @@ class KafkaClient(RpcClient):
             self._offsets |= {log: max(self._offsets.get(log, 0), offset + 1) for log, offset in highest.items()}
             return [["poll", {log: polled[log] for log in highest}]]
         committed = _field((yield {"type": "list_committed_offsets", "keys": argument}), "offsets", dict[str, int])
+        if self.group.is_strict:
+            self._check_committed(committed)
         start_offsets = committed | self._offsets if action == "assign" else {}
         self._offsets = {log: start_offsets.get(log, 0) for log in argument}
         return argument
+
+    def _check_committed(self, committed: dict[str, int]) -> None:
+        """Raise ValueError if an offset is beyond every commit. Before a log's first commit, any default is allowed."""
+        for log, offset in committed.items():
+            highest = self.group.highest_commits.get(log, offset)
+            if offset > max(highest, 0):
+                raise ValueError(
+                    f"log {log} is committed up to offset {offset}, but no client committed beyond {highest}"
+                )

@@ -20,11 +20,15 @@ from .plans import LOCAL_LINK, NEMESES, read_settings
 
 NOT_EXPLORED: Final = {
     "races": "races between the threads of a node were not explored; --time real can show them",
-    "data-races": "goroutines switched only at lock, channel and atomic operations; `go test -race` finds data races",
+    "data-races": "goroutines switched only at locks, channels and atomics (not of uintptr or unsafe.Pointer); "
+    "`go test -race` finds data races",
     "request-races": "no node had two clients, so races between requests were not explored; pass --concurrency 2n",
     "unsynced-files": "a kill keeps the files that were not synced, so a missing fsync goes unnoticed",
+    "equal-clock-readings": "two readings of a node's clock never fall in the same microsecond, as real ones can",
+    "refused-cas": "a refused cas is not checked against the key's value, as in Maelstrom",
+    "lost-commits": "a committed offset that is lost or goes backward is not detected, as in Maelstrom",
 }
-"""What virtual time and a kill hide, by its name in the JSON output."""
+"""What virtual time, a kill and the checkers hide, by its name in the JSON output."""
 
 MAIN_KINDS: Final = ("partition", "loss", "delay", "duplication", "crash", "pause", "wipe")
 """The kinds of fault that a search names if it was not asked for them."""
@@ -58,7 +62,8 @@ def with_search_gaps(
 
 def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:
     assert plan.program is not None
-    if plan.program.time == "says" and plan.program.interleaves:
+    is_virtual_go = plan.program.time == "says" and plan.program.interleaves
+    if is_virtual_go:
         yield "data-races"
         if not read_settings(plan).is_search and all(each.client < plan.nodes for each in plan.operations):
             yield "request-races"
@@ -67,6 +72,12 @@ def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:
     kinds = {*plan.profile.split(","), *(fault.fault for fault in plan.faults)}
     if not kinds.isdisjoint(CRASHES):
         yield "unsynced-files"
+    if plan.workload == "unique-ids" and (is_virtual_go or plan.program.time == "preload"):
+        yield "equal-clock-readings"
+    if plan.workload == "lin-kv":
+        yield "refused-cas"
+    if plan.workload == "kafka":
+        yield "lost-commits"
 
 
 def _with_untried(verdict: Verdict, names: Iterable[str]) -> Verdict:

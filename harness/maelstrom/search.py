@@ -71,8 +71,10 @@ def search_kinds(names: Sequence[str]) -> tuple[str, ...]:
     """
     chosen: set[str] = set()
     for name in names:
+        if name in {"calm", "none"}:
+            continue
         kinds = set(kinds_of(name)).intersection(KINDS).difference(PROFILES["clocks"] if name == "storm" else ())
-        if not kinds and name != "calm":
+        if not kinds:
             raise UsageError(f"--faults {name} cannot be injected into a program; the kinds are {', '.join(KINDS)}")
         chosen |= kinds
     return tuple(kind for kind in KINDS if kind in chosen)

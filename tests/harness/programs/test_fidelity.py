@@ -200,6 +200,23 @@ for line in sys.stdin:
 """
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("listed", "expected"),
+    [
+        pytest.param("{key: commits.get(key, 0) for key in body['keys']}", "upheld", id="0 by default"),
+        pytest.param("dict.fromkeys(commits, 0)", "upheld", id="stale"),
+        pytest.param("{key: offset + 1 for key, offset in commits.items()}", "refuted", id="ahead"),
+    ],
+)
+def test_listed_offsets_must_not_be_beyond_the_commits(listed, expected, maelstrom, program, tmp_path):
+    commit = 'elif body["type"] == "commit_offsets": commits.update(body["offsets"])'
+    source = KAFKA_WITHOUT_EMPTY_LOGS.replace('["offsets"] = {}', f'["offsets"] = {listed}\n    {commit}')
+    (tmp_path / "kafka.py").write_text(f"commits = {{}}\n{source}")
+    result = maelstrom("kafka", program(tmp_path / "kafka.py"), "--node-count 1 --rate 200 --time-limit 1")
+    assert (result["verdict"], "no client committed" in str(result)) == (expected, expected == "refuted")
+
+
 def test_final_polls_ask_only_for_written_logs(maelstrom, program, tmp_path):
     (tmp_path / "kafka.py").write_text(KAFKA_WITHOUT_EMPTY_LOGS)
     result = maelstrom("kafka", program(tmp_path / "kafka.py"), "--node-count 1 --rate 100 --time-limit 1")

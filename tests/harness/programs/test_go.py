@@ -93,7 +93,7 @@ def test_node_without_a_race_is_upheld(maelstrom):
 )
 def test_verdict_names_the_races_that_were_not_explored(maelstrom, options, expected):
     result = maelstrom("unique-ids", f"{RACY} correct", options)
-    assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", expected)
+    assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", [*expected, "equal-clock-readings"])
     assert any("go test -race" in note for note in result["notes"])
     assert any("--concurrency 2n" in note for note in result["notes"]) == ("request-races" in expected)
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from upheld.harness.maelstrom.coverage import NOT_EXPLORED
 from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
 from upheld.harness.maelstrom.search import LONG_OPERATIONS, LONG_PERIOD, Search, search_kinds
 from upheld.harness.maelstrom.stalls import PROBES_PER_NODE
@@ -61,6 +62,7 @@ def test_a_minority_crashes_for_good_only_if_a_majority_must_serve():
 
 def test_faults_are_kinds_or_profiles():
     assert search_kinds(["kill", "partitions", "loss"]) == ("loss", "partition", "crash")
+    assert search_kinds(["none"]) == search_kinds(["calm"]) == ()
     assert "clock-step" in set(search_kinds(["clocks"])) - set(search_kinds(["storm"]))
     for name in ("torn", "join", "los"):
         with pytest.raises(UsageError, match=name):
@@ -147,6 +149,17 @@ def test_a_verdict_names_what_was_not_explored(line, options, expected, maelstro
     assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", expected)
     assert any("--time real" in note for note in result["notes"]) == ("races" in expected)
     assert any("not synced" in note for note in result["notes"]) == ("unsynced-files" in expected)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("workload", "limit"),
+    [("unique-ids", "equal-clock-readings"), ("lin-kv", "refused-cas"), ("kafka", "lost-commits")],
+)
+def test_a_verdict_names_the_limit_of_its_workload(workload, limit, maelstrom, program):
+    result = maelstrom(workload, f"{program('node.py')} {workload}", "--time preload")
+    assert (result["verdict"], result["evidence"]["not_explored"]) == ("upheld", ["races", limit])
+    assert NOT_EXPLORED[limit] in result["notes"]
 
 
 @pytest.mark.slow
