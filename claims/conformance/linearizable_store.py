@@ -9,7 +9,7 @@ from ...harness.system import System, Workload
 from ...impl.conformance.store import KeyValueClient
 from ...impl.conformance.versions import StoreNotes
 from .implementation import Implementation
-from .stores.availability import Available, after_heal, check_gives_up_availability, lasting_fault
+from .stores.availability import Available, IfKeysReadable, after_heal, check_gives_up_availability, lasting_fault
 from .stores.common import (
     BUDGET,
     CAS_FEATURE,
@@ -52,7 +52,9 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
             faults="partition",
         ),
         claims.liveness(
-            "available_after_heal", "After the heal, the store serves writes and reads.", Available(period=after_heal)
+            "available_after_heal",
+            "After the heal, the store serves writes and reads.",
+            IfKeysReadable(Available(period=after_heal)),
         ),
         claims.liveness(
             "available_with_majority",

@@ -12,7 +12,7 @@ from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
 from ...impl.conformance.primary_backup import PrimaryBackupClient, PrimaryBackupNotes
 from .implementation import Implementation
-from .stores.availability import Available, after_heal, is_majority, lasting_fault
+from .stores.availability import Available, IfKeysReadable, after_heal, is_majority, lasting_fault
 from .stores.common import (
     CAS_FEATURE,
     DELETE_FEATURE,
@@ -101,7 +101,9 @@ def _black_box(claims: ClaimFactory, implementation: Implementation) -> Sequence
             unless=lacks_backup_reads or may_lose,
         ),
         claims.liveness(
-            "available_after_heal", "After the heal, the store serves writes and reads.", Available(period=after_heal)
+            "available_after_heal",
+            "After the heal, the store serves writes and reads.",
+            IfKeysReadable(Available(period=after_heal)),
         ),
         claims.liveness(
             "reads_converge",

@@ -15,7 +15,7 @@ from ...impl.conformance.store import KeyValueClient
 from ...impl.conformance.versions import QuorumNotes
 from ..claim import Trials
 from .implementation import Implementation
-from .stores.availability import Available, after_heal, lasting_fault
+from .stores.availability import Available, IfKeysReadable, after_heal, lasting_fault
 from .stores.common import (
     BUDGET,
     DELETE_FEATURE,
@@ -155,7 +155,7 @@ def _black_box(claims: ClaimFactory, implementation: Implementation, no_overlap:
         claims.liveness(
             "available_after_heal",
             "After the heal, every node serves writes and reads.",
-            Available(period=after_heal, suffices=has_quorum, at_every_node=True),
+            IfKeysReadable(Available(period=after_heal, suffices=has_quorum, at_every_node=True)),
         ),
         claims.liveness(
             "available_with_quorum",

@@ -41,6 +41,7 @@ from ..claim import Feature, Trials
 from ..combinators import only_if, with_further_check
 from . import raft_risks as risks
 from .raft_plans import partition_timeout_ns, recovery_bound_ns
+from .stores.availability import IfKeysReadable
 from .stores.reads import check_durable_writes
 from .suite import FOLLOWER_COMMITS, SuiteClaim
 
@@ -171,7 +172,7 @@ def store_claims(
     add(
         "durable",
         "Durability: an acknowledged write is never lost, even if all nodes restart.",
-        _check_durable_writes if sparse else durable,
+        IfKeysReadable(_check_durable_writes) if sparse else durable,
         antecedent=None if sparse else risks.crashes_after_acknowledgement,
     )
     add("linearizable", "The key-value store is linearizable.", linearizable)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
@@ -51,6 +52,10 @@ EXPERIMENT: Final = Experiment(
 )
 
 NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored")
+
+NO_MISTAKES: Final = "No assertion fails, and no node raises a programming error."
+CAUSED_BY_FAULTS: Final = (OSError, EOFError, ValueError, ExceptionGroup)
+"""The built-in exceptions that a broken connection or a truncated message or file causes in correct code."""
 
 NEEDS_NOTES: Final = "a service records no notes; write a node for the white-box tier"
 NOT_APPLICABLE: Final = {
@@ -139,15 +144,21 @@ def _for_service(claim: SuiteClaim) -> SuiteClaim:
     if reason := NEEDS_NOTES if claim.notes else NOT_APPLICABLE.get(claim.id.rpartition(".")[2]):
         return replace(claim, not_applicable=reason)
     if claim.by.checker is check_no_exceptions:
-        return replace(claim, statement="No assertion fails.", by=replace(claim.by, checker=_check_assertions))
+        return replace(claim, statement=NO_MISTAKES, by=replace(claim.by, checker=_check_no_mistakes))
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
     return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
 
 
-def _check_assertions(evidence: Evidence) -> Verdict:
-    """Check that no assertion failed. A service may raise other exceptions, as when a connection breaks."""
-    failed = tuple(each for each in evidence.exceptions if each.partition(" ns: ")[2].startswith("AssertionError"))
-    return check_no_exceptions(msgspec.structs.replace(evidence, exceptions=failed))
+def _check_no_mistakes(evidence: Evidence) -> Verdict:
+    """Check that no node raised a built-in exception, other than those that faults cause."""
+    mistakes = tuple(filter(_is_mistake, evidence.exceptions))
+    return check_no_exceptions(msgspec.structs.replace(evidence, exceptions=mistakes))
+
+
+def _is_mistake(exception: str) -> bool:
+    name = exception.partition(" ns: ")[2].partition(":")[0]
+    raised = getattr(builtins, name, None)
+    return isinstance(raised, type) and issubclass(raised, Exception) and not issubclass(raised, CAUSED_BY_FAULTS)
 
 
 def _check_no_errors(evidence: Evidence) -> Verdict:

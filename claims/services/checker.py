@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
@@ -11,6 +10,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
+from ...checkers.runs.unread import describe_unread, find_unread
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.folders import KEPT_WHOLE
@@ -18,7 +18,6 @@ from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...histories.values import identity
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
@@ -77,17 +76,13 @@ class ServiceChecker:
     def _why_unread(self, history: History, final: Sequence[Operation]) -> str:
         """Return why the final reads could have missed a lost write, or "". A shrunk plan may have none."""
         succeeded = [each for each in final if each.outcome is Kind.OK]
-        read = set(map(_call_of, succeeded))
-        unread = [each for each in final if _call_of(each) not in read]
+        unread = find_unread(final)
         if isinstance(self.workload, LockWorkload) and succeeded:
             unread = []
         elif isinstance(self.workload, ContainerWorkload):
             is_empty = any(each.result is None for each in succeeded) or self._is_drained(history)
             unread = [] if is_empty else [each for each in final if each.outcome is not Kind.OK]
-        if not unread:
-            return ""
-        error = Counter(str(each.error or "timeout") for each in unread).most_common(1)[0][0]
-        return f"a final {unread[0].action} succeeded on no node ({error})"
+        return describe_unread(unread) if unread else ""
 
     def _is_drained(self, history: History) -> bool:
         succeeded = [each for each in history.operations if each.outcome is Kind.OK]
@@ -113,10 +108,6 @@ def _refute_at_deadline(crash_loop: Anomaly, evidence: Evidence, /, **fields: An
     if until_ns := later_deadline_ns(evidence):
         return Undecided("a node keeps crashing, but the run ended before the deadline", until_ns=until_ns, **fields)
     return Refuted(crash_loop, **fields)
-
-
-def _call_of(operation: Operation) -> object:
-    return identity((operation.action, operation.key, operation.argument))
 
 
 def _split_at(history: History, phase: str) -> tuple[list[Operation], list[Operation]]:

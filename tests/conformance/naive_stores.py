@@ -151,6 +151,22 @@ class ReadsAloneIfCutOff(CasPaxos):
         return reply
 
 
+class RefusesOneKey(CasPaxos):
+    async def handle(self, sender: str, message: Message) -> None:
+        if isinstance(message, Get) and message.key == "x":
+            self.refuse(sender, message)
+        else:
+            await super().handle(sender, message)
+
+    def refuse(self, sender: str, request: Get) -> None:
+        self.out.send(sender, Error(request.msg_id, Error.ABORT))
+
+
+class IgnoresOneKey(RefusesOneKey):
+    def refuse(self, sender: str, request: Get) -> None:
+        pass
+
+
 CAS_PAXOS = Implementation(
     CasPaxos,
     features=["cas", "delete", "majority-available", "repeated-values"],

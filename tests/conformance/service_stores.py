@@ -6,6 +6,7 @@ import time
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
+from threading import Thread
 
 from upheld import Service
 from upheld.conformance import SECOND, Implementation
@@ -89,6 +90,33 @@ class AssertsAtRestart(LocalReads):
         super().run()
 
 
+class Misspelling(Node):
+    """Raises `error` in a thread at each get, and survives it."""
+
+    error = NameError
+
+    def on_get(self, *request):
+        Thread(target=self.fail).start()
+        super().on_get(*request)
+
+    def fail(self):
+        raise self.error
+
+
+class Truncated(Misspelling):
+    error = ValueError
+
+
+class Unreadable(Node):
+    """Answers the gets of one key with a reply that makes the client raise an exception."""
+
+    def on_get(self, client, key, value):
+        if key == "y":
+            self.link.sendto(b"lost", client)
+        else:
+            super().on_get(client, key, value)
+
+
 class Gossiping(LocalReads):
     """Writes locally, and sends all its data to its peers when it is idle."""
 
@@ -124,5 +152,8 @@ def perform(_, call):
 SERVICE = Service(lambda machine: Node(machine).run(), perform, faults="partition,crash,delay", time_scale=0.3)
 STALE = replace(SERVICE, start=lambda machine: LocalReads(machine).run())
 ASSERTING = replace(SERVICE, start=lambda machine: AssertsAtRestart(machine).run())
+MISSPELLING = replace(SERVICE, start=lambda machine: Misspelling(machine).run())
+TRUNCATED = replace(SERVICE, start=lambda machine: Truncated(machine).run())
+UNREADABLE = replace(SERVICE, start=lambda machine: Unreadable(machine).run())
 AVAILABLE = replace(SERVICE, start=lambda machine: Gossiping(machine).run())
 WITH_SESSIONS = Implementation(AVAILABLE, settings={"gossip_ns": SECOND}, features=["read-your-writes"])

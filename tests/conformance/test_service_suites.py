@@ -60,10 +60,20 @@ def test_correct_service_is_upheld(target, claims):
         ("STALE@linearizable-store", "linearizable"),
         ("SERVICE@available-store", "available"),
         ("ASSERTING@linearizable-store", "no_exceptions"),
+        ("MISSPELLING@linearizable-store", "no_exceptions"),
     ],
 )
 def test_service_that_breaks_a_claim_is_refuted(target, claim):
     assert any(isinstance(verdicts(f"{FILE}:{target}", seed, claim)[claim], Refuted) for seed in range(4))
+
+
+def test_exception_that_a_fault_can_cause_is_no_refutation():
+    assert isinstance(verdicts(f"{FILE}:TRUNCATED@linearizable-store", 1, "no_exceptions")["no_exceptions"], Upheld)
+
+
+def test_service_with_an_unreadable_key_is_undecided():
+    found = verdicts(f"{FILE}:UNREADABLE@linearizable-store", 3, "durable", "available_after_heal")
+    assert ['"y" may be lost' in verdict.reason for verdict in found.values()] == [True, True]
 
 
 @pytest.mark.parametrize(("name", "expected"), [("SERVICE", "CP"), ("AVAILABLE", "AP")])

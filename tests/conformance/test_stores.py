@@ -89,6 +89,28 @@ def test_black_box_claims_need_no_notes(suite: str, name: str) -> None:
     assert [type(check(bare)) for check in checkers] == [type(check(evidence)) for check in checkers]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["RefusesOneKey", "IgnoresOneKey"])
+@pytest.mark.parametrize("claim", ["store.durable", "store.available_after_heal"])
+def test_a_store_with_an_unreadable_key_is_undecided(name: str, claim: str) -> None:
+    module = suite_module(origin(STORE, name))
+    by = next(each.by for each in module.CLAIMS if each.id == claim)
+    plan = generate_plan(module.SYSTEM, workload=by.workload, profile="calm", seed=1)
+    verdict = by.checker(run_plan(plan, module.SYSTEM).evidence)
+    if verdict.until_ns:
+        verdict = by.checker(run_plan(extend_for(plan, verdict), module.SYSTEM).evidence)
+    assert '"x" may be lost' in verdict.reason
+    assert not verdict.is_vacuous
+
+
+@pytest.mark.slow
+def test_a_key_that_only_followers_were_asked_for_is_not_unreadable() -> None:
+    module = suite_module(suite_origin(suite_named("raft"), f"{NAIVE.with_name('paper_raft.py')}:REJECTS"))
+    claim = next(each for each in module.CLAIMS if each.id == "raft.durable")
+    verdicts = map(claim.by.checker, runs(module, claim, range(8)))
+    assert all(isinstance(each, Upheld) or (each.is_vacuous and "lost" not in each.reason) for each in verdicts)
+
+
 def slow(*row: str) -> Any:
     return pytest.param(*row, marks=pytest.mark.long)
 

@@ -16,7 +16,7 @@ from ...claim import Trials
 from ..durations import check_durations
 from ..implementation import Implementation
 from ..recovery import WithRecovery, recovers_claim, recovery_bound_ns
-from ..stores.availability import lasting_fault
+from ..stores.availability import IfKeysReadable, lasting_fault
 from ..stores.common import BOUND, LASTING, RANDOM, ClaimFactory, store_system
 from ..stores.workloads import LastingFault
 from ..suite import Suite, SuiteClaim
@@ -56,7 +56,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         claims.liveness(
             "durable",
             "A key that was written keeps a value, and not one that was overwritten at the same replica.",
-            OnceConverged(all_of(check_no_lost_writes, check_overwrites), recovery_bound_ns),
+            IfKeysReadable(OnceConverged(all_of(check_no_lost_writes, check_overwrites), recovery_bound_ns)),
         ),
         recovers_claim(PREFIX, trials),
     )

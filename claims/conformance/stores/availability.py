@@ -10,11 +10,14 @@ from ....checkers.linearizability import Linearizable
 from ....checkers.runs.deadline import ask_to_retry, is_cut_off
 from ....checkers.runs.notes import milliseconds
 from ....checkers.runs.timeline import FOREVER, Timeline
-from ....checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude
+from ....checkers.runs.unread import describe_unread, find_unread
+from ....checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Upheld, Verdict, conclude, is_vacuous
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
+from ....histories.values import to_json
 from ....specs.objects.kv import KeyValue
 from ...cited_operations import anomaly_from_operations, asked_node
+from .operations import READS
 from .timing import recovery_ns, settings_of
 
 ATTEMPTS: Final = 3
@@ -145,6 +148,44 @@ class Available:
             for action in ("put", "get"):
                 if nodes and self.suffices(len(nodes), action, evidence):
                     yield from ((action, group) for group in ([[n] for n in nodes] if self.at_every_node else [nodes]))
+
+
+@dataclass(frozen=True)
+class IfKeysReadable:
+    """Keeps a checker from upholding a run in which no final get of a written key succeeded. The key may be lost."""
+
+    checker: RunChecker
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return the checker's verdict, or Undecided. Gets that came early or were cut off are repeated.
+
+        The run is vacuous if a node stays down, because the key may need that node.
+        """
+        verdict, timeline = self.checker(evidence), Timeline(evidence)
+        unread = _unread_gets(evidence, timeline)
+        if not unread or not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
+            return verdict
+        bound_ns = recovery_ns(settings_of(evidence))
+        last = {(each.key, asked_node(each, evidence.history)): each for each in unread}
+        due_ns = (timeline.heal_ns or 0) + bound_ns
+        retries = [op for op in last.values() if (op.invoked_ns or 0) < due_ns or is_cut_off(op, bound_ns, timeline)]
+        if retries:
+            at_ns = max(due_ns, timeline.ended_ns)
+            return ask_to_retry(retries, evidence, at_ns=at_ns, bound_ns=bound_ns, checker=verdict.checker)
+        reason = f"{to_json(unread[0].key)} may be lost: after all faults had ended, {describe_unread(unread)}"
+        return Undecided(reason, is_vacuous=bool(timeline.permanently_crashed), checker=verdict.checker)
+
+
+def _unread_gets(evidence: Evidence, timeline: Timeline) -> list[Operation]:
+    """Return the final gets of the keys that had an acknowledged write, and that every live node failed to read."""
+    final_ns = timeline.begin_ns("final") or FOREVER
+    early = [each for each in evidence.history.operations if (each.invoked_ns or 0) < final_ns]
+    written = {each.key for each in early if each.action not in READS and each.outcome is Kind.OK}
+    final = [each for each in evidence.history.operations if (each.invoked_ns or 0) >= final_ns]
+    unread = find_unread([each for each in final if each.action == "get" and each.key in written])
+    asked = {(each.key, asked_node(each, evidence.history)) for each in unread}
+    live = [node for node in evidence.trace.nodes if node not in timeline.permanently_crashed]
+    return [each for each in unread if all((each.key, node) in asked for node in live)]
 
 
 def check_gives_up_availability(evidence: Evidence) -> Verdict:

@@ -17,6 +17,7 @@ from ...claim import Trials
 from ...parameters import LOG_SETTINGS
 from ..implementation import Implementation
 from ..suite import SuiteClaim, system_of
+from .availability import IfKeysReadable
 from .operations import LOCAL_READ
 from .reads import check_durable_writes, check_valid_reads
 from .versions import OneValuePerVersion, VersionsFollowRealTime
@@ -135,7 +136,8 @@ class ClaimFactory:
 
     def durable(self, unless: str = "") -> SuiteClaim:
         """Return the claim that the final reads miss no acknowledged write."""
-        return self.safety("durable", "No acknowledged write is lost.", check_durable_writes, unless=unless)
+        checker = IfKeysReadable(check_durable_writes)
+        return self.safety("durable", "No acknowledged write is lost.", checker, unless=unless)
 
     def one_value_per_version(self, note: str, unless: str = "") -> SuiteClaim:
         """Return the claim that the notes of this kind never give one version two values."""
