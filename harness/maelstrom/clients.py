@@ -241,10 +241,13 @@ class KafkaClient(RpcClient):
         return argument
 
     def _check_committed(self, committed: dict[str, int]) -> None:
-        """Raise ValueError if an offset is beyond every commit. Before a log's first commit, any default is allowed."""
+        """Raise ValueError if an offset skips a message that no client has committed.
+
+        The offset after a commit is allowed, as in Kafka, and so is any default before a log's first commit.
+        """
         for log, offset in committed.items():
             highest = self.group.highest_commits.get(log, offset)
-            if offset > max(highest, 0):
+            if offset > highest + 1:
                 raise ValueError(
                     f"log {log} is committed up to offset {offset}, but no client committed beyond {highest}"
                 )

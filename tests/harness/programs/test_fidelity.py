@@ -206,7 +206,8 @@ for line in sys.stdin:
     [
         pytest.param("{key: commits.get(key, 0) for key in body['keys']}", "upheld", id="0 by default"),
         pytest.param("dict.fromkeys(commits, 0)", "upheld", id="stale"),
-        pytest.param("{key: offset + 1 for key, offset in commits.items()}", "refuted", id="ahead"),
+        pytest.param("{key: offset + 1 for key, offset in commits.items()}", "upheld", id="next"),
+        pytest.param("{key: offset + 2 for key, offset in commits.items()}", "refuted", id="ahead"),
     ],
 )
 def test_listed_offsets_must_not_be_beyond_the_commits(listed, expected, maelstrom, program, tmp_path):
