@@ -70,6 +70,11 @@ class PushesSingleWrites(Replica):
         self.gossip([key])
 
 
+class GossipsOneBatch(Replica):
+    def gossip(self, keys):
+        super().gossip(list(keys)[:20])
+
+
 class SilentAfterRestart(Replica):
     """Knows only in memory that it has something to replicate."""
 
@@ -100,5 +105,13 @@ GOSSIP = Implementation(
     Replica,
     settings={"gossip_ns": 300 * MS},
     features=("read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"),
-    mutants=(KeepsOwnOnTies, NeverSyncs, PushesSingleWrites, SilentAfterRestart, PrefersLastNodes, WaitsForMajority),
+    mutants=(
+        GossipsOneBatch,
+        KeepsOwnOnTies,
+        NeverSyncs,
+        PushesSingleWrites,
+        SilentAfterRestart,
+        PrefersLastNodes,
+        WaitsForMajority,
+    ),
 )

@@ -26,6 +26,7 @@ def test_a_correct_store_is_not_refuted(target):
     ("target", "mutant", "claim"),
     [
         (GOSSIP, "keeps-own-on-ties", "converges"),
+        (GOSSIP, "gossips-one-batch", "converges"),
         (GOSSIP, "never-syncs", "durable"),
         (GOSSIP, "never-syncs", "read_your_writes"),
         (GOSSIP, "never-syncs", "monotonic_reads"),

@@ -22,6 +22,10 @@ READER: Final = "rx ry rx ry rx"
 BURSTS_NS: Final = (1, 5 * MS, 50 * MS, 300 * MS)
 """The windows in which the clients begin a round. The shortest makes writes simultaneous."""
 
+MANY_KEYS: Final = tuple(f"many{number}" for number in range(40))
+MANY_KEYS_EVERY: Final = 8
+"""In one of this many runs, a client also writes `MANY_KEYS` at a node that is cut off, so a repair may need several batches."""
+
 RESTART_EVERY: Final = 7
 """One in this many runs restarts the last writer. It is coprime to the period of the styles."""
 
@@ -76,12 +80,18 @@ class Sessions:
                     operation(client, at_ns, "get" if step[0] == "r" else "put", key_of[step[1]], values, home)
                     for step in (rng.choice(WRITERS) if client in writers else READER).split()
                 ]
+        if not rng.below(MANY_KEYS_EVERY):
+            planned += [operation(0, stage.begin_ns, "put", key, values, homes[0]) for key in MANY_KEYS]
         keys = list(dict.fromkeys(each.key for each in planned))
         client_of = {node: client for client, node in enumerate(homes)}
         return [*planned, *(replace(read, client=client_of[read.node]) for read in final_reads(stage, keys))]
 
     def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """In some runs, restart the last writer, or let simultaneous writes arrive at the same clock reading."""
+        first = next((each for each in plan.operations if each.key in MANY_KEYS), None)
+        if first is not None and "partition" in kinds:
+            isolation = Fault(fault="partition", at_ns=first.at_ns, sides=((first.node,),))
+            plan = replace(plan, faults=(*plan.faults, isolation))
         may_restart = plan.nodes >= 3 and {"crash", "partition"}.issubset(kinds)
         if may_restart and plan.seed % RESTART_EVERY == RESTART_EVERY - 1:
             plan = _with_restart_after_last_write(plan)

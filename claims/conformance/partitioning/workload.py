@@ -13,9 +13,9 @@ from ....harness.system import Stage
 from ....impl.conformance.partitioning import KEY_FAMILIES
 from ....impl.node import SECOND, Rng
 
-NAME_PATTERNS: Final = ("node{}", "10.0.0.{}:6379", "cache-{}.example.com")
+NAME_PATTERNS: Final = ("node{}", "{}", "10.0.0.{}:6379", "cache-{}.example.com")
 NUMBERS: Final = (1, 2, 3, 4, 10, 11, 12, 21)
-"""Some names begin with others, so they collide if a point's number is appended without a separator."""
+"""Some names begin with others, so they collide if a point's number, or the name again, is appended without a separator."""
 
 JOINS: Final = 3
 LEAVES: Final = 2
