@@ -125,8 +125,7 @@ def find_unrepeated_stall(run: Run, repeated: Run, stall_ns: int) -> Verdict | N
     """
     unserved, quiet_ns = dict(_last_unserved(run)).get(ANY_ACTION), run.plan.phases.quiet_ns
     since_ns = (unserved[0].invoked_ns or 0) if unserved else quiet_ns
-    served = (each for each in repeated.evidence.history.operations if each.outcome is Kind.OK)
-    differs = any(since_ns <= (each.invoked_ns or 0) and (each.completed_ns or 0) < quiet_ns for each in served)
+    differs = _count_served(repeated, since_ns, quiet_ns) > _count_served(run, since_ns, quiet_ns)
     if quiet_ns - since_ns < stall_ns or not differs:
         return None
     reason = (
@@ -135,6 +134,12 @@ def find_unrepeated_stall(run: Run, repeated: Run, stall_ns: int) -> Verdict | N
         f"recovered; pass --accept {ACCEPT_NAME} to allow this"
     )
     return undecided_on(run.evidence.history, reason, checker="availability")
+
+
+def _count_served(run: Run, since_ns: int, until_ns: int) -> int:
+    """Count the successes in a period. A stall may have some: of an accepted action, or simultaneous with its start."""
+    served = (each for each in run.evidence.history.operations if each.outcome is Kind.OK)
+    return sum(since_ns <= (each.invoked_ns or 0) and (each.completed_ns or 0) < until_ns for each in served)
 
 
 def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:

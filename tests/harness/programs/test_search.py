@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
@@ -10,7 +11,7 @@ from msgspec.structs import replace
 from upheld.harness.maelstrom.coverage import NOT_EXPLORED
 from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
 from upheld.harness.maelstrom.search import LONG_OPERATIONS, LONG_PERIOD, Search, search_kinds
-from upheld.harness.maelstrom.stalls import PROBES_PER_NODE
+from upheld.harness.maelstrom.stalls import PROBES_PER_NODE, find_unrepeated_stall
 from upheld.harness.maelstrom.systems import build_system
 from upheld.harness.maelstrom.workloads import WORKLOADS
 from upheld.harness.plan import Program, parse_plan, read_plan, write_plan
@@ -18,6 +19,9 @@ from upheld.harness.simulator.checks import check_plan
 from upheld.harness.styles import ROTATION
 from upheld.harness.styles.calibration import Calibration
 from upheld.histories.errors import UsageError
+from upheld.histories.event import Event, Kind
+from upheld.histories.evidence import Evidence
+from upheld.histories.history import History
 from upheld.impl.node import SECOND
 
 CALIBRATION = Calibration(SECOND, {"message:vote": 9, "send:vote": 12}, 3)
@@ -223,3 +227,13 @@ def test_a_search_finds_a_node_that_gives_up_after_many_timeouts(maelstrom, scri
     command = script(f"{remembers}\n        {gives_up}\n        else: last = time.monotonic()")
     result = maelstrom("echo", command, "--faults pause --runs 3 --node-count 1 --jobs 1")
     assert (result["verdict"], result["seed"], replayed(result)) == ("refuted", 2, result["digest"])
+
+
+def test_an_exact_repetition_is_no_stall_if_a_success_coincides_with_the_first_failure():
+    events = [Event(process=client, kind=Kind.INVOKE, action="write", time=0) for client in (0, 1)]
+    events += [
+        Event(process=client, kind=kind, action="write", time=1) for client, kind in enumerate([Kind.OK, Kind.FAIL])
+    ]
+    plan = search("lin-kv").plan(0)
+    run = SimpleNamespace(plan=plan, evidence=Evidence(History.of_events(events)), ended_ns=plan.phases.end_ns)
+    assert find_unrepeated_stall(run, run, 10 * SECOND) is None
