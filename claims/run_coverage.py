@@ -15,7 +15,7 @@ from ..platforms import shell
 from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
-from .conformance.exceptions import exception_claim
+from .conformance.exceptions import exception_claim, find_forbidden_exception
 from .registry import Registry
 from .services.coverage import by_relevance, untried_faults
 
@@ -104,8 +104,9 @@ class RunAccount:
     def _unchecked_exception_reason(self) -> str:
         """Return the first exception in these runs if the suite's claim about exceptions did not check them, or ""."""
         claim = exception_claim(self.registry.claims_of(self.campaign.group.system.name))
-        raised = next((each for each in self.coverage() if each.kind == "exception"), None)
-        if claim is None or raised is None or claim.id in self.campaign.tallies:
+        if claim is None or claim.id in self.campaign.tallies:
+            return ""
+        if (raised := find_forbidden_exception(claim, self.coverage())) is None:
             return ""
         return (
             f"a handler raised an exception: {raised.name}\n"

@@ -17,7 +17,7 @@ from ..platforms import shell
 from .applicability import NotApplicable, split_applicable
 from .claim import Claim, Trials, ids_matching
 from .code_coverage import CodeCoverage
-from .conformance.exceptions import NO_EXCEPTIONS, exception_claim
+from .conformance.exceptions import NO_EXCEPTIONS, exception_claim, find_forbidden_exception
 from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
 from .results import ClaimResult, GroupResult
@@ -129,8 +129,10 @@ def _with_other_exceptions(
     That claim has the workload and the faults of only one group, so it is tested again on the seeds of the other.
     """
     claim = exception_claim(claims)
-    raised = next((row for row in rows if any(each.kind == "exception" for each in row.coverage)), None)
-    if claim is None or raised is None or any(row.id == claim.id and row.verdict == "refuted" for row in rows):
+    if claim is None or any(row.id == claim.id and row.verdict == "refuted" for row in rows):
+        return rows
+    raised = next((row for row in rows if find_forbidden_exception(claim, row.coverage)), None)
+    if raised is None:
         return rows
     own, other = claim.by, registry.claim(raised.id).by
     assert isinstance(own, Trials)

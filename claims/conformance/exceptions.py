@@ -8,6 +8,7 @@ from typing import Final
 
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...harness.simulator.node_errors import DETAILS_SEPARATOR
+from ...histories.coverage import CoverageEntry
 from ...histories.evidence import Evidence
 from ..claim import Claim, Trials
 from .suite import SuiteClaim
@@ -30,6 +31,12 @@ def exception_claim(claims: Iterable[Claim]) -> SuiteClaim | None:
     """Return the claim about exceptions, or None if it is not among the claims or does not apply."""
     applicable = (claim for claim in claims if isinstance(claim, SuiteClaim) and not claim.not_applicable)
     return next((claim for claim in applicable if claim.id.endswith(f".{NO_EXCEPTIONS}")), None)
+
+
+def find_forbidden_exception(claim: SuiteClaim, coverage: Iterable[CoverageEntry]) -> CoverageEntry | None:
+    """Return the first entry for an exception that `claim`, the claim about exceptions, forbids, or None."""
+    raised = (each for each in coverage if each.kind == "exception")
+    return next((each for each in raised if claim.forbids is None or claim.forbids(each.name.split()[0])), None)
 
 
 def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:

@@ -144,20 +144,21 @@ def _for_service(claim: SuiteClaim) -> SuiteClaim:
     if reason := NEEDS_NOTES if claim.notes else NOT_APPLICABLE.get(claim.id.rpartition(".")[2]):
         return replace(claim, not_applicable=reason)
     if claim.by.checker is check_no_exceptions:
-        return replace(claim, statement=NO_MISTAKES, by=replace(claim.by, checker=_check_no_mistakes))
+        return replace(
+            claim, statement=NO_MISTAKES, by=replace(claim.by, checker=_check_no_mistakes), forbids=_is_mistake
+        )
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
     return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
 
 
 def _check_no_mistakes(evidence: Evidence) -> Verdict:
     """Check that no node raised a built-in exception, other than those that faults cause."""
-    mistakes = tuple(filter(_is_mistake, evidence.exceptions))
+    mistakes = tuple(each for each in evidence.exceptions if _is_mistake(each.partition(" ns: ")[2].partition(":")[0]))
     return check_no_exceptions(msgspec.structs.replace(evidence, exceptions=mistakes))
 
 
-def _is_mistake(exception: str) -> bool:
-    name = exception.partition(" ns: ")[2].partition(":")[0]
-    raised = getattr(builtins, name, None)
+def _is_mistake(type_name: str) -> bool:
+    raised = getattr(builtins, type_name, None)
     return isinstance(raised, type) and issubclass(raised, Exception) and not issubclass(raised, CAUSED_BY_FAULTS)
 
 

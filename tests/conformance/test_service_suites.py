@@ -6,10 +6,13 @@ from pathlib import Path
 import pytest
 
 from upheld import Refuted, Upheld
+from upheld.claims.conformance.exceptions import exception_claim, find_forbidden_exception
 from upheld.claims.registry import load
 from upheld.claims.replay import replay
+from upheld.claims.run_coverage import error_entries
 from upheld.claims.worlds import open_plan_registry
 from upheld.harness.services.host import close_servers
+from upheld.harness.simulator.node_errors import NodeError
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.harness.world import ReplayOptions
@@ -69,6 +72,14 @@ def test_service_that_breaks_a_claim_is_refuted(target, claim):
 
 def test_exception_that_a_fault_can_cause_is_no_refutation():
     assert isinstance(verdicts(f"{FILE}:TRUNCATED@linearizable-store", 1, "no_exceptions")["no_exceptions"], Upheld)
+
+
+def test_exception_that_a_fault_can_cause_neither_blocks_a_claim_nor_hides_a_mistake():
+    errors = ((NodeError("n1", name, "", "store.py:7"), 1, 0) for name in ("ConnectionResetError", "NameError"))
+    reset, mistake = error_entries(errors)
+    claim = exception_claim(load(f"{FILE}:SERVICE@linearizable-store").claims)
+    assert find_forbidden_exception(claim, [reset]) is None
+    assert find_forbidden_exception(claim, [reset, mistake]) is mistake
 
 
 def test_service_with_an_unreadable_key_is_undecided():
