@@ -10,10 +10,11 @@ from msgspec.structs import replace
 
 from ....harness.plan import Fault, Plan, PlannedOperation
 from ....harness.randomness import SeededRng, stream
+from ....harness.shrinking.edits import extend_until
 from ....harness.system import Stage
 from ....harness.workloads import final_reads, operation, spread, with_constant_delays, written_values
 from ....impl.node import MS, Rng
-from ..stores.timing import longest_timeout_ns
+from ..stores.timing import longest_timeout_ns, recovery_ns
 
 WRITERS: Final = ("wx", "wx rx", "wx wx rx", "wx wy", "wx wy wx wy", "rx wy", "rx wx", "rx ry wx")
 READER: Final = "rx ry rx ry rx"
@@ -28,6 +29,13 @@ MANY_KEYS_EVERY: Final = 8
 
 RESTART_EVERY: Final = 7
 """One in this many runs restarts the last writer. It is coprime to the period of the styles."""
+
+
+def _with_time_for_batches(plan: Plan) -> Plan:
+    """Return the plan with a recovery in which a node can repair one key at one other node per timeout."""
+    extra_ns = len({each.key for each in plan.operations}) * (plan.nodes - 1) * longest_timeout_ns(plan.settings)
+    longer = extend_until(plan, plan.phases.final_ns + extra_ns)
+    return replace(longer, settings={**plan.settings, "recovery_ns": recovery_ns(plan.settings) + extra_ns})
 
 
 def _with_restart_after_last_write(plan: Plan) -> Plan:
@@ -91,7 +99,7 @@ class Sessions:
         first = next((each for each in plan.operations if each.key in MANY_KEYS), None)
         if first is not None and "partition" in kinds:
             isolation = Fault(fault="partition", at_ns=first.at_ns, sides=((first.node,),))
-            plan = replace(plan, faults=(*plan.faults, isolation))
+            plan = _with_time_for_batches(replace(plan, faults=(*plan.faults, isolation)))
         may_restart = plan.nodes >= 3 and {"crash", "partition"}.issubset(kinds)
         if may_restart and plan.seed % RESTART_EVERY == RESTART_EVERY - 1:
             plan = _with_restart_after_last_write(plan)
