@@ -25,7 +25,7 @@ SETTINGS: Final = {"imbalance": 0.5, "needless_moves": 0.0, "keys": 4_000}
 
 TOLERANCE_LIMITS: Final = {"imbalance": 4, "needless_moves": 1}
 KEYS: Final = range(1_000, 100_001)
-RUNS: Final = 20
+RUNS: Final = 40
 TAKES: Final = (
     "a function of a key and the nodes, a subclass of `upheld.conformance.Partitioner`, or an `Implementation` of one"
 )

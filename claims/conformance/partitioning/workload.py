@@ -30,7 +30,10 @@ class Changes:
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return all operations of a run."""
         family, pattern = rng.choice(KEY_FAMILIES), rng.choice(NAME_PATTERNS)
-        names = [pattern.format(number) for number in rng.shuffled(NUMBERS)]
+        numbers = rng.shuffled(NUMBERS)
+        if rng.below(2):  # begin with the names that contain each other
+            numbers.sort(key=lambda number: "1" not in str(number))
+        names = [pattern.format(number) for number in numbers]
         memberships = [tuple(names[: 1 + rng.below(len(names) - JOINS)])]
         for is_join in (True, True, *rng.shuffled([True] * (JOINS - 2) + [False] * LEAVES)):
             members = memberships[-1]
