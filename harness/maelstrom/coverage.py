@@ -21,7 +21,7 @@ from .plans import LOCAL_LINK, NEMESES, read_settings
 NOT_EXPLORED: Final = {
     "races": "races between the threads of a node were not explored; --time real can show them",
     "data-races": "goroutines switched only at locks, channels and atomics (not of uintptr or unsafe.Pointer); "
-    "`go test -race` finds data races",
+    "requests rarely coincide with timers; `go test -race` finds data races",
     "request-races": "no node had two clients, so races between requests were not explored; pass --concurrency 2n",
     "unsynced-files": "a kill keeps the files that were not synced, so a missing fsync goes unnoticed",
     "equal-clock-readings": "two readings of a node's clock never fall in the same microsecond, as real ones can",

@@ -34,9 +34,10 @@ PROBES_PER_NODE: Final = 24
 
 
 def may_have_stalled(run: Run) -> bool:
-    """Return whether the run ends with unserved requests at every node that has clients."""
+    """Return whether the run ends with unserved requests at every node that has clients, or with a silent node."""
     nodes = {each.node for each in run.plan.operations}.difference(run.plan.forsaken)
-    return any(_asked_nodes(unserved, run.plan) >= nodes for _, unserved in _last_unserved(run))
+    is_unserved = any(_asked_nodes(unserved, run.plan) >= nodes for _, unserved in _last_unserved(run))
+    return is_unserved or any(_silent_nodes(run))
 
 
 def with_calm_period(setup: Setup, seed: int) -> Plan:
@@ -115,6 +116,14 @@ def find_stall(run: Run) -> Verdict | None:
             advice = f"pass --accept {ACCEPT_NAME} to allow this, or --availability majority to refute it"
             reason = f"the cluster stopped serving: {text}; {advice}"
             return undecided_on(run.evidence.history, reason, checker="availability")
+    for node, unanswered in _silent_nodes(run):
+        since_ns, last_ns = (each.invoked_ns or 0 for each in (unanswered[0], unanswered[-1]))
+        if since_ns < begin_ns <= last_ns:
+            reason = (
+                f"{node} stopped answering at {since_ns / SECOND:.1f} s in a run without faults, and had not resumed at "
+                f"{run.ended_ns / SECOND:.1f} s; pass --accept {ACCEPT_NAME} to allow this"
+            )
+            return undecided_on(run.evidence.history, reason, checker="availability")
     return None
 
 
@@ -156,6 +165,20 @@ def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:
     for category, operations in groups.items():
         if unserved := list(takewhile(lambda each: each.outcome is not Kind.OK, reversed(operations))):
             yield category, unserved[::-1]
+
+
+def _silent_nodes(run: Run) -> Iterator[tuple[str, list[Operation]]]:
+    """In a run without faults, yield each node that served a request but let its last ones time out, with those."""
+    plan = run.plan
+    if plan.faults or plan.forsaken or not {ACCEPT_NAME, "all"}.isdisjoint(read_settings(plan).accept):
+        return
+    node_of: dict[object, str] = {each.client: each.node for each in plan.operations}
+    for node in plan.node_ids:
+        asked = [each for each in run.evidence.history.operations if node_of.get(each.session) == node]
+        completed = [each for each in asked if each.completion is not None]
+        unanswered = list(takewhile(lambda each: each.error == "timeout", reversed(completed)))
+        if unanswered and any(each.outcome is Kind.OK for each in asked):
+            yield node, unanswered[::-1]
 
 
 def _asked_nodes(operations: Sequence[Operation], plan: Plan) -> set[str]:

@@ -125,6 +125,14 @@ def test_a_cluster_that_stops_serving(options, expected, maelstrom, script, repl
     assert replayed(result) == result["digest"]
 
 
+@pytest.mark.slow
+def test_one_node_that_stops_answering_without_faults_is_undecided(maelstrom, script):
+    stops = STOPS.replace(": continue", " and message['dest'] == 'n1': continue")
+    command = script(f"reply['id'] = [message['dest'], message['id']]\n        {stops}")
+    result = maelstrom("unique-ids", command, "--node-count 2 --time-limit 15")
+    assert (result["verdict"], result["reason"].startswith("n1 stopped answering")) == ("undecided", True)
+
+
 def test_a_cluster_that_serves_again_has_not_stalled(maelstrom, script):
     pauses = STOPS.replace("if", "if 12 >")
     result = maelstrom("unique-ids", script(f"reply['id'] = message['id']\n        {pauses}"))
