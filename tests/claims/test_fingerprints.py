@@ -62,7 +62,7 @@ def test_harmless_edits_make_no_result_stale(package: Path) -> None:
         path.write_text(f"# A comment.\n{path.read_text(encoding='utf-8')}\n{ending}\n", encoding="utf-8")
     edit(package / "claims/sharding/transactions.py", 'statement="', 'statement="Reworded: ')
     edit(package / "harness/exhaustive/search.py", "there are more than", "the search found over")
-    edit(package / "claims/sharding/checkers/commitment.py", "decide differently", "disagree")
+    edit(package / "claims/conformance/transactions/commitment.py", "decide differently", "disagree")
     (package / "harness/simulator/clock.py").rename(package / "harness/simulator/moved.py")
     (package / "harness/simulator/clock.py").write_text("from .moved import *\n")
     assert stale_results(package) == set()
@@ -87,7 +87,7 @@ def test_harmless_edits_make_no_result_stale(package: Path) -> None:
             id="simulator",
         ),
         pytest.param(
-            "claims/sharding/checkers/commitment.py",
+            "claims/conformance/transactions/commitment.py",
             "if first.node == note.node or",
             "if True or",
             {"kills", "search"},

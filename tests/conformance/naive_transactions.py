@@ -73,7 +73,7 @@ class Shard(SequentialNode):
             for shard in owners
         }
         self.open.add(name)
-        CommitNotes(self.out).enlisted(name, parts)
+        CommitNotes(self.out).enlisted(name, list(parts))
         votes = await self.gather(parts, timeout_ns=self.context.settings["vote_ns"])
         self.open.remove(name)
         results = {shard: iter(vote.value) for shard, vote in votes.items() if isinstance(vote, Answer)}
