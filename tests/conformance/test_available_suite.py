@@ -5,12 +5,15 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 from naive_available import GOSSIP
 from suite_checks import assert_upheld, claims_of, refutes, verdicts
 
 from upheld import Refuted, UsageError
-from upheld.claims.conformance.available.workload import RESTART_EVERY
+from upheld.claims.conformance.available.workload import MANY_KEYS, RESTART_EVERY, Sessions
+from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.replication.profiles import REFERENCE
+from upheld.harness.swarm import generate_plan
 
 SUITE = "available-store"
 FOLLOWING = replace(GOSSIP, features=("monotonic-reads", "writes-follow-reads"))
@@ -48,6 +51,18 @@ def test_a_restart_after_the_last_write_exposes_forgotten_replication():
     found = verdicts(SUITE, GOSSIP, seeds, mutant="silent-after-restart", nodes=3, only="converges")
     assert sum(isinstance(verdict, Refuted) for _, verdict in found) >= 3
     assert_upheld(SUITE, GOSSIP, seeds[:2], nodes=3)
+
+
+def test_a_repair_of_many_keys_gets_more_time_without_partitions_too():
+    suite = suite_named(SUITE)
+    system, _ = suite.build("tested", suite.prepare(GOSSIP))
+    workload = claims_of(SUITE, GOSSIP)["converges"].by.workload
+    plans = [generate_plan(system, seed=seed, workload=workload) for seed in range(30)]
+    plan = next(plan for plan in plans if not any(each.key in MANY_KEYS for each in plan.operations))
+    many = (*plan.operations, *(structs.replace(plan.operations[0], key=key) for key in MANY_KEYS))
+    adjusted = Sessions().adjust(structs.replace(plan, operations=many), ["crash", "loss"])
+    assert adjusted.phases.final_ns > plan.phases.final_ns
+    assert adjusted.faults == plan.faults
 
 
 def test_a_guarantee_that_no_client_could_observe_is_an_error():

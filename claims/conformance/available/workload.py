@@ -99,7 +99,9 @@ class Sessions:
         first = next((each for each in plan.operations if each.key in MANY_KEYS), None)
         if first is not None and "partition" in kinds:
             isolation = Fault(fault="partition", at_ns=first.at_ns, sides=((first.node,),))
-            plan = _with_time_for_batches(replace(plan, faults=(*plan.faults, isolation)))
+            plan = replace(plan, faults=(*plan.faults, isolation))
+        if first is not None and kinds:
+            plan = _with_time_for_batches(plan)
         may_restart = plan.nodes >= 3 and {"crash", "partition"}.issubset(kinds)
         if may_restart and plan.seed % RESTART_EVERY == RESTART_EVERY - 1:
             plan = _with_restart_after_last_write(plan)
