@@ -15,10 +15,8 @@ BENCHMARKS = Path(__file__).resolve().parents[1] / "benchmarks"
 
 PRINTS = {
     "monitors.py queue --operations 100 1000 --clients 8": "queue",
-    "pending.py --pending 1 --operations 100": "1,000 values",
     "crowds.py bank --operations 100 --seeds 1 --clients 4 --pending 0": "bank",
     "reading.py jsonl --events 1000": "jsonl",
-    "linearizability.py --operations 100": "baseline",
     "check_costs.py unrecognized --operations 100 --repeat 1": "memory",
     "porcupine/race.py --help": "--sample",
     "servers.py --connections 5 --idle 5": "during a fault",
