@@ -58,6 +58,8 @@ RULES: Final = {
     "Convergence of lists and text": "checkers.convergence.lists",
     "Isolation levels": "checkers.isolation",
     "Following a history": "checkers.following",
+    "Built-in protocols": "specs.protocols.registry",
+    "Every schedule of an implementation": "claims.exhaustive",
     "Recorded steps": "harness.steps",
     "Plans of the Raft suite": "claims.conformance.raft_plans",
     "Claims of the Raft suite": "claims.conformance.raft_claims",

@@ -50,6 +50,11 @@ def explore(
 ) -> ExplorationResult:
     """Visit every state within the bounds, stopping at the first that violates an invariant.
 
+    For example:
+
+        rules = rules_of(SPEC.build(bounds={"processes": 3}))
+        print(invariant_verdict(rules, explore(rules)))
+
     Args:
         rules: The protocol, from `rules_of`.
         fingerprints: Store 64-bit fingerprints instead of states.
@@ -57,7 +62,8 @@ def explore(
         states_max: Stop after this many states.
         timeout_s: Stop after this many seconds.
         on_progress: A progress callback, called with the number of states and the depth.
-        jobs: The number of processes. Windows cannot fork, so it uses one.
+        jobs: The number of processes. They split each level of the search, with the same result. This process still
+            builds and stores every new state, which limits the speedup. Windows cannot fork, so it uses one.
         deadlock: Whether a deadlock is a counterexample. By default it is if the protocol has final states.
 
     Returns:

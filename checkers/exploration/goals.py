@@ -59,6 +59,15 @@ def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float
 
         P is therefore also evaluated in the first state outside the bounds. An upheld property says nothing about
         obligations that arise further out.
+
+    Making a model finite:
+        Higher bounds help only if the states stop growing by themselves. A counter that grows forever leaves any bound,
+        so even a true property stays undecided. Instead of using `within`, let the counter wrap around, or let the
+        action return None after the last timeout or the third lost message. That states the assumption on which
+        liveness rests, which is that faults eventually stop.
+
+    Counterexamples:
+        A counterexample is a lasso: a prefix, and then a cycle that repeats forever.
     """
     if not rules.goals:
         return

@@ -63,6 +63,11 @@ def simulate(
 ) -> ExplorationResult:
     """Take random runs, stopping at the first state that violates an invariant.
 
+    Deadlocks and refinement are checked as in `explore`. A run also ends when no step leads to another state within the
+    bounds. Memory does not grow with the number of runs. A counterexample is shortened, but need not be a shortest one.
+    Without one, the verdict is undecided unless `unvisited` and each action that no run took are accepted. Symmetry,
+    fingerprints, several jobs and a limit on states apply only to `explore`.
+
     Args:
         rules: The protocol, from `rules_of`.
         simulation: The number and depth of the runs, and the seed.

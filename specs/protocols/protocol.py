@@ -66,7 +66,11 @@ T = TypeVar("T")
 
 @dataclass_transform(frozen_default=True)
 class Immutable(msgspec.Struct, frozen=True, gc=False, cache_hash=True):
-    """A base class for states and messages: fast to create and hash, and never equal to an instance of another class."""
+    """A base class for states and messages: fast to create and hash, and never equal to an instance of another class.
+
+    Named tuples and frozen dataclasses also work as states, but are slower, and named tuples of different types compare
+    equal if their values do.
+    """
 
 
 @overload
@@ -93,6 +97,7 @@ def invariant(rule: Any = None, *choices: Any) -> Any:
     """Mark a method as an invariant, which must hold in every reachable state.
 
     With domains, as in `@invariant("processes")`, the method has a parameter for each and must hold for every choice.
+    A domain may depend on the state, and a counterexample names the choice for which the invariant fails.
     """
     return _decorate(Mark("invariant", choices if rule is None else (rule, *choices)))
 
@@ -102,7 +107,12 @@ def final_states() -> Callable[[F], F]: ...
 @overload
 def final_states(rule: F, /) -> F: ...
 def final_states(*rule: Any) -> Any:
-    """Mark the state predicate that says where a run may end. Any other state without a step is a counterexample."""
+    """Mark the state predicate that says where a run may end. Any other state without a step is a counterexample.
+
+    The predicate can have any name; a method `is_final` without the decorator declares nothing. As in TLC, a step that
+    leaves the state unchanged or leaves the bounds is still a step. `--no-deadlock` allows deadlocks even with this
+    decorator. `--details` and `--json` show a shortest run to a deadlock that is only noted or is allowed.
+    """
     return _decorate(Mark("final_states", rule))
 
 
@@ -114,7 +124,7 @@ def eventually(*choices: Any, after: str = "") -> Any:
     """Mark a method as a liveness property that must hold infinitely often in every fair run: `[]<>P` in TLA+.
 
     Args:
-        choices: The name of a collection for each parameter after the state. Each choice is a property of its own.
+        choices: The name of a fixed collection for each parameter after the state. Each choice is a property of its own.
         after: The name of a state predicate `Q`, with the same parameters or with none. If given, the property must
             hold at or after each state that satisfies it: `Q ~> P`.
     """
@@ -156,7 +166,7 @@ def weak_fairness(
 @overload
 def weak_fairness(target: F, /) -> F: ...
 def weak_fairness(*actions: Any, per: Any = ()) -> Any:
-    """Assume that one of a set of steps is eventually taken if one of them is enabled all the time: `WF` in TLA+.
+    r"""Assume that one of a set of steps is eventually taken if one of them is enabled all the time: `WF` in TLA+.
 
     On an action, the set has the steps of that action. On the protocol class, it has those of `actions`.
 
@@ -165,6 +175,27 @@ def weak_fairness(*actions: Any, per: Any = ()) -> Any:
         per: The names of parameters, such as `"process"`. There is one set for each of their values. It may also be a
             function of a step that returns the value, or None for a step that belongs to no set.
             A step has `action` and `chosen`, as in `per=lambda step: step.chosen[0].receiver`.
+
+    Formulas:
+        For the actions `send(self, state, process, value)` and `receive(self, state, process)`:
+
+        | Declaration                                   | On        | TLA+                                                 |
+        |-----------------------------------------------|-----------|------------------------------------------------------|
+        | `@action("processes", "values", fair="weak")` | `send`    | `\A p, v : WF_vars(Send(p, v))`                      |
+        | `@weak_fairness`                              | `send`    | `WF_vars(\E p, v : Send(p, v))`                      |
+        | `@weak_fairness(per="process")`               | `send`    | `\A p : WF_vars(\E v : Send(p, v))`                  |
+        | `@weak_fairness`                              | the class | `WF_vars(Next)`                                      |
+        | `@weak_fairness("send", "receive")`           | the class | `WF_vars(\E p : Receive(p) \/ \E v : Send(p, v))`    |
+        | `@weak_fairness(per="process")`               | the class | `\A p : WF_vars(Receive(p) \/ \E v : Send(p, v))`    |
+
+        The last row is PlusCal's `fair process`. For `SF_vars` and `fair+ process`, write `fair="strong"` or
+        `@strong_fairness`. The decorators can be stacked, and all conditions apply. A step that leaves the state
+        unchanged counts neither as enabled nor as taken, like `<<A>>_vars`.
+
+        The first row is the strongest assumption: every value is eventually sent. If the choice stands for something
+        that you do not control, such as whether a message is lost, make the action fair as a whole. On the class, list
+        the actions to leave out those that need not happen, such as a crash. A subclass inherits fairness, but marking
+        an overriding method with `@action` replaces the fairness that was declared on that method.
     """
     return _assume_fairness("weak", actions, per)
 
