@@ -60,6 +60,7 @@ RULES: Final = {
     "Following a history": "checkers.following",
     "Built-in protocols": "specs.protocols.registry",
     "Every schedule of an implementation": "claims.exhaustive",
+    "Drivers, traces and graphs": "model_based",
     "Recorded steps": "harness.steps",
     "Plans of the Raft suite": "claims.conformance.raft_plans",
     "Claims of the Raft suite": "claims.conformance.raft_claims",

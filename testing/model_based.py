@@ -35,7 +35,11 @@ _REFUSED: Final = {
 
 
 class SpecTest(CampaignFixture):
-    """The `spec_test` fixture: `spec_test(SPEC, Driver)`. File names are relative to `folder`, where a command runs."""
+    """The `spec_test` fixture: `spec_test(SPEC, Driver)`. File names are relative to `folder`, where a command runs.
+
+    Pass `expect="refuted"` to show that a bug is caught. A failure looks like a mistake in the driver if it comes before
+    the first step, or is an exception such as `NameError`, `AttributeError` or `TypeError`.
+    """
 
     def __init__(self, folder: Path, store: Path, seed: int, runs: int | None) -> None:
         super().__init__(store, seed, runs)

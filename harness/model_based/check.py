@@ -92,7 +92,7 @@ def check_implementation(
         arguments, and every second behavior favors some actions throughout, which reaches states such as a full queue.
         If a step has several outcomes, all states that agree with the reports are followed, and only steps that are
         enabled in all of them are generated. A recorded trace ends early if the implementation takes an outcome that
-        another trace has. A state that is not a record is one variable, `state`.
+        another trace has. A state that is not a record is one variable, `state`. Symmetry is not used.
 
     Gaps that make the verdict undecided unless accepted:
         - The name of an action that was never played. One that is enabled in no state of the cover is only a note.
@@ -109,7 +109,8 @@ def check_implementation(
         - `background`: a background task or thread failed.
         - `exit`: the driver's process exited with an error after a behavior.
 
-        A test that played no step or compared no variable is always undecided.
+        A test that played no step or compared no variable is always undecided, and so is a failure that does not recur
+        in 20 replays.
 
     Shrinking:
         Every candidate is a behavior of the specification and is played from the start, so the result may be another
