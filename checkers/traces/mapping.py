@@ -44,12 +44,27 @@ class TraceMapping(Protocol):
     `TraceMappingOptions` documents the optional members. The former names `shown`, `silent`, `apart` and `knowing` still
     work for `expected_fields`, `unlogged_steps`, `independent` and `for_events`.
 
+    The search:
+        The log may start in any initial state, and all alternatives that `steps` yields are followed. If each line
+        identifies the message that a node handled, validation takes linear time. If a line omits an argument, yield a
+        step for each choice; less informative lines allow more states, which can hide a bug. When there are too many
+        states to track, the search is depth first, and tries steps that change the state first. One valid choice is
+        then enough for a pass, but an invalid log may be undecided. The witness of a pass is the sequence of steps.
+
+    With a TLA+ specification:
+        The graph may have at most `--states` states. If TLC does not write the actions or arguments that are logged, a
+        valid log is undecided until they are supplied or that is accepted. A rejected log is undecided if it may have
+        left a `CONSTRAINT`, or if there is an `ACTION_CONSTRAINT`. A refutation names the constants that it holds for.
+        Invariants are left to `upheld spec explore`.
+
     Optional members:
         - `unlogged_steps(event, state)` yields the steps that may have happened before the event. As few as possible
           are inserted first, and then every other placement is tried. The limit `unlogged-states` grows by 100 for each
-          event.
-        - `read(events)` preprocesses one log. Messages number the events that it yields. To find their lines, it is
-          called again on parts of the log; if that gives other events, a message says "at or before line N".
+          event. A log is refuted only if no placement works, so if unlogged steps can go on forever, it can be upheld
+          but never refuted.
+        - `read(events)` filters, merges, splits or reorders the lines of one log, and should keep no state between
+          calls. Messages number the events that it yields. To find their lines, it is called again on parts of the log;
+          if that gives other events, a message says "at or before line N".
         - `from_evidence(evidence)` yields the log of a simulated run in place of its notes, so that it can include the
           clients' operations in `evidence.history`. Only `Refines` calls it, and not under `exhaust`.
         - `run_of(event)` assigns an event to a run, if the log interleaves several, such as one per transaction.
@@ -78,7 +93,8 @@ class TraceMapping(Protocol):
         To find these, the mapping is called again after validation, on a sample of the events and with changed values.
         A log is vacuous if no event is a step, or if no event has any expected field. If `expected_fields` is always
         empty, a log is upheld only if one of its events would have been rejected at another position. An exception, an
-        unknown action, a wrong number of arguments and a `steps` that returns None are usage errors.
+        unknown action, a wrong number of arguments and a `steps` that returns None are usage errors. Notes name the
+        actions that were never taken and the fields that were never compared, and count the lines that were no step.
     """
 
     @property
@@ -91,7 +107,10 @@ class TraceMapping(Protocol):
         ...
 
     def expected_fields(self, event: Event, state: Any, /) -> Mapping[str, Any]:
-        """Return the values that the fields of `event` must have if it leads to `state`. Absent fields are not compared."""
+        """Return the values that the fields of `event` must have if it leads to `state`. Absent fields are not compared.
+
+        Return `{}` if the log records only steps.
+        """
         ...
 
 

@@ -30,7 +30,14 @@ HEADER_ADVICE: Final = (
 class Refines:
     """A checker that upholds a run if its trace is a behavior of the protocol.
 
-    A run that takes no step of the protocol is vacuous.
+    A run that takes no step of the protocol is vacuous. If no run took some action, a line below the verdict names it: a
+    note may be missing or misspelled, or the workload and faults may never lead there.
+
+    `upheld run --details` reports the states that the runs reached, except with `--results`. They are compared with the
+    first 5,000 states of the mapping's `protocol`, which has three nodes in most built-in mappings. States count as
+    equal if its method `outline(state)`, or else `canonical(state)`, returns the same value. An outline omits node names
+    and counters that only grow. Unlogged steps are placed as late as possible, so a state can be reported as unreached
+    only because the trace cannot show it.
 
     Attributes:
         mapping: The trace mapping from the nodes' notes to the protocol's steps.

@@ -69,6 +69,22 @@ class EtcdRaft(AliasedMapping):
         - The first three lines of a start or restart: how much was synced and compacted, and which committed
           configuration is loaded.
         - The first lines of a cluster: the founders, or the index, term and members of the initial snapshot.
+
+    Reading a trace:
+        Set `TraceLogger` in the `raft.Config` of each node. Fields other than `event`, and lines without it, are
+        ignored, and the lines need no timestamps. In a refutation, `has_unfinished_handler` and `is_due` mean that the
+        node's previous input required another event next, such as a reply.
+
+    Limits:
+        - The library does not log the contents of entries, timers, learners, or the messages for pre-vote, `ReadIndex`,
+          leadership transfer and forwarded proposals. A program may use all of these, but a stale read, a wrongly
+          counted pre-vote or a message to a removed learner is not found.
+        - Some traces give status 2 and name the cause: joint consensus, a trace that begins in a running cluster or
+          lacks a node, different initial snapshots, and a node that wins the same term twice, which
+          `AsyncStorageWrites` allows after a crash.
+        - Some uses break Raft's rules, and are refuted even if no harm came of them: different peers or orders of peers
+          in `Bootstrap`, a restart with erased or edited storage under the old ID, and overlapping membership changes
+          with `DisableConfChangeValidation`.
     """
 
     protocol = EtcdCluster()
