@@ -13,4 +13,41 @@ operation's node, or else its session.
 
 For convergence, operations without a key such as `sync`, `merge` or `pull` are ignored. For counters and for
 convergence, `2.0` is 2.
+
+`eventual.visibility` has these requirements. An update is *observed* if some read returned it, even if it timed out.
+
+- Set or broadcast: every final read reflects each update that was acknowledged before it or observed, and agrees with
+  the others. Any read contains every initial element that was not removed, no element that was not added, and (except
+  for a broadcast) none more often than it was added.
+- Register: the final reads return the same value, which is a written one if any write was acknowledged or observed. Any
+  read returns the initial value, or that of a write invoked before the read completed.
+- Map, with or without siblings: the final reads of a key return the same values, none that was deleted, and at least
+  one unless a delete may have come last. Any read returns only values that were put by then, and none more often.
+- Counter: the final reads return the same sum, which counts each acknowledged or observed addition once. Any read
+  returns the sum of some of the additions invoked before it completed.
+- List or text: the final reads return the same elements in the same order, and lack as many as the deletes allow. No
+  read returns an element more often than it was inserted by then.
+
+The final reads need not agree on a write that was still running when the first of them began. If no update was
+acknowledged or observed, the verdict is undecided.
+
+`eventual.strong` also requires that replicas with the same updates have the same state at all times. A history can
+uphold that only for a set without removes, so `--consistency eventual` includes it only there, or if it is refuted.
+
+These coverage entries make the verdict undecided unless they are accepted:
+
+- `unread-nodes` and `unread-keys`: a node or a written key has no successful final read. The default check of a set
+  only counts them, except for the keys of a run that upheld drove.
+- `unread-writes`, in a run that upheld drove: writes were acknowledged after the last final read began.
+- The name of a fault: an incomplete final read began during a partition or pause.
+
+Other entries only count what was not checked: `duplicates` in a broadcast or in Jepsen's `set` test, `null-reads` with
+`--nil-read unknown`, `reads` and `earlier-reads` with `--initial unknown`, `unread-sessions` that made no final read,
+`unsettled-writes` that were still running, the `order`, `deleted-elements` and `siblings` of lists and maps, and the
+`bounded-reads` of a counter, which had too many possible sums and were compared only with the smallest and largest.
+
+If no read of a set without removes is marked as final, the default check takes the last read of each node, or else
+process, that began after all adds. An element is lost if all of them lack it, or if a node that had returned it does.
+If there are also reads between the adds, an element that no read ever returned is undecided until a final read lacks
+it.
 """

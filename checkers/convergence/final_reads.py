@@ -2,8 +2,8 @@
 
 A read is final if
 
-- its invocation or completion is marked, as in `:final? true`, `"final": true` or `"phase": "final"`;
-- its action is marked, as in `final-read`;
+- its invocation or completion is marked, as in `:final? true`, `"final": true`, `"phase": "final"` or a column `final`;
+- its action is marked, as in `final-read`, `final_read` or `readFinal`;
 - it was invoked after the event `final` of the process "phases", which upheld records in the runs that it drives; or
 - it began a given settling time after the last heal and the last write.
 

@@ -1,6 +1,18 @@
 """What each causal model and session guarantee requires of an execution, and the readings of each data type.
 
-The reading determines the result of a read:
+The executions are the *abstract executions* of Burckhardt, "Principles of Eventual Consistency" (2014). The `.weak` form
+of a session guarantee constrains only the order of the updates. A failed update is never visible. A pending one may be
+visible to any read, and does not precede the later operations of its session.
+
+| Data type | Operations | Readings |
+|---|---|---|
+| register | `write` or `put`, and `read` or `get` | last-writer-wins |
+| map | also `delete`, or a read without a key that returns an object | last-writer-wins, observed-remove |
+| siblings | reads return arrays of written values, with `[]` or null for none | multi-value, lossy-multi-value |
+| set | `add`, `remove`, `contains`, and `read` of an array | observed-remove, remove-wins |
+| counter | increments and decrements, which may return the sum, and reads | sum |
+
+If a model holds under another reading than the first, a note names both. The reading determines the result of a read:
 
 - last-writer-wins: The value of the last visible update, in one order of all updates. A delete writes "absent".
 - observed-remove: A delete removes the puts that the model orders before it, and may remove concurrent ones, for all
