@@ -126,6 +126,15 @@ def dependency_graph(history: History) -> nx.MultiDiGraph[int]:
     A node is the index of an invocation, and has a `label`. An edge has a `kind`, a `data_key` and `is_observed`, which is
     false if the edge rests on a version order that no read shows. That order is the one found for a strongest upheld level.
 
+    The cycle of a refutation is a networkx graph too:
+
+        verdict = Consistent("isolation.serializable").check(history)
+        if isinstance(verdict, Refuted):
+            print(verdict.anomaly.kind, verdict.anomaly.graph.edges(data="reason"))
+
+    `to_dot` formats either graph, and `upheld.checkers.assess.assess(history).models.frontier()` returns the weakest
+    refuted and the strongest upheld levels.
+
     Raises:
         UsageError: The history does not consist of transactions.
     """

@@ -66,6 +66,8 @@ RULES: Final = {
     "Logs for trace validation": "checkers.traces.logs",
     "Built-in trace mappings": "specs.maps",
     "Coverage-guided runs": "harness.campaigns.guided_search",
+    "SQL databases": "sql",
+    "Monitors": "checkers.linearizability.monitors",
     "Recorded steps": "harness.steps",
     "Plans of the Raft suite": "claims.conformance.raft_plans",
     "Claims of the Raft suite": "claims.conformance.raft_claims",

@@ -17,4 +17,14 @@ The sources of the definitions differ on these questions:
   store may order its writes by timestamp, so registers never show G0.
 - Which reads hold a cursor? Every read of a key that the transaction also writes.
 - Do `snapshot` and `serializable` respect sessions? No, so they do not imply `read-atomic` or `causal`, which do.
+
+The cycle of a refutation is a shortest one among the transactions of the counterexample. If it rests on an order of
+writes that no read shows, the explanation says why the opposite order is impossible. `anomaly.history` has the
+counterexample without the values that it read from other transactions, so it is refuted by itself.
+
+The stronger levels are NP-complete on registers. If a value that was read was written several times, the search also
+chooses its source; with the Rust core, this finds orders for thousands of transactions. The Python implementation
+builds Adya's dependency graph in networkx, and saturates and branches on pairs of writes, at a cost that is quadratic
+in the writes to one key. The two backends may show different counterexamples, but each gives the same output on every
+machine.
 """

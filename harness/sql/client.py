@@ -59,6 +59,9 @@ class SqlClient:
     It keeps one connection for each client and server, and reconnects after losing one. It never retries a
     transaction. A method that is given a server uses its host and port in place of those in the URL.
 
+    `ready` creates the table on the first server, and waits for it on the others. With `exercise`, call `create_table`
+    first, and `close` and `drop_table` afterwards.
+
     Args:
         url: The database, as for `upheld sql`.
         model: `list-append` or `rw-register`.
