@@ -14,6 +14,10 @@ All strategies that work on a subhistory share its step budget (`Progress`). Eve
 counterexample is checked again by brute force (`certificates`), from the initial state and from that of its anchor.
 After order repair or beam search, the reads and writes are replayed, and a search along that order checks any further
 rules of the model.
+
+The refutation of a monitor or of order repair is confirmed by a search of the operations in its proof, and that of
+`bounds` by adding up the updates again. A replay takes linear time. The brute-force check stops after a few thousand
+steps.
 """
 
 from __future__ import annotations

@@ -17,4 +17,7 @@ and the problem is then NP-hard (Bouajjani, Enea, Guerraoui and Hamza, "On Verif
     shrinking, explain, decision
                      produce the counterexample and the verdict
     stage            says when `ConsistencyCheck` searches
+
+The search starts with the least relations that the guarantees force. It takes the first read that they do not explain,
+and adds one fact that may help. `tox -e causal` compares it with brute force on small histories.
 """

@@ -9,4 +9,6 @@ step.
 - `observers` and `lockstep` do the same for checkers.
 - `search` explores the product of these states.
 - `replay` runs a single `schedule` without any caching.
+
+Nodes are never copied: a state is restored by replaying the inputs that led to it.
 """

@@ -40,6 +40,13 @@ class GenerationOptions(msgspec.Struct, frozen=True, kw_only=True):
         seed: The random seed.
         consistency: The isolation level of a `list-append` or `rw-register` history, apart from its planted anomaly.
             The default is strict serializability.
+
+    Transactions:
+        The simulated store hides recent commits wherever the isolation level allows it. A transaction has one to four
+        steps, and half of those that time out commit. By default 6 keys are in use at a time. Each is replaced after 16
+        writes, so that lists stay short, time is linear and memory is constant. An anomaly is up to five transactions
+        on keys of their own, and a check reports it under the same name. With `consistency` too, a check may report one
+        of the store's own anomalies instead.
     """
 
     model: str

@@ -1,5 +1,15 @@
 """Monitors: specialized linearizability algorithms for objects whose results reveal the order of operations.
 
+Preconditions:
+
+- `register`, `cas-register` or a key of `kv`: written values are unique, or real-time order mostly identifies the write
+  that was read. Appends are not mixed with `cas`.
+- `queue`, `stack`, `bag` or `priority-queue`: no element is added twice, and pending removals leave little ambiguity.
+- An append-only list or a grow-only set: most elements are added once.
+- `log`: it starts empty, and no entry is null. Pending appends are matched with the offsets that no append returned.
+- `counter` or fetch-and-increment: every increment is 1.
+- `mutex` or `semaphore`: an acquire succeeds or blocks.
+
 Each monitor is a module here, and is the reference for its Rust version in `native/src/monitors/`. Both return the same
 order or the same *core* (a set of operations that suffices to refute the history), and leave the same histories
 undecided. A monitor module defines:

@@ -10,6 +10,10 @@ Precondition: the model describes its operations as facts. The module `facts` de
 
 Cost: exponential in the worst case, and bounded by a step limit. The search branches over all concurrent operations,
 whereas order repair only considers those that conflict.
+
+It applies to registers, `kv`, `lossy-map`, `multi-register`, `lru-cache` and `set`, where reads of a whole set are fast
+for up to 64 distinct elements. It applies to `deque`, `bounded-queue`, `blocking-queue`, `relaxed-queue`, `bag`,
+`queue` and `stack` if the object starts empty and no element is added twice.
 """
 
 from .strategy import confirm_proof, repair_objects, repair_orders
