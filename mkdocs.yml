@@ -54,17 +54,11 @@ nav:
       - Nodes: node.md
       - Suites:
           - conformance.md
-          - suites/raft.md
-          - suites/paxos.md
+          - suites/consensus.md
           - suites/stores.md
-          - suites/available-store.md
-          - suites/sharded-store.md
-          - suites/partitioning.md
-          - suites/transactions.md
-          - suites/causal-broadcast.md
+          - suites/sharding.md
           - suites/crdts.md
       - Other languages: languages.md
-      - Real libraries: libraries.md
       - Services: services.md
       - Threads: stress.md
       - Maelstrom: maelstrom.md

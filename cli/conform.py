@@ -43,7 +43,9 @@ def conform(
     tier: Annotated[
         str | None, Option(help="Test only the black-box or the white-box tier. A missing note is then undecided.")
     ] = None,
-    claim: Annotated[list[str] | None, Option(help="Test only this claim. Repeatable.")] = None,
+    claim: Annotated[
+        list[str] | None, Option(help="Test only this claim: an id, its last part or a pattern. Repeatable.")
+    ] = None,
     skip: Annotated[list[str] | None, Option(metavar="CLAIM", help="Leave out this claim. Repeatable.")] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
@@ -56,6 +58,15 @@ def conform(
     nodes record. A claim that lacks a note or a feature is not applicable, and does not affect the exit status.
 
     `upheld examples` writes a skeleton for each suite, and the hosts for programs in other languages.
+
+    The suite runs until every claim has a verdict, or until two runs hang or kill their process. It makes more runs
+    than --runs until every kind of fault has had an effect. It shrinks three failures, or those of the claims that you
+    name, and explains the simplest: an exception first, safety before liveness, and then the smallest run.
+
+    Exits with 0 if every applicable claim is upheld, 1 if one is refuted and 3 if one is undecided. If --claim or
+    --tier leaves out no_exceptions, an exception makes the other claims undecided, unless you pass --skip
+    no_exceptions. Notes are looked for in up to 20 runs beforehand; if one of those is killed, their claims are
+    undecided.
     """
     from msgspec.structs import asdict
 

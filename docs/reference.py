@@ -74,6 +74,12 @@ RULES: Final = {
     "Runs of the CRDT suites": "claims.conformance.crdts.workload",
     "Timing of the store suites": "claims.conformance.stores.timing",
     "Runs of the store suites": "claims.conformance.stores.workloads",
+    "The suite quorum-store": "claims.conformance.quorum",
+    "The suite available-store": "claims.conformance.available",
+    "The suite partitioning": "claims.conformance.partitioning",
+    "The suite sharded-store": "claims.conformance.sharding",
+    "The suite transactions": "claims.conformance.transactions",
+    "The suite causal-broadcast": "claims.conformance.broadcast",
 }
 """For each section of the page of detailed rules, the module whose docstring it shows."""
 

@@ -2,6 +2,17 @@
 
 The paper assumes reliable channels and no crashes, so the default fault budget only delays messages and nodes. Features
 add loss and crashes.
+
+With `permanent_crashes=True` in your own `budget`, the others must still deliver what a crashed minority acknowledged
+or delivered. The client repeats a request after `retry_ns` (default: 200 ms), and gives up after `client_timeout_ns` (2
+s). The final reads follow `recovery_ns` (2 s) after the faults. If one lacks a message, the run is repeated with a wait
+that is longer by 10 s plus 50 times `retransmit_ns`. Only a message that is still missing then refutes.
+
+For `causal_reads`, a message causes another if the sender of the second had acknowledged the first, or returned it in a
+read, before the second was requested. Concurrent messages may be delivered in any order. The notes also show the causes
+that no client saw. Their claims check each run up to its first crash. A noted clock may count other events than
+broadcasts, and may include the message itself. In a dict, a missing node counts as 0. `delivered` is optional for a
+node's own messages.
 """
 
 from __future__ import annotations
@@ -164,7 +175,7 @@ SUITES: Final = (
     Suite(
         name="causal-broadcast",
         summary="causal broadcast, such as a chat with vector clocks",
-        page="causal-broadcast",
+        page="crdts",
         reference=f"{__name__}:REFERENCE",
         build=build,
         notes=BroadcastNotes,

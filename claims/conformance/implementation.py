@@ -16,16 +16,22 @@ __all__ = ["Implementation"]
 class Implementation:
     """An implementation to run a conformance suite against. Only `nodes` is required.
 
+    A few short runs before the campaign look for mistakes that would make the verdict meaningless, such as a message
+    that holds a mutable list. Each is a usage error.
+
     Attributes:
         nodes: Creates a node from its context. This is usually the node class. A store suite also takes a `Service`.
         client: Creates a client from its context. Default: the suite's client, which speaks the suite's protocol.
+            `examples/cell.py` has one, and the docstring of each built-in client lists the actions that yours gets.
         settings: Parameters that nodes read from `context.settings`. They override the suite's defaults, and the suite
             derives its liveness bounds from them.
-        ranges: For each randomized setting, a function that draws a value for a run from an RNG.
+        ranges: For each randomized setting, a function that draws a value for a run from an RNG, as in
+            `{"batch_max": lambda rng: rng.choice((1, 2, 64))}`.
         features: The optional features that the implementation has. The page of each suite lists them.
         budget: The faults that the implementation tolerates. Default: the suite's.
         sizes: The cluster sizes to test. Default: the suite's.
         ordered_links: Whether every link delivers messages in order and at most once, for code written for TCP.
+            Partitions, crashes and the fault `loss` still lose messages, and clients still retry.
         operator: Creates the client that requests membership changes, as in `Variant`.
         services: Auxiliary services by address, as in `Variant`.
         mutants: Subclasses with planted bugs, which `--mutant` selects.

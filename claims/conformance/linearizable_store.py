@@ -81,7 +81,6 @@ SUITES: Final = (
         name="linearizable-store",
         summary="a linearizable key-value store under partitions and crashes",
         page="stores",
-        skeleton="linearizable-store",
         reference="upheld.claims.cap.linearizable_store:REFERENCE",
         build=build,
         notes=StoreNotes,

@@ -58,7 +58,7 @@ def program_origin(suite: Suite, command: str | Sequence[str], folder: Path = Pa
 def skeleton_hint(suite: Suite) -> str:
     """Return where to find a file to start from."""
     return (
-        f"`upheld examples` writes a skeleton to examples/suites/{(suite.skeleton or suite.page).replace('-', '_')}.py"
+        f"`upheld examples` writes a skeleton to examples/suites/{(suite.skeleton or suite.name).replace('-', '_')}.py"
     )
 
 

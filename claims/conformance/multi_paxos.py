@@ -159,7 +159,8 @@ SUITES: Final = (
     Suite(
         name="multi-paxos",
         summary="a key-value store on Multi-Paxos",
-        page="paxos",
+        page="consensus",
+        skeleton="paxos",
         reference=f"{__name__}:REFERENCE",
         build=build,
         notes=MultiPaxosNotes,

@@ -109,7 +109,7 @@ SUITES: Final = (
     Suite(
         name="paxos",
         summary="single-decree Paxos, which chooses one value",
-        page="paxos",
+        page="consensus",
         reference=f"{__name__}:REFERENCE",
         build=build,
         notes=PaxosNotes,

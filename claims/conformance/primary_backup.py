@@ -171,7 +171,6 @@ SUITES: Final = (
         name="primary-backup",
         summary="a key-value store with one primary that replicates to backups",
         page="stores",
-        skeleton="primary-backup",
         reference="upheld.claims.replication.primary_backup:REFERENCE",
         build=build,
         notes=PrimaryBackupNotes,

@@ -1,4 +1,12 @@
-"""The suite for a leaderless store that writes to W and reads from R of N replicas."""
+"""The suite for a leaderless store that writes to W and reads from R of N replicas.
+
+Without `write-back`, overlapping quorums guarantee only that no read returns an overwritten value. Concurrent writes
+may take effect in either order, and a write that was not acknowledged may become visible at any later time, or never. A
+read may return the value of a write that is in progress or has timed out, and a later read the older value. A counter
+that each coordinator keeps by itself does not give a later write a higher version.
+
+`reads_converge` and `replicas_converge` apply after the recovery time and one read through each node.
+"""
 
 from __future__ import annotations
 
@@ -217,7 +225,6 @@ SUITES: Final = (
         name="quorum-store",
         summary="a leaderless key-value store with read and write quorums",
         page="stores",
-        skeleton="quorum-store",
         reference="upheld.claims.replication.quorum:REFERENCE",
         build=build,
         notes=QuorumNotes,

@@ -134,7 +134,7 @@ SUITES: Final = (
     Suite(
         name="raft",
         summary="a key-value store on Raft",
-        page="raft",
+        page="consensus",
         reference=f"{__package__}.raft_reference:REFERENCE",
         build=build,
         notes=RaftNotes,

@@ -24,8 +24,16 @@ Without faults, a typical message takes at most a twentieth of `election_min_ns`
 100 with `membership`.
 
 The deadline for progress is 20 election timeouts after the faults end, plus two heartbeats for each earlier request, plus
-the delays of the run's network and disks. With `exactly-once` and the suite's client, no request may go unanswered past
-it. During a partial partition, each node gets a write after 22 election timeouts, and one must succeed within 10 more.
+the delays of the run's network and disks. It allows for a leader that repairs a log by one entry per heartbeat. With
+`exactly-once` and the suite's client, no request may go unanswered past it, also in `multi-paxos`. During a partial
+partition, each node gets a write after 22 election timeouts, and one must succeed within 10 more.
+
+By default, `retry_ns` is `election_max_ns`, and `client_timeout_ns` is twice that plus three slow round trips.
+`recovery_ns` is six times `election_max_ns`, and a run that needs longer is extended. In the runs with a partial
+partition, settings `pre_vote` and `check_quorum` in `ranges` are true.
+
+Before the campaign, upheld measures how long a node without a leader waits before it sends to its peers. If that is
+clearly longer than `election_max_ns`, or if timers expire within microseconds, it stops with a usage error.
 """
 
 from __future__ import annotations

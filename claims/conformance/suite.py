@@ -60,7 +60,7 @@ class Suite:
         name: The name on the command line.
         summary: What the suite tests, as a noun phrase.
         page: The name of its page in `docs/suites`, without an extension.
-        skeleton: The name of its skeleton in `examples/suites`, if that differs from `page`.
+        skeleton: The name of its skeleton in `examples/suites`, if that differs from `name`.
         reference: The built-in implementation, as `module:Name`.
         build: Takes the name of the system and the implementation. Returns the system, whose only variant is
             `reference`, and its claims. Claims that are easier to understand come first.

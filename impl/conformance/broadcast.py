@@ -30,6 +30,9 @@ class BroadcastClient:
 
     It repeats a read after `retry_ns` without a reply. An unanswered broadcast is sent again only if `retries_writes`
     is set, because a node that does not detect duplicates would broadcast it twice.
+
+    Your own client gets the actions `broadcast`, whose argument is the text, and `read`, whose result is the tuple of
+    texts. It must talk only to `invocation.node`. It may subclass this one, and override `request` and `on_message`.
     """
 
     def __init__(self, context: Context, *, retries_writes: bool = False) -> None:

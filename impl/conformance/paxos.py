@@ -33,6 +33,9 @@ class ProposerClient:
 
     The waits are random and grow from `retry_ns` on, so that nodes that start a ballot for each request make progress.
     Each attempt goes to the node that the invocation names, or else to the next node.
+
+    `retry_ns` defaults to `ballot_timeout_ns`, and to at least 300 ms. Your own client gets the actions `propose`,
+    whose argument is the value, and `learn`. It must keep trying, and never complete a proposal with None.
     """
 
     def __init__(self, context: Context) -> None:
@@ -86,6 +89,10 @@ class PaxosNotes:
     """Records the notes of single-decree Paxos, as in `PaxosNotes(out).promised(ballot)`.
 
     A ballot is a number, or a tuple that starts with a number, such as `(round, node)`. The slot of the notes is None.
+
+    A dataclass or struct counts as the tuple of its fields, and ballots are compared as Python compares these. A note
+    may be repeated. A crash can come between a note and its sync or reply, so the claims ignore a note directly before
+    a crash, and those about quorums count a crashed or paused node as a possible voter.
     """
 
     def __init__(self, out: Outbox) -> None:
@@ -117,7 +124,8 @@ class PaxosNotes:
 class MultiPaxosNotes:
     """Records the notes of Multi-Paxos, as in `MultiPaxosNotes(out).decided(slot, command)`.
 
-    Slots are integers, and ballots are as in `PaxosNotes`. A command is any JSON value, message or dataclass.
+    Slots are integers, and ballots are as in `PaxosNotes`. A command is any JSON value, message or dataclass. It must
+    be the same in all notes about it, so it cannot contain the ballot.
     """
 
     def __init__(self, out: Outbox) -> None:

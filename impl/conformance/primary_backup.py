@@ -57,6 +57,10 @@ class PrimaryBackupNotes:
 
     The primary numbers its writes in the order of their execution. The sequence numbers start at 1, and continue across
     restarts and failovers.
+
+    A store without failover needs no epochs, unless a restarted primary makes its backups roll back. That must begin a
+    new epoch. With `leads`, faults target the current primary, and otherwise the first node. With `failover`,
+    `positions_advance` and `persisted_survives` also need `leads`.
     """
 
     def __init__(self, out: Outbox) -> None:

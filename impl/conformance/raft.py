@@ -85,6 +85,9 @@ class RaftNotes:
 
         Nodes that record this note must note the same command in `appended` and `applied`, and leave out of `restored`
         the entries that conflict with their snapshot.
+
+        They must also pass `client` and `msg_id` to `applied`, except for duplicates. `--tier white-box` can pass
+        without this note, and without `committed` on followers.
         """
         self._out.note("acknowledged", _checked(index), term, client, msg_id)
 

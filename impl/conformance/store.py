@@ -64,6 +64,10 @@ class KeyValueClient:
     It follows redirects, and sends a `Get` to the next node after `retry_ns` without a reply. An unanswered write is
     sent again only if `retries_writes` is set, because a node that does not detect duplicates would execute it twice.
     In that case an `Error` never makes a write fail definitely, because another copy of the request may still arrive.
+
+    Your own client gets the actions `get`, `put` (with the value), `delete` and `cas` (with `(expected, value)`), and
+    must complete with the results of those requests. In the suites for replicated stores, it must contact
+    `invocation.node` first if that is set.
     """
 
     def __init__(self, context: Context, *, retries_writes: bool = False) -> None:

@@ -24,6 +24,9 @@ class StoreNotes:
 
         The version is the write's final place in the order of the key's writes, such as the index of a committed log
         entry or a timestamp of ABD. Do not record a write that may be rolled back.
+
+        If a log entry has several writes, use `(index, offset)`. A node may skip versions, for example when it installs
+        a snapshot, and may repeat them after a restart.
         """
         self._out.note("versioned", key, version, value)
 

@@ -111,7 +111,7 @@ def test_an_invalid_description_is_refused(options: dict[str, Any], message: str
 
 
 def test_the_page_lists_every_claim() -> None:
-    page = (ROOT / "docs/suites/causal-broadcast.md").read_text()
+    page = (ROOT / "docs/suites/crdts.md").read_text()
     assert all(f"`{name}`" in page for name in claims_of(SUITE, REFERENCE))
 
 

@@ -173,7 +173,7 @@ def test_a_verdict_that_rests_on_notes_says_so(upheld, tmp_path) -> None:
     assert result.status == 1
     assert "Clients saw nothing wrong" in text
     assert "rests on the note `voted`" in text
-    assert "docs/suites/raft.md" in text
+    assert "docs/suites/consensus.md" in text
 
 
 def test_a_list_in_a_reply_is_refused_before_the_campaign(upheld, tmp_path) -> None:

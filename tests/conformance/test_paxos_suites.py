@@ -122,7 +122,7 @@ def test_invalid_settings_are_refused(suite: str, settings: dict[str, Any], mess
 
 
 def test_the_page_lists_every_claim() -> None:
-    page = (ROOT / "docs/suites/paxos.md").read_text()
+    page = (ROOT / "docs/suites/consensus.md").read_text()
     assert all(f"`{name}`" in page for name in claims_of("paxos", paxos.REFERENCE))
     assert all(f"{name}`" in page for name in claims_of("multi-paxos", multi_paxos.REFERENCE))
 

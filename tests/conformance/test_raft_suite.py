@@ -254,7 +254,7 @@ def test_the_skeleton_works_as_a_single_node() -> None:
 
 
 def test_the_page_lists_every_claim() -> None:
-    page = (ROOT / "docs/suites/raft.md").read_text()
+    page = (ROOT / "docs/suites/consensus.md").read_text()
     assert [
         claim.id for claim in build("raft-test", REFERENCE)[1] if f"`{claim.id.partition('.')[2]}`" not in page
     ] == []

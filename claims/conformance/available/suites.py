@@ -66,7 +66,7 @@ SUITES: Final = (
     Suite(
         name="available-store",
         summary="a key-value store that stays available during a partition, with session guarantees",
-        page="available-store",
+        page="stores",
         reference="upheld.claims.replication.profiles:REFERENCE",
         build=build,
         features=GUARANTEES,

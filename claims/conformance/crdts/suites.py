@@ -144,6 +144,7 @@ SUITES: Final = tuple(
         name=f"crdt-{kind.name}",
         summary=f"a CRDT library's {kind.noun}",
         page="crdts",
+        skeleton="crdts",
         reference=f"{REFERENCES}:{kind.base.__name__.removesuffix('Adapter')}",
         build=partial(build, kind),
         takes=f"a subclass of `upheld.conformance.{kind.base.__name__}`",

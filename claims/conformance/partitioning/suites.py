@@ -124,7 +124,7 @@ SUITES: Final = (
     Suite(
         name="partitioning",
         summary="a partitioning function, such as a consistent hash ring",
-        page="partitioning",
+        page="sharding",
         reference=f"{__name__}:REFERENCE",
         build=build,
         takes=TAKES,

@@ -100,7 +100,7 @@ SUITES: Final = (
     Suite(
         name="sharded-store",
         summary="a key-value store whose shards move between nodes",
-        page="sharded-store",
+        page="sharding",
         reference="upheld.claims.sharding.directory:REFERENCE",
         build=build,
         notes=ShardNotes,

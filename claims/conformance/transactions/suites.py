@@ -80,7 +80,7 @@ SUITES: Final = (
     Suite(
         name="transactions",
         summary="atomic commit and transactions across shards, at a declared isolation level",
-        page="transactions",
+        page="sharding",
         reference="upheld.claims.sharding.transactions:REFERENCE",
         build=build,
         notes=CommitNotes,

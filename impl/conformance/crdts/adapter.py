@@ -35,8 +35,23 @@ class CrdtAdapter:
     - operation-based: `apply`, and each edit returns its update;
     - delta-based: `version`, `export` and `apply`.
 
+    Methods may mutate the library's object or assign a new one, and it need not be picklable or comparable. Methods
+    that several kinds share can go in a subclass of this class. With `export`, an edit that returns nothing has the
+    update `export(version before the edit)`. Without `version`, `since` is always None. A library may hold an update
+    back until it has all that the update's origin had, and need not export or save it meanwhile. upheld saves after
+    every edit and delivery, so a restart loses no edit that another replica has seen.
+
+    Python's `time`, `random`, `uuid.uuid4` and `os.urandom` are simulated. upheld tries the adapter first, and reports
+    values that differ between repeated runs. The bytes of updates and saved data may differ.
+
+    An exception or panic in the library refutes `no_exceptions`, and so does a program that reports an error or exits.
+    Runs discard a panic's own output, but `upheld replay` shows it. A mistake in the adapter gives exit status 2: a
+    missing method, an invalid attribute, a value of the wrong type, an exception in `create`, or an `AttributeError`,
+    `NameError` or `TypeError` in its own lines. A run in which native code aborts or hangs has no verdict. If the
+    progress stalls, pass `--run-timeout 5s`, and `--claim` with a claim that is already refuted.
+
     Attributes:
-        replica: The id of this replica, which is set before `create` is called.
+        replica: The id of this replica. It counts from 1, and is set before `create` is called.
         delivery: The order in which the library needs its updates: `any`, `fifo` for each origin, or `causal`.
         duplicates: Whether a replica may receive an update again, or one of its own. False means exactly once.
         transports: What replicas exchange in a run: `updates`, `deltas`, `states`, or all of them (`mixed`). Default:
@@ -221,6 +236,37 @@ class ListAdapter(SequenceAdapter):
 
 class TextAdapter(SequenceAdapter):
     """An adapter for the suite `crdt-text`.
+
+    This one tests the delta-based library loro:
+
+        class LoroText(TextAdapter):
+            def create(self, replica):
+                self.doc = loro.LoroDoc()
+                self.doc.peer_id = replica
+
+            def insert(self, index, text):
+                self.doc.get_text("it").insert(index, text)
+
+            def delete(self, index, count):
+                self.doc.get_text("it").delete(index, count)
+
+            def value(self):
+                return self.doc.get_text("it").to_string()
+
+            def version(self):
+                self.doc.commit()
+                return self.doc.oplog_vv
+
+            def export(self, since):
+                return self.doc.export(loro.ExportMode.Snapshot() if since is None else loro.ExportMode.Updates(since))
+
+            def apply(self, update):
+                self.doc.import_(update)
+
+            def save(self):
+                return self.export(None)
+
+            load = apply
 
     Attributes:
         index_unit: What `index` and `count` count. They never split a character.
