@@ -37,7 +37,11 @@ def conform(
     *,
     command: Annotated[
         str | None,
-        Option("--bin", metavar="COMMAND", help="Program in any language: a file, a quoted command or a Go package."),
+        Option(
+            "--bin",
+            metavar="COMMAND",
+            help="Program in any language: a file, a quoted command or a Go package. Dask workers need it at the same path.",
+        ),
     ] = None,
     reference: Annotated[bool, Option("--reference", help="Test upheld's own implementation instead.")] = False,
     tier: Annotated[

@@ -120,6 +120,11 @@ def live(
     Each server runs in its own directory, and stops when this command ends. With --hosts the servers run on other
     machines, and with --attach they are already running. The logs, plan and history are saved in the store. A
     duration without a unit is in seconds.
+
+    With --runs, the result is the most severe verdict. The servers' directories stay in the store, so delete old runs
+    if they are large. A run that is stopped early can be refuted, and is otherwise undecided; its check may take 5
+    seconds or a tenth of the time so far, whichever is longer. To run for a fixed time and be upheld, set --seconds and
+    --runs.
     """
     from ..harness.platform_support import Feature, require_platform
 

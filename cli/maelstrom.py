@@ -233,6 +233,10 @@ def maelstrom(
 
     The program runs in virtual time if possible. In that case a failure is shrunk, and the printed command replays it
     exactly.
+
+    The seed determines the operations, faults and delays, and in virtual time the program's random numbers. Relative
+    paths in --bin are made absolute if they contain a dot or a slash, and so are Java's class paths. The --log- options
+    print to standard error after the test, for the run that the verdict describes.
     """
     from ..harness.platform_support import Feature, require_platform
 

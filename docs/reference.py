@@ -80,6 +80,16 @@ RULES: Final = {
     "The suite sharded-store": "claims.conformance.sharding",
     "The suite transactions": "claims.conformance.transactions",
     "The suite causal-broadcast": "claims.conformance.broadcast",
+    "Programs in a suite": "harness.programs.bridge",
+    "Maelstrom's rules and differences": "harness.maelstrom",
+    "Maelstrom searches": "harness.maelstrom.search",
+    "Results of a Maelstrom run": "harness.maelstrom.figures",
+    "Processes and time modes": "harness.programs",
+    "Go packages": "harness.programs.go",
+    "Faults on real servers": "harness.servers.faults",
+    "Servers on other hosts": "harness.servers.remote",
+    "Determinism guards": "harness.guards",
+    "Repeated runs": "harness.campaigns.determinism",
 }
 """For each section of the page of detailed rules, the module whose docstring it shows."""
 

@@ -139,7 +139,11 @@ class Outbox(Protocol):
         ...
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        """Write a value to disk. A crash loses the write unless a later `sync` has finished."""
+        """Write a value to disk. A crash loses the write unless a later `sync` has finished.
+
+        The value is None, a boolean, a number, a string, a message, or a tuple or dictionary of JSON values. A list, a
+        set and `bytes` are rejected.
+        """
         ...
 
     def erase(self, key: Key, /) -> None:
@@ -154,7 +158,8 @@ class Outbox(Protocol):
         """Record an event in the trace, as in `note("wrote", key=key, value=value)`. The values are copied at once.
 
         The kind and the field names are yours to choose. `histories.trace.FACTS` lists the kinds that the built-in
-        checkers read, and their positional facts.
+        checkers read, and their positional facts. In `evidence.trace`, each note has `time`, `node`, `kind`, `facts`
+        (the positional values) and `fields`.
 
         In the copy, a list becomes a tuple and a dictionary becomes an immutable `Map` with string keys. Each matches
         an equal tuple, list, set or dictionary in a trace mapping's `expected_fields`. Names can collide in the events

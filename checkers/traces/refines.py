@@ -39,6 +39,19 @@ class Refines:
     and counters that only grow. Unlogged steps are placed as late as possible, so a state can be reported as unreached
     only because the trace cannot show it.
 
+    The checker works in `run`, `verify` and `exhaust`, as `spec trace` does for a saved trace. The mapping receives
+    each of these events as a dictionary with `time`, `node`, `kind` and `facts`, and must yield `[]` for one that is
+    no step:
+
+    - `header` comes first. Its `node` is empty, and `nodes` is the list of node names.
+    - `start` and `restart`: a node starts for the first time, or after a crash.
+    - `crash`: a node or client crashes. The field `why` has the reason.
+    - Your own kinds: a node or client calls `Outbox.note`. The event has the note's fields, by name.
+
+    The time is in nanoseconds, and has no meaning under `exhaust`. The mapping does not receive the simulator's records
+    of messages and timers. A step can take effect without its note, for example if a node is paused during a sync and
+    then crashes. Yield such steps from the mapping's `unlogged_steps`.
+
     Attributes:
         mapping: The trace mapping from the nodes' notes to the protocol's steps.
         accept: The names of the unchecked coverage entries that do not make a run undecided, as for `--accept`.

@@ -38,6 +38,9 @@ RETRY_DELAY_S: Final = 0.1
 class Answer:
     """A result, with the node that gave it. Return this from a client that does not always ask the server it is given.
 
+    Otherwise the history names the wrong node, and an answer that seems to come from a paused or isolated node makes
+    the verdict undecided.
+
     Attributes:
         result: The result of the operation.
         node: A `Server`, its name, or its address as `"host:port"` or `(host, port)`. None if it is not known.

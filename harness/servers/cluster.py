@@ -163,6 +163,26 @@ class ServerCluster:
         `initial`, a bank's balances are read from the servers. `TimeoutError` is never definite. After an `info`, the
         process number increases by 1,000,000. For eventual consistency, replicas must converge within `settle`.
 
+        If there are fewer clients than nodes, each call goes to a random node. The final reads go to one node after
+        another until one answers, so a cluster in which only the leader answers is healthy. If they change nothing, the
+        other nodes repeat them. A cluster can be exercised only once, because the model starts empty.
+
+        The verdict lists the outcomes of each action, the common errors, the faults that took effect, the number of
+        lost writes if reads return the written values, and the end of the log of a server that exited. If a weak
+        consistency model allows lost writes, or final reads that differ between nodes, it is upheld with a note. For
+        transactions, it names the strongest levels upheld and the weakest refuted, and the plan saves the level. In the
+        report, each lane names its node, and each fault is followed by what the servers logged until the next one.
+
+        Libraries such as redis-py wrap a refused connection in an exception that they also use for other errors. With
+        retries turned off, unwrap it in `ask`, so that it counts as definite:
+
+            try:
+                return client.get(call.key)
+            except redis.ConnectionError as error:
+                if isinstance(error.__context__, ConnectionRefusedError):
+                    raise error.__context__ from None
+                raise
+
         Args:
             ask: `ask(call, server)` performs one operation without retries and returns its result. With the signature
                 `ask(call)` it chooses the server itself. `call.process` changes after each indeterminate operation.

@@ -90,6 +90,11 @@ def cluster(
     Raises:
         UsageError: A server cannot be started, exits, or does not become ready, or this system is not Linux.
 
+    The command:
+        It is a list of arguments, or a string that is split like a shell command. An argument that names a file in the
+        current directory is made absolute. `{{port}}` is the literal text `{port}`; JSON and `${name}` need no escaping.
+        Daemons that it starts belong to the node. A container does not, so reach that through `hosts` and `via`.
+
     Your functions:
         The client, `ready`, `leader`, `setup` and fault functions may all be async, and share one event loop. If
         `setup` needs ready servers, call `servers.wait()` in it first. With `leader`, a fault can name the node
@@ -102,6 +107,10 @@ def cluster(
         server may exit. Other faults wait while the function runs, and upheld cannot end the fault if it is killed.
 
     Namespaces and hosts:
+        Inside the `with` block of a cluster with namespaces, the calling thread and what it starts reach the nodes and
+        nothing else. Threads that were started earlier, such as those of a connection pool, cannot reach them. If the
+        nodes have their own addresses, the placeholders name them directly, without a proxy.
+
         With namespaces, node N has the address 10.77.0.N, for up to 253 nodes, and a bridge in one more namespace joins
         them. The nodes share the machine's file system and host name. The kernel removes the namespaces when this
         process ends. `via` must pass standard input on, and may also contain `{node}` and `{number}`. The default uses
