@@ -44,6 +44,15 @@ def stress(
     ignore_result: Annotated[
         list[str] | None, Option(metavar="A,B", help="Methods whose results may differ, or all.")
     ] = None,
+    invariant: Annotated[
+        str | None, Option(metavar="FUNCTION", help="Check of the object between calls: file.py:check.")
+    ] = None,
+    precondition: Annotated[
+        list[str] | None, Option(metavar="TEXT", help="Assertion that may fail: its text or its method.")
+    ] = None,
+    must_finish: Annotated[
+        list[str] | None, Option(metavar="A,B", help="Methods that must not stay blocked, or all.")
+    ] = None,
     allow: Annotated[list[str] | None, Option(metavar="A,B", help="Side effects: network, processes, files.")] = None,
     model: Annotated[
         str | None,
@@ -120,6 +129,9 @@ def stress(
                 exclude=exclude or (),
                 arguments=dict(map(_parse_argument, argument or ())),
                 ignore_results=ignore_result or (),
+                invariant=invariant,
+                preconditions=precondition or (),
+                must_finish=must_finish or (),
                 allow=allow or (),
                 cancel=not no_cancel,
                 cancel_safe=cancel_safe or (),

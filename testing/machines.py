@@ -18,6 +18,8 @@ from ..harness.threads.machines import is_machine
 from ..harness.threads.machines.programs import MachinePrograms
 from ..harness.threads.plan import StressPlan
 from ..harness.threads.preparation import prepare_machine
+from ..harness.threads.properties import property_fields
+from ..harness.threads.validation import validate_must_finish
 from ..histories.errors import UpheldError, UsageError
 from ..histories.text import as_names
 from ..platforms import shell
@@ -39,6 +41,8 @@ def concurrent_test_case(
     sequential: Collection[str] = (),
     exclude: Collection[str] = (),
     ignore_results: Collection[str] = (),
+    preconditions: Collection[str] = (),
+    must_finish: Collection[str] | bool = (),
     accept: Collection[str] = (),
     settings: hypothesis.settings | None = None,
     store: Path | str | None = None,
@@ -52,6 +56,8 @@ def concurrent_test_case(
         sequential: The rules that run only before and after the threads, such as those with a `@precondition`.
         exclude: The rules that never run.
         ignore_results: The rules whose return values are not compared, or `all`.
+        preconditions: The assertions that may fail if no rule raises them, as for `upheld.stress`.
+        must_finish: The rules that must not stay blocked, or `all`.
         accept: The rules that may remain unchecked, or `all`.
         settings: The Hypothesis settings. Default: those of `machine.TestCase`.
         store: The folder in which to save a failure. Default: `$UPHELD_STORE`, or else `runs`.
@@ -104,12 +110,14 @@ def concurrent_test_case(
                 all_clocks=True,
                 ignore_results=ignored,
                 allow=("all",),
+                **property_fields(None, preconditions, must_finish),
             )
             try:
                 with prepare_machine(plan, machine) as testbed:
                     programs = MachinePrograms(
                         testbed.caller, exclude=as_names(exclude), sequential=as_names(sequential)
                     )
+                    validate_must_finish(plan, programs.calls)
                     search = Search(
                         testbed, programs, Coverage(testbed, programs, as_names(accept)), threads, operations
                     )

@@ -87,7 +87,7 @@ def check_program(
             the working directory.
         paths: The project's folders from which modules are imported.
         runs: The maximum number of other schedules.
-        **fields: Other fields of a `stress.json`, such as `tasks` or `ignore_results`.
+        **fields: Other fields of a `stress.json`, such as `tasks`, `must_finish` or the location of an `invariant`.
 
     Raises:
         AssertionError: The verdict is refuted or undecided.

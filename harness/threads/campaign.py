@@ -26,14 +26,17 @@ from .clock_starts import repeat_at_real_time
 from .control.patching import REPLACEMENTS_BY_ID
 from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
+from .execution import Invariant
 from .failures import minimize_and_confirm
 from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
+from .properties import property_fields
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
-from .testbed import CheckedRun
+from .testbed import CheckedRun, Testbed
+from .validation import validate_must_finish
 from .world import StressResult, report_failure
 
 UNDECIDED_MAX: Final = 3
@@ -63,6 +66,9 @@ def stress(
     exclude: Collection[str] = (),
     arguments: Mapping[str, Any] | None = None,
     ignore_results: Collection[str] = (),
+    invariant: Invariant | str | None = None,
+    preconditions: Collection[str] = (),
+    must_finish: Collection[str] | bool = (),
     allow: Collection[str] = (),
     cancel: bool = True,
     cancel_safe: Collection[str] = (),
@@ -93,6 +99,12 @@ def stress(
         exclude: Without a model, the methods to leave out.
         arguments: Without a model, a Hypothesis strategy or a list of values for `parameter` or `method.parameter`.
         ignore_results: Without a model, the methods whose return values are not compared, or `all`.
+        invariant: A function of the object, or its location. It fails if it raises or returns a false value other than
+            None. It is called on the new object, after each call before the threads start, after the threads, and at
+            the end, but not while a call is blocked. It must not change the object, and may be async with tasks.
+        preconditions: The assertions that may fail: each is the name of a method or function that they are raised
+            in, or a phrase from the `assert` line or its message. Their failures count as ordinary exceptions.
+        must_finish: The methods, or with a model the actions, whose calls must not stay blocked; or `all` or True.
         allow: Without a model, the side effects that calls may have: `network`, `processes`, `files` or `all`.
         cancel: Whether some tasks are cancelled in the middle of a call.
         cancel_safe: Without a model, the methods whose cancelled calls must have no effect, or `none`. Default: blocking
@@ -183,7 +195,13 @@ def stress(
         control = stack.enter_context(controlling(control, limit_s))
         with control.stoppable():
             target = load(factory)
-            template = partial(StressPlan, factory=source_of(factory), scheduler=2, all_clocks=True)
+            template = partial(
+                StressPlan,
+                factory=source_of(factory),
+                **property_fields(invariant, preconditions, must_finish),
+                scheduler=2,
+                all_clocks=True,
+            )
             prepare: Callable[..., AbstractContextManager[Prepared]]
             if model is None:
                 _reject(
@@ -205,6 +223,7 @@ def stress(
                     exclude=as_names(exclude),
                     arguments=arguments,
                     seed=seed,
+                    invariant=invariant,
                 )
                 prepared = stack.enter_context(prepare(plan, target, announce=announce))
             else:
@@ -224,10 +243,13 @@ def stress(
                     consistency=levels_of(resolved_model, consistency),
                     definite=tuple(filter(None, map(source_of, definite))),
                 )
-                prepare = partial(prepare_with_model, model=model, invoke=invoke, definite=definite)
+                prepare = partial(
+                    prepare_with_model, model=model, invoke=invoke, definite=definite, invariant=invariant
+                )
                 prepared = stack.enter_context(prepare(plan, target, model=resolved_model))
         if control.stopped_by:
             return undecided_result(control.reason)
+        validate_must_finish(plan, prepared.programs.calls)
         coverage = Coverage(prepared.testbed, prepared.programs, accept=as_names(accept))
         new_sampler = partial(
             _make_sampler,
@@ -312,6 +334,12 @@ def _find_failures(
         coverage.add(checked, trial.strategy)
         if isinstance(checked.verdict, Refuted):
             yield checked
+    # An assertion may have failed only in an order that was tried for comparison.
+    for argument, operations in [*testbed.oracle.sequential_runs.asserting.values()]:
+        if type(testbed) is Testbed and not (coverage.failed or control.stopped_by):
+            coverage.add_verdict((checked := testbed.run_sequence(argument, operations)).verdict)
+            if isinstance(checked.verdict, Refuted):
+                yield checked
     has_passed = not (coverage.failed or coverage.undecided or control.stopped_by)
     if has_passed and coverage.calls_clock and (repeated := repeat_at_real_time(testbed, sampler, control)):
         coverage.add_verdict(repeated.verdict)

@@ -34,12 +34,13 @@ class Coverage:
     Attributes:
         programs: The source of the programs, or None in a replay.
         accept: The unchecked entries that the user accepts.
+        finished: The number of runs in which every call ended.
         strategies: The number of runs by scheduling strategy.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
         outcomes: For each action, the number of calls that returned (`ok`), raised (`fail`), or did neither (`info`).
         switches: The number of thread switches inside the object.
         overlaps: The number of calls that began while the previous one was in progress.
-        blocked: The number of calls that were still blocked at the end of their run.
+        blocked, computing: The number of calls that were still blocked, or perhaps computing, at the end of their run.
         threads: The most threads in one run.
         entered: The actions that reached a switch point.
         by_identity: The actions that returned objects without `__eq__`.
@@ -55,6 +56,7 @@ class Coverage:
     programs: ProgramSource | None = None
     accept: Collection[str] = ()
     runs: int = 0
+    finished: int = 0
     strategies: Counter[str] = field(default_factory=Counter)
     explored: Counter[int] = field(default_factory=Counter)
     outcomes: defaultdict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
@@ -62,6 +64,7 @@ class Coverage:
     overlaps: int = 0
     cancellations: int = 0
     blocked: int = 0
+    computing: int = 0
     threads: int = 0
     entered: set[str] = field(default_factory=set)
     by_identity: set[str] = field(default_factory=set)
@@ -95,6 +98,7 @@ class Coverage:
     def add(self, checked: CheckedRun, strategy: str = "replay") -> None:
         run = checked.run
         self.runs += 1
+        self.finished += not run.stuck
         self.strategies[strategy] += 1
         self.switches += sum(choice.place is not None for choice in run.log.choices)
         self.overlaps += sum(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
@@ -105,6 +109,11 @@ class Coverage:
         for call in run.calls:
             if call.operation.action != SLEEP:
                 self._add_call(call)
+        unfinished = sum(call.is_blocked for call in run.calls)
+        if run.is_computing:
+            self.computing += unfinished
+        else:
+            self.blocked += unfinished
         self.note_errors(run)
         if self.unused:
             self.unused.add(run)
@@ -125,7 +134,6 @@ class Coverage:
         action, subject = call.operation.action, self._subject
         self.outcomes[action]["ok" if call.has_returned else "fail" if call.outcome else "info"] += 1
         self.cancellations += call.is_cancelled
-        self.blocked += call.is_blocked
         if call.is_entered:
             self.entered.add(action)
         if call.outcome is not None and call.outcome.objects:
@@ -186,14 +194,27 @@ class Coverage:
             for bound, count in self._explored()
         ]
         yield _entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
+        if self.testbed.template.invariant:
+            text = f"the invariant held to the end of {counted(self.finished, 'run')}"
+            treatment: Treatment = "checked" if self.finished else "unchecked"
+            yield _entry(
+                "run",
+                "invariant",
+                treatment,
+                text + " (it is not checked while a call is blocked)" * (self.finished < self.runs),
+            )
+        if required := self.testbed.template.must_finish:
+            yield _entry("run", "must-finish", "checked", f"calls that must finish: {', '.join(required)}")
         totals = sum(self.outcomes.values(), Counter[str]())
         endings = {
             "raised an exception (fail)": totals["fail"],
-            "ended by cancellation (info)": totals["info"] - self.blocked,
+            "ended by cancellation (info)": totals["info"] - self.blocked - self.computing,
             "stayed blocked (info)": self.blocked,
+            "had not ended at the step limit (info)": self.computing,
         }
         if text := ", ".join(f"{counted(count, 'call')} {ending}" for ending, count in endings.items() if count):
             yield _entry("run", "outcomes", "checked", text)
+        yield from self.testbed.excused.entries()
         yield _entry(
             "run", "uncontrolled", "interpreted", "each call into C or the standard library counts as one step"
         )
@@ -234,7 +255,7 @@ class Coverage:
             if action not in self.outcomes and action not in succeeded:
                 yield _entry("action", action, "unchecked", "was never called", "make more runs")
             elif action not in succeeded:
-                reason, counts = "always blocked", self.outcomes[action]
+                reason, counts = "never ended" if self.computing else "always blocked", self.outcomes[action]
                 if counts["fail"]:
                     reason = f"always raised{' or blocked' * bool(counts['info'])} ({self.errors[action]})"
                 yield _entry("action", action, "unchecked", reason, self._remedy_for(action))
@@ -284,7 +305,7 @@ class Coverage:
                 yield "no call was ever suspended, so the tasks ran one call at a time"
         elif subject and (in_c := sorted((self._succeeded & subject.in_c) - self.entered)):
             yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
-        if not self.has_result:
+        if not (self.has_result or self.testbed.template.invariant):
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
         if self.external_block:
             yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"

@@ -30,7 +30,17 @@ from .testbed import Testbed
 SEQUENTIAL_RUNS: Final = 100
 """The number of first runs that are never delegated."""
 
-COUNTS: Final = ("runs", "failed", "strategies", "switches", "overlaps", "cancellations", "blocked")
+COUNTS: Final = (
+    "runs",
+    "finished",
+    "failed",
+    "strategies",
+    "switches",
+    "overlaps",
+    "cancellations",
+    "blocked",
+    "computing",
+)
 """The attributes of `Coverage` that add up over runs, besides `outcomes`."""
 
 _UNTIL_EXIT: Final = ExitStack()
@@ -145,6 +155,9 @@ def _observations(coverage: Coverage) -> set[object]:
         coverage.entered,
         coverage.by_identity,
         coverage.errors,
+        testbed.excused.reasons,
+        oracle.sequential_runs.places,
+        oracle.sequential_runs.asserting,
         coverage.unused.found.items() if coverage.unused else (),
         testbed.runner.classes.fallbacks.items(),
         map(format_place, testbed.runner.baseline.endless),

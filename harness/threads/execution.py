@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import random
 from collections import deque
-from collections.abc import Callable, Coroutine, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Generator, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Any, Final
+from functools import partial
+from typing import Any, Final, TypeAlias
 
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.values import Value, freeze
@@ -28,6 +29,8 @@ from .plan import ClockStart, StressPlan, ThreadOperation
 from .recording import CallRecord, StressRun, format_error, worker_of
 from .results import EqualityClasses, Outcome, Snapshots
 
+Invariant: TypeAlias = Callable[[Any], object]
+
 MAIN: Final = Worker(0, is_main=True)
 
 
@@ -40,6 +43,7 @@ class Runner:
         clock_start: The time at which the next runs start.
         version: The version of the scheduling rules.
         check_side_effects: Raises if a run has attempted a side effect that is not allowed.
+        invariant: The user's function that checks an object while no call is in progress, or None.
     """
 
     points: Points
@@ -48,6 +52,7 @@ class Runner:
     clock_start: ClockStart
     version: int
     check_side_effects: Callable[[], None]
+    invariant: Invariant | None = None
     baseline: Baseline = field(default_factory=Baseline)
     classes: EqualityClasses = field(default_factory=EqualityClasses)
 
@@ -93,17 +98,32 @@ class Runner:
             scheduler.gil_points_only, scheduler.script = gil_points_only, script if self.version == 1 else None
             session.create(argument)
             scheduler.log.steps = [] if traces else None
-            is_finished = all(session.settle() and session.perform([each]) for each in indexed if each[1].first)
+            holds = partial(session.check_invariant, self.invariant)
+            is_finished = holds() and all(
+                session.settle() and session.perform([each]) and holds() for each in indexed if each[1].first
+            )
             scheduler.script = script
             is_finished = is_finished and session.perform([each for each in indexed if each[1].is_concurrent])
             if is_finished and not plan.model:
                 session.settle()
-            is_finished = is_finished and session.perform([each for each in indexed if each[1].last])
+            last = [each for each in indexed if each[1].last]
+            is_finished = is_finished and holds() and session.perform(last) and (not last or holds())
             scheduler.script = None
-            stuck = [] if is_finished else session.workers.describe_stuck()
+            stuck = [] if is_finished or session.broken_invariant else session.workers.describe_stuck()
+            is_computing = bool(stuck) and scheduler.progress.is_computing
             session.finish_background_work()
         clock = scheduler.clock
-        return StressRun(argument, session.calls, scheduler.log, stuck, session.noun, clock.is_used, clock.is_called)
+        return StressRun(
+            argument,
+            session.calls,
+            scheduler.log,
+            stuck,
+            session.noun,
+            clock.is_used,
+            clock.is_called,
+            is_computing=is_computing,
+            broken_invariant=session.broken_invariant,
+        )
 
     def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
         """Return a new object, and track the state of its class. A singleton is tracked itself."""
@@ -137,6 +157,7 @@ class Session:
         self.calls: list[CallRecord] = []
         self.is_fatal: Callable[[CallRecord], bool] = lambda _: False
         self.is_probe = self._is_alone = False
+        self.broken_invariant = ""
         self._instance: Instance | None = None
         self._problem: BaseException | None = None
 
@@ -157,6 +178,36 @@ class Session:
     def create(self, argument: Value) -> None:
         if (error := self.try_create(argument).error) is not None:
             raise UsageError(f"cannot create the object: {format_error(error)}") from error
+
+    def check_invariant(self, invariant: Invariant | None) -> bool:
+        """Return whether the invariant holds, once the object's background work waits. It is not preempted or traced.
+
+        Raises:
+            UsageError: It cannot be applied to the object.
+        """
+        if invariant is None:
+            return True
+        assert self._instance is not None
+        self.settle()
+        scheduler, target = self.scheduler, self._instance.target
+        saved, scheduler.script, scheduler.log.steps = (scheduler.script, scheduler.log.steps), None, None
+        attempt = self._call_in_main(lambda: invariant(target))
+        scheduler.script, scheduler.log.steps = saved
+        name = getattr(invariant, "__name__", "the invariant")
+        if attempt is None:
+            self.broken_invariant = f"{name} blocks: {'; '.join(e.description for e in self.workers.describe_stuck())}"
+        elif (error := attempt.error) is not None:
+            self.broken_invariant = (
+                f"{name} raises {format_error(error)} {format_place(scheduler.points.raised(error))}"
+            )
+            if not (self.calls or isinstance(error, AssertionError)):
+                raise UsageError(f"--invariant takes a function of the object; on a new one, {self.broken_invariant}")
+        elif isinstance(attempt.result, Coroutine | Generator):
+            attempt.result.close()
+            raise UsageError(f"--invariant: {name} must be a plain function, or async for an object that uses asyncio")
+        elif attempt.result is not None and not attempt.result:
+            self.broken_invariant = f"{name} returns {attempt.result!r}"
+        return not self.broken_invariant
 
     def release(self) -> None:
         close = self._instance and self._instance.close

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from itertools import chain, islice, pairwise
+from operator import attrgetter
 from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
 from ...usercode.stopping import RunControl
 from ...usercode.time_limits import TimeUp, time_limit
 from ..stopped_runs import GRACE_S
+from . import properties
 from .cancellation import failure_note
 from .clock_starts import REAL_TIME_NOTE
 from .control.choices import script_of
@@ -61,7 +63,7 @@ def minimize(
     testbed: Testbed, failure: CheckedRun, sampler: Sampler, keep: Callable[[CheckedRun], None] = lambda _: None
 ) -> CheckedRun:
     """Shrink the failure. Prefer one that can occur under the GIL, unless it is clearly longer."""
-    shrunk = shrink(testbed, failure, keep)
+    shrunk = _without_concurrency(testbed, shrink(testbed, failure, keep), keep)
     if shrunk.is_possible_with_gil:
         return shrunk
     runs = min(GIL_RUNS_MAX, 1 + STEPS_MAX // 2 // (1 + failure.run.log.points))  # at most as long as shrinking
@@ -78,12 +80,27 @@ def minimize(
     return under_gil if under_gil_size <= size + 1 else shrunk.with_note(LONGER_SCHEDULE_NOTE)
 
 
+def _without_concurrency(testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], None]) -> CheckedRun:
+    """Return the failure as a sequence of calls in one worker, if it needs no race and occurs in that form too.
+
+    A state machine keeps its program, because the values that a rule takes from a bundle depend on its worker.
+    """
+    assert isinstance(failure.verdict, Refuted)
+    kind = failure.verdict.anomaly.kind
+    for time in ("invoked", "completed") if kind in properties.KINDS and type(testbed) is Testbed else ():
+        calls = sorted(failure.run.calls, key=attrgetter(time))
+        alone = testbed.run_sequence(failure.run.argument, [call.operation for call in calls])
+        if isinstance(alone.verdict, Refuted) and alone.verdict.anomaly.kind == kind:
+            return shrink(testbed, alone, keep)
+    return failure
+
+
 def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     """Return the failure with its interleaving, or undecided if it rests on the runs of a nondeterministic object."""
     assert isinstance(failure.verdict, Refuted)
     anomaly, oracle = failure.verdict.anomaly, testbed.oracle
     replays = list(filter(None, (_reproduce(testbed, failure.plan, anomaly.kind) for _ in range(REPLAYS))))
-    if isinstance(oracle, SelfCheck) and anomaly.kind not in {"assertion", "background-exception"}:
+    if isinstance(oracle, SelfCheck) and anomaly.kind not in {*properties.KINDS, "background-exception"}:
         if reason := oracle.why_nondeterministic(failure.plan, DETERMINISM_REPETITIONS):
             return failure._replace(verdict=Undecided(reason, checker="stress"))
         if len(replays) < REPLAYS:

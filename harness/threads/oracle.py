@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import Protocol
+from typing import Final, Protocol
 
 from ...checkers.verdict import Anomaly, Refuted, Undecided
 from ...histories.history import History
+from .caller import CREATE, Caller, describe_call
 from .control.points import Points, format_place
+from .plan import ThreadOperation
 from .recording import CallRecord, StressRun, format_error
 from .sequential.runs import SequentialRuns
+
+TEXT_MAX: Final = 200
 
 
 class Oracle(Protocol):
@@ -58,3 +62,30 @@ def describe_background_errors(run: StressRun, points: Points, expected: Collect
         for source, error in run.log.errors
         if source == "callback" or type(error) not in expected
     ]
+
+
+def list_calls(run: StressRun, caller: Caller) -> list[str]:
+    """Describe each call of a run and how it ended, in numbered lines."""
+    lines = []
+    if run.argument is not None:
+        lines.append(f"on {caller.describe(ThreadOperation(0, CREATE, None, run.argument, first=True))}")
+    for at, call in enumerate(run.calls):
+        overlaps = ", ".join(str(n) for n, each in enumerate(run.calls[:at], 1) if each.completed > call.invoked)
+        worker = f"main {run.noun}" if call.worker.is_main else call.worker.name(run.noun)
+        text = f"{at + 1}. {worker}  {describe_call(caller, call.operation)} {describe_ending(call)}"
+        lines.append(text + (f"  (overlaps {overlaps})" if overlaps else ""))
+    return lines
+
+
+def describe_ending(call: CallRecord) -> str:
+    opening = "is cancelled and " if call.is_cancelled else ""
+    if call.error is not None:
+        return f"{opening}raises {shorten(format_error(call.error))}{call.where}"
+    if call.is_blocked:
+        return f"{opening}blocks"
+    return shorten(call.outcome.describe()) if call.outcome else "is cancelled"
+
+
+def shorten(text: str) -> str:
+    text = " ".join(map(str.strip, text.splitlines()))
+    return text if len(text) <= TEXT_MAX else f"{text[:TEXT_MAX]}..."

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Final, Literal, TypeAlias
 
 import msgspec
 
@@ -11,6 +11,9 @@ from ..plan import plain, read_as
 
 ClockStart: TypeAlias = Literal["future", "now"]
 """When a run starts, relative to the real readings that a module took when it was imported."""
+
+UNSAVED: Final = "unsaved"
+"""Stands for the location of an invariant that another process cannot load."""
 
 
 class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -77,6 +80,9 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         allow: The kinds of side effect that the user allowed.
         all_clocks: Whether every clock is virtual. Plans of earlier releases left some real, such as `datetime.now`.
         clock_start: The time at which the run starts; see `clock_starts`.
+        invariant: The location of the user's invariant, `UNSAVED` if it has none, or "" if there is no invariant.
+        preconditions: The assertions that may fail, each as the name of a function or as part of its text.
+        must_finish: The actions whose calls must not stay blocked, or `all`.
     """
 
     upheld: int = 1
@@ -97,6 +103,9 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     allow: tuple[str, ...] = ()
     all_clocks: bool = False
     clock_start: ClockStart = "future"
+    invariant: str = ""
+    preconditions: tuple[str, ...] = ()
+    must_finish: tuple[str, ...] = ()
 
 
 def write_stress_plan(plan: StressPlan) -> bytes:

@@ -24,7 +24,7 @@ from .control.points import Points
 from .control.shared_state import SharedState
 from .control.side_effects import SideEffectGuard
 from .control.tracing import monitor_threads
-from .execution import Runner
+from .execution import Invariant, Runner
 from .machines import is_machine
 from .methods import MethodCaller, discover
 from .model_setup import inspect_subject, run_alone
@@ -57,8 +57,15 @@ def take_control(
     template: StressPlan,
     *roots: object,
     points_type: type[Points] = Points,
+    invariant: Invariant | str | None = None,
 ) -> Iterator[Runner]:
-    """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run."""
+    """Yield a runner for plans like `template`. The state that is reachable from `roots` is restored before each run.
+
+    `invariant` replaces the one that the template locates.
+    """
+    function = load(template.invariant or None if invariant is None else invariant)
+    if not (function is None or callable(function)):
+        raise UsageError(f"--invariant: {function!r} is not a function; pass one that takes the object")
     points, substitute = points_type(template.scheduler), make_substitute(all_clocks=template.all_clocks)
     user_modules = [module for name, module in sorted(sys.modules.items()) if is_user_module(name)]
     shared_state = SharedState(substitute)
@@ -71,7 +78,7 @@ def take_control(
             patch_modules(substitute, [*user_modules, pools], on_import, all_clocks=template.all_clocks)
         )
         stack.enter_context(shared_state.restore_on_exit())
-        shared_state.track_reachable(*roots)
+        shared_state.track_reachable(*roots, function)
         yield Runner(
             points=points,
             shared_state=shared_state,
@@ -79,6 +86,7 @@ def take_control(
             clock_start=template.clock_start,
             version=template.scheduler,
             check_side_effects=guard.check,
+            invariant=function,
         )
 
 
@@ -89,16 +97,23 @@ def prepare_with_model(
     model: Model[Any] | str,
     invoke: Invoke | str | None,
     definite: Sequence[type[BaseException] | str],
+    invariant: Invariant | str | None = None,
 ) -> Iterator[Prepared]:
     """Prepare a test against a model. The arguments are those of `campaign.stress`."""
     target, invoke_function, model = load(factory), load(invoke), resolve_model(model)
     definite_classes = tuple(map(load_exception_class, definite))
-    with take_control(template, target, invoke_function) as runner:
+    with take_control(template, target, invoke_function, invariant=invariant) as runner:
         subject = inspect_subject(runner, target, model, template.calls, invoke_function)
         subject = replace(subject, definite=definite_classes)
         oracle = ModelCheck(runner, subject, template)
         testbed = Testbed(
-            runner=runner, caller=subject, oracle=oracle, template=template, name=subject.name, model=model_name(model)
+            runner=runner,
+            caller=subject,
+            oracle=oracle,
+            template=template,
+            name=subject.name,
+            model=model_name(model),
+            definite=definite_classes,
         )
         yield Prepared(testbed, ModelPrograms(subject), run_alone(testbed, subject))
 
@@ -112,6 +127,7 @@ def prepare_without_model(
     exclude: Collection[str],
     arguments: Mapping[str, Any] | None,
     seed: int,
+    invariant: Invariant | str | None = None,
     announce: Callable[[Sequence[str]], None] = lambda _: None,
 ) -> Iterator[Prepared]:
     """Prepare a test of an object against itself. The arguments are those of `campaign.stress`."""
@@ -121,6 +137,8 @@ def prepare_without_model(
 
         if arguments:
             raise UsageError("--argument cannot be used with a state machine, whose rules have their own strategies")
+        if template.invariant:
+            raise UsageError("--invariant cannot be used with a state machine; give it a method with @invariant()")
         if template.cancel_safe:
             raise UsageError("--cancel-safe cannot be used with a state machine, whose rules are never cancelled")
         with prepare_machine(template, target) as testbed:
@@ -128,7 +146,7 @@ def prepare_without_model(
             announce(list(rules.calls))
             yield Prepared(testbed, rules)
         return
-    with take_control(template, target) as runner:
+    with take_control(template, target, invariant=invariant) as runner:
         caller, programs = discover(
             target, runner.probe, methods=methods, exclude=exclude, arguments=arguments, seed=seed, announce=announce
         )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from itertools import pairwise
 from typing import Any, Final
 
 from ...histories.event import MISSING, Event, Kind, Process
@@ -76,6 +77,8 @@ class StressRun:
         noun: `thread` or `task`.
         uses_clock: Whether the object read the clock or set a timer.
         calls_clock: Whether it called a function of `time` or `datetime` that reads the clock.
+        is_computing: Whether the run ended at the step limit in a loop that may still end.
+        broken_invariant: What the invariant did if it failed, which ends the run, or "".
     """
 
     argument: Value
@@ -85,6 +88,12 @@ class StressRun:
     noun: str
     uses_clock: bool
     calls_clock: bool = False
+    is_computing: bool = False
+    broken_invariant: str = ""
+
+    @property
+    def has_overlap(self) -> bool:
+        return any(later.invoked < earlier.completed for earlier, later in pairwise(self.calls))
 
     def describe_error(self, call: CallRecord) -> str:
         assert call.error is not None

@@ -11,10 +11,10 @@ from ...checkers.verdict import Anomaly, Refuted, Undecided
 from ...histories.coverage import ACCEPT_ALL
 from ...histories.event import Kind
 from ...histories.history import History
-from .caller import CREATE, Caller, describe_call
+from .caller import Caller, describe_call
 from .execution import Runner
-from .oracle import refutation, uncontrolled_hang
-from .plan import StressPlan, ThreadOperation
+from .oracle import describe_ending, list_calls, refutation, shorten, uncontrolled_hang
+from .plan import StressPlan
 from .recording import CallRecord, StressRun, format_error
 from .sequential.orders import Mismatch, find_mismatch
 from .sequential.runs import Inconclusive, SequentialRuns, nondeterminism
@@ -24,7 +24,6 @@ NON_ATOMIC_NOTE: Final = (
     "if so, pass --ignore-result METHOD or --exclude METHOD"
 )
 UNSUPPORTED_NOTE: Final = "without a model, this shows non-atomic behavior; if a method is not meant for concurrent use, pass --exclude METHOD"
-TEXT_MAX: Final = 200
 
 
 class SelfCheck:
@@ -63,7 +62,7 @@ class SelfCheck:
 
     def check(self, run: StressRun) -> Refuted | Undecided | None:
         if any(map(self.is_fatal, run.calls)):
-            return refutation("assertion", "an assertion fails:", self._list_calls(run), self.history(run))
+            return refutation("assertion", "an assertion fails:", list_calls(run, self._caller), self.history(run))
         if (undecided := uncontrolled_hang(run)) is not None:
             return undecided
         try:
@@ -89,7 +88,7 @@ class SelfCheck:
             for count, calls in enumerate(zip(first, again, strict=False), 1):
                 if outcome_of(calls[0]) != outcome_of(calls[1]):
                     return nondeterminism(
-                        self._caller, [each.operation for each in first[:count]], *map(_ending, calls)
+                        self._caller, [each.operation for each in first[:count]], *map(describe_ending, calls)
                     )
         return ""
 
@@ -102,9 +101,9 @@ class SelfCheck:
         is_deadlock = call.is_blocked and any(each.is_locked_out for each in run.stuck)
         ending = call.outcome.describe() if call.outcome else "hangs in a deadlock" if is_deadlock else "hangs"
         lines = (
-            f"No sequential order of these calls has the same results; {name} {_shorten(ending)}:",
-            *(f"  {line}" for line in self._list_calls(run)),
-            f"Run alone{f' after {order}' if order else ''}, call {number} {_shorten(mismatch.expected)}.",
+            f"No sequential order of these calls has the same results; {name} {shorten(ending)}:",
+            *(f"  {line}" for line in list_calls(run, self._caller)),
+            f"Run alone{f' after {order}' if order else ''}, call {number} {shorten(mismatch.expected)}.",
             *(each.description for each in run.stuck),
         )
         kind = "hang" if call.is_blocked else "exception" if call.error is not None else "not-linearizable"
@@ -112,33 +111,8 @@ class SelfCheck:
         note = NON_ATOMIC_NOTE if kind == "not-linearizable" else UNSUPPORTED_NOTE
         return Refuted(anomaly, checker="stress", operations=len(run.calls), notes=(note,))
 
-    def _list_calls(self, run: StressRun) -> list[str]:
-        lines = []
-        if run.argument is not None:
-            lines.append(f"on {self._caller.describe(ThreadOperation(0, CREATE, None, run.argument, first=True))}")
-        for at, call in enumerate(run.calls):
-            overlaps = ", ".join(str(n) for n, each in enumerate(run.calls[:at], 1) if each.completed > call.invoked)
-            worker = f"main {run.noun}" if call.worker.is_main else call.worker.name(run.noun)
-            text = f"{at + 1}. {worker}  {describe_call(self._caller, call.operation)} {_ending(call)}"
-            lines.append(text + (f"  (overlaps {overlaps})" if overlaps else ""))
-        return lines
-
 
 def _completion(call: CallRecord) -> dict[str, Any]:
     if call.error is None:
         return {"kind": Kind.OK, "value": call.value}
     return {"kind": Kind.FAIL, "error": format_error(call.error)}
-
-
-def _ending(call: CallRecord) -> str:
-    opening = "is cancelled and " if call.is_cancelled else ""
-    if call.error is not None:
-        return f"{opening}raises {_shorten(format_error(call.error))}{call.where}"
-    if call.is_blocked:
-        return f"{opening}blocks"
-    return _shorten(call.outcome.describe()) if call.outcome else "is cancelled"
-
-
-def _shorten(text: str) -> str:
-    text = " ".join(map(str.strip, text.splitlines()))
-    return text if len(text) <= TEXT_MAX else f"{text[:TEXT_MAX]}..."

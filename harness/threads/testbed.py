@@ -3,24 +3,31 @@
 from __future__ import annotations
 
 import dataclasses
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided
+from ...histories.values import Value
 from ...usercode.blame import is_allocation_failure
 from .caller import Caller, Program
 from .control.choices import Script, script_of
+from .control.progress import COMPUTING_STEPS_MAX, STEPS_MAX
+from .excused import Excused
 from .execution import Runner
+from .methods.programs import creation
 from .oracle import Oracle, describe_background_errors, refutation
-from .plan import ClockStart, StressPlan
+from .plan import ClockStart, StressPlan, ThreadOperation
+from .properties import UNFINISHED, Properties
 from .recording import StressRun
 from .sequential.orders import find_mismatch
 from .sequential.runs import Inconclusive
 
 OUT_OF_MEMORY: Final = "a run ran out of memory; allow more, lower --operations, or --exclude the method that needs it"
+STILL_COMPUTING: Final = f"a call has not ended after {COMPUTING_STEPS_MAX:,} steps, but it may be computing"
 
 
 class CheckedRun(NamedTuple):
@@ -63,6 +70,8 @@ class Testbed:
         template: A plan without operations.
         name: The name of the object's type.
         model: The name of the model, or "".
+        definite: The exceptions that the user declared to mean that an operation had no effect.
+        excused: The exceptions and blocked calls of the runs that passed.
     """
 
     runner: Runner
@@ -71,6 +80,8 @@ class Testbed:
     template: StressPlan
     name: str
     model: str = ""
+    definite: tuple[type[BaseException], ...] = ()
+    excused: Excused = field(default_factory=Excused)
 
     @property
     def method(self) -> str:
@@ -100,11 +111,24 @@ class Testbed:
                 self.caller, plan, script, is_fatal=self.oracle.is_fatal, gil_points_only=gil_points_only, traces=traces
             )
             if not self.oracle.learn(run):
-                return CheckedRun(replace(plan, switches=tuple(run.log.switches)), run, self._check(run))
+                verdict, baseline = self._check(run), self.runner.baseline
+                if not (run.is_computing and baseline.longest > STEPS_MAX and baseline.spin_steps > plan.spin_steps):
+                    break
+                plan = replace(plan, spin_steps=baseline.spin_steps)  # a sequential run has shown that calls are long
             script = script_of((*plan.switches, *run.log.switches))
+        if verdict is None and not any(map(self.oracle.is_fatal, run.calls)):  # a state machine discards such a run
+            self.excused.add(run, self.runner.points)
+        return CheckedRun(replace(plan, switches=tuple(run.log.switches)), run, verdict)
+
+    def run_sequence(self, argument: Value, operations: Sequence[ThreadOperation]) -> CheckedRun:
+        """Run the operations one after another in one worker, on an object that is created with `argument`."""
+        sequence = (replace(each, thread=0, first=not self.model, last=False) for each in operations)
+        return self.run(self.plan((*creation(argument), *sequence)), None)
 
     def _check(self, run: StressRun) -> Refuted | Undecided | None:
-        verdict, sequential_runs = self.oracle.check(run), self.oracle.sequential_runs
+        properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite)
+        verdict = properties.explain_invariant(run) if run.broken_invariant else self.oracle.check(run)
+        sequential_runs = self.oracle.sequential_runs
         if verdict is None and any(type(error) not in sequential_runs.errors for _, error in run.log.errors):
             with suppress(Inconclusive):
                 find_mismatch(run, sequential_runs)  # shows which of them sequential runs raise too
@@ -114,6 +138,12 @@ class Testbed:
             verdict = refutation("background-exception", first, errors, self.oracle.history(run))
         elif errors and isinstance(verdict, Refuted):
             verdict = with_explanation(verdict, errors)
+        for check in (properties.check_assertions, properties.check_termination):
+            if not isinstance(verdict, Refuted) and (violation := check(run)) is not None:
+                verdict = violation
+        if isinstance(verdict, Refuted) and _may_still_end(run, verdict.anomaly.kind):
+            where = "; ".join(each.description for each in run.stuck)
+            verdict = Undecided(f"{STILL_COMPUTING}: {where}", checker="stress")
         raised = [*(call.error for call in run.calls), *(error for _, error in run.log.errors)]
         if isinstance(verdict, Refuted) and (
             sequential_runs.ran_out_of_memory or any(map(is_allocation_failure, raised))
@@ -122,6 +152,13 @@ class Testbed:
         if verdict is not None and verdict.checker == "stress":
             return dataclasses.replace(verdict, model=self.model, method=self.method)
         return verdict
+
+
+def _may_still_end(run: StressRun, kind: str) -> bool:
+    """Return whether a hang rests only on the step limit, and not on a comparison with calls that run alone."""
+    return run.is_computing and (
+        kind == UNFINISHED or (kind == "hang" and not run.has_overlap and not run.log.switches)
+    )
 
 
 def with_explanation(verdict: Refuted, lines: list[str]) -> Refuted:

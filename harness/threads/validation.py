@@ -3,29 +3,35 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
-from ...histories.errors import UsageError
+from ...histories.coverage import ACCEPT_ALL
+from ...histories.errors import UsageError, no_such
 from .caller import CREATE, SLEEP
 from .methods import MethodCaller
 from .modeled.subject import Subject
-from .plan import StressPlan
+from .plan import UNSAVED, StressPlan
+from .properties import ASSERTION, INVARIANT
 from .testbed import Testbed
 
 THREADS_MAX: Final = 1_000
 SLEEP_MAX_S: Final = 1_000_000_000
 ADVICE: Final = "correct the plan, or run `upheld stress` again"
+UNSAVED_INVARIANT: Final = "a replay cannot load the invariant; define it at the top level of a module, and test again"
 
 
 def validate_plan(plan: StressPlan) -> None:
     """Raise `UsageError` if no object could run the plan."""
+    if plan.invariant == UNSAVED:
+        raise UsageError(UNSAVED_INVARIANT)
     if problem := next(_find_problems(plan), ""):
         raise UsageError(f"{problem}; {ADVICE}")
 
 
 def _find_problems(plan: StressPlan) -> Iterator[str]:
-    if all(each.action == CREATE for each in plan.operations) and plan.anomaly != "background-exception":
+    needs_calls = plan.anomaly not in {"background-exception", ASSERTION, INVARIANT}
+    if needs_calls and all(each.action == CREATE for each in plan.operations):
         yield "the plan has no operations"
     for at, each in enumerate(plan.operations):
         if not 0 <= each.thread < THREADS_MAX:
@@ -56,3 +62,10 @@ def validate_actions(plan: StressPlan, testbed: Testbed) -> None:
             is_missing = is_undefined and any(isinstance(each.error, AttributeError) for each in calls)
         if is_missing:
             raise UsageError(f"the plan calls {action!r}, which {testbed.name} does not have; {ADVICE}")
+
+
+def validate_must_finish(plan: StressPlan, actions: Collection[str]) -> None:
+    """Raise `UsageError` if a call that must finish is never made, because the requirement would check nothing."""
+    for name in plan.must_finish:
+        if name != ACCEPT_ALL and name not in actions:
+            raise no_such("action" if plan.model else "method", name, actions)

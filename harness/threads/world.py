@@ -24,7 +24,7 @@ from ..transactions import with_levels
 from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
 from .methods import MethodCaller
 from .modeled.subject import Subject
-from .plan import StressPlan
+from .plan import UNSAVED, StressPlan
 from .reporting.regression import write_test
 from .reporting.saved import (
     PLAN_FILE,
@@ -39,6 +39,7 @@ from .reporting.sources import files_of, find_import_paths, sources_of
 from .reporting.stress_result import StressResult, result_of
 from .rerun import RUNS, rerun, run_schedule
 from .testbed import CheckedRun, Testbed
+from .validation import UNSAVED_INVARIANT
 
 __all__ = ["StressResult", "Stressed", "ThreadsWorld", "as_test", "replay", "report_failure"]
 
@@ -144,6 +145,9 @@ def _search_command(plan: StressPlan) -> str:
         "--ignore-result": plan.ignore_results,
         "--cancel-safe": plan.cancel_safe,
         "--allow": plan.allow,
+        "--invariant": [plan.invariant],
+        "--precondition": plan.preconditions,
+        "--must-finish": plan.must_finish,
     }
     words = [word for option, values in options.items() for value in values if value for word in (option, value)]
     return shell.join(["upheld", "stress", plan.factory, *words])
@@ -159,6 +163,8 @@ def report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path
         history = testbed.oracle.history(checked.run)
         assessment = assess(history, model=testbed.caller.model, consistency=plan.consistency, frontier=True)
         verdict = with_levels(verdict, {"refuted": assessment.models.frontier().refuted, "upheld": (), "undecided": ()})
+    if plan.invariant == UNSAVED:
+        verdict = replace(verdict, notes=(*verdict.notes, UNSAVED_INVARIANT))
     result = replace(result_of(checked, verdict, testbed, runs), plan=plan, import_paths=find_import_paths(plan))
     if store is None:
         return result

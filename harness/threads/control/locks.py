@@ -41,6 +41,9 @@ class Waiter(Protocol):
         """Note that the thread has just acquired or released a lock."""
         ...
 
+    def note_assertion(self, error: AssertionError) -> None:
+        """Record a failed assertion, which the code may still catch."""
+
     def report(self, source: str, error: BaseException) -> None:
         """Record an exception that no operation received. `source` is `thread`, `task` or `callback`."""
         ...

@@ -35,6 +35,7 @@ class RunLog:
         steps: Every step, or None if they are not recorded.
         switches, choices: The moves that the script made, and the choice at which it made each.
         errors: The exceptions that no operation received, each with its source: `thread`, `task` or `callback`.
+        assertions: The failed assertions in the object's code, including those that it caught.
         external_block: Where a thread blocked outside the scheduler's control, or "".
         locked_at: For each operation, the logical time at which it last acquired a lock.
         points: The number of switch points passed.
@@ -44,6 +45,7 @@ class RunLog:
     switches: list[Switch] = field(default_factory=list)
     choices: list[Choice] = field(default_factory=list)
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
+    assertions: list[AssertionError] = field(default_factory=list)
     external_block: str = ""
     locked_at: dict[int, int] = field(default_factory=dict)
     points: int = 0

@@ -196,11 +196,16 @@ def format_place(place: Place | None) -> str:
     return "in external code" if place is None else f"in {place[0].co_name} at {_line(place)}"
 
 
-def _line(place: Place) -> str:
-    """Format a source line, as in `bank.py:12 (with self.lock:)`. Generated code has no source text."""
+def source_at(place: Place) -> tuple[str, str]:
+    """Return the location and the text of an instruction's line."""
     code, offset = place
     line = next((line for begin, end, line in code.co_lines() if begin <= offset < end), None) or 0
-    location, text = read_source(code.co_filename, line)
+    return read_source(code.co_filename, line)
+
+
+def _line(place: Place) -> str:
+    """Format a source line, as in `bank.py:12 (with self.lock:)`. Generated code has no source text."""
+    location, text = source_at(place)
     return f"{location} ({text})" if text else location
 
 

@@ -19,30 +19,36 @@ class Stuck(NamedTuple):
     """A thread that cannot continue.
 
     Attributes:
-        description: The thread, its location, and what it waits for.
+        actor, verb, where, cause: The parts of its description, as in `thread 1` `waits` `in get at ...` `for a lock`.
         is_locked_out: Whether it waits for a held lock.
         is_blocked_externally: Whether it is blocked outside the scheduler's control, so it might still continue.
     """
 
-    description: str
+    actor: str
+    verb: str
+    where: str
+    cause: str = ""
     is_locked_out: bool = False
     is_blocked_externally: bool = False
+
+    @property
+    def description(self) -> str:
+        return f"{self.actor} {self.verb} {self.where} {self.cause}".rstrip()
 
 
 def describe_stuck(thread: Thread, frame: FrameType | None, points: Points) -> Stuck:
     """Describe what the thread, currently in `frame`, is waiting for."""
     where = format_place(points.innermost(frame))
     if thread.is_blocked_externally:
-        return Stuck(
-            f"{thread} waits {where} for something outside the scheduler's control", is_blocked_externally=True
-        )
+        cause = "for something outside the scheduler's control"
+        return Stuck(thread.name, "waits", where, cause, is_blocked_externally=True)
     if thread.lock is None or thread.deadline_us is not None:
-        return Stuck(f"{thread} loops {where}")
+        return Stuck(thread.name, "loops", where)
     while frame is not None and points.of(frame.f_code) is None:
         if frame.f_code in WAIT_CODES:
-            return Stuck(f"{thread} waits {where} to be notified")
+            return Stuck(thread.name, "waits", where, "to be notified")
         frame = frame.f_back
-    return Stuck(f"{thread} waits {where} for {_describe_lock(thread.lock, thread)}", is_locked_out=True)
+    return Stuck(thread.name, "waits", where, f"for {_describe_lock(thread.lock, thread)}", is_locked_out=True)
 
 
 def _describe_lock(lock: VisibleLock, waiter: Thread) -> str:

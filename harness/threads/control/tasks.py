@@ -136,7 +136,7 @@ class TaskWorkers:
         stuck = self._scheduler.describe_stuck([] if running is None else [self._thread])
         waiting = (each for each in self._tasks.values() if each.job is not None and each.task is not running)
         return stuck + [
-            Stuck(f"{each.worker.name('task')} waits {format_place(self._place(each.task))}") for each in waiting
+            Stuck(each.worker.name("task"), "waits", format_place(self._place(each.task))) for each in waiting
         ]
 
     # --- in the thread of the loop

@@ -135,6 +135,10 @@ class Thread:
         if not self._scheduler.is_closed:
             self._scheduler.log.errors.append((source, error))
 
+    def note_assertion(self, error: AssertionError) -> None:
+        if self.is_watched and not self._scheduler.is_closed:
+            self._scheduler.log.assertions.append(error)
+
     def poll_external(self) -> None:
         self._scheduler.poll_external()
 

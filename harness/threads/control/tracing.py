@@ -1,4 +1,4 @@
-"""Notifies controlled threads before each instruction that is a switch point.
+"""Notifies controlled threads before each instruction that is a switch point, and when an assertion fails.
 
 Python 3.11 uses trace functions for this. Python 3.12 and later use `sys.monitoring`, which makes fewer callbacks and
 does not crash.
@@ -32,9 +32,11 @@ def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
         if code_points is None:
             return None
 
-        def on_event(frame: FrameType, event: str, _argument: Any) -> Any:
+        def on_event(frame: FrameType, event: str, argument: Any) -> Any:
             if event == "opcode" and frame.f_lasti in code_points:
                 thread.at((frame.f_code, frame.f_lasti), code_points[frame.f_lasti])
+            elif event == "exception" and isinstance(argument[1], AssertionError):
+                thread.note_assertion(argument[1])
             return on_event
 
         frame.f_trace_lines, frame.f_trace_opcodes = False, True
@@ -71,10 +73,15 @@ def monitor_threads(points: Points) -> Iterator[None]:
             thread.at((code, offset), point)
         return None
 
+    def on_raise(_code: CodeType, _offset: int, error: BaseException) -> None:
+        if isinstance(error, AssertionError) and (thread := WAITERS.get(_thread.get_ident())):
+            thread.note_assertion(error)
+
     monitoring.use_tool_id(TOOL, "upheld stress")
     monitoring.register_callback(TOOL, events.PY_START, on_start)
     monitoring.register_callback(TOOL, events.INSTRUCTION, on_instruction)
-    monitoring.set_events(TOOL, events.PY_START)
+    monitoring.register_callback(TOOL, events.RAISE, on_raise)
+    monitoring.set_events(TOOL, events.PY_START | events.RAISE)
     monitoring.restart_events()
     try:
         yield

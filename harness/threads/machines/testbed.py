@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain, islice, pairwise
+from itertools import chain, islice
 from types import CodeType
 from typing import Any, Final
 
@@ -22,7 +22,7 @@ from ....histories.coverage import ACCEPT_ALL
 from ....histories.errors import no_such
 from ..control.choices import Choice, Move, Script, script_of
 from ..execution import Runner
-from ..oracle import refutation
+from ..oracle import list_calls, refutation
 from ..plan import StressPlan
 from ..recording import CallRecord, StressRun
 from ..reporting.interleaving import with_interleaving
@@ -70,8 +70,8 @@ class MachineCheck(SelfCheck):
             return super().check(run) if is_comparable and not isinstance(self.symptom, tuple) else None
         is_assertion = isinstance(call.error, AssertionError)
         first = "an assertion fails:" if is_assertion else f"{call.operation.action} raises an exception:"
-        notes = (SHADOW_NOTE,) * (is_assertion and run.noun == "task") if _overlaps(run) else (SEQUENTIAL_NOTE,)
-        return replace(refutation("assertion", first, self._list_calls(run), self.history(run)), notes=notes)
+        notes = (SHADOW_NOTE,) * (is_assertion and run.noun == "task") if run.has_overlap else (SEQUENTIAL_NOTE,)
+        return replace(refutation("assertion", first, list_calls(run, self._caller), self.history(run)), notes=notes)
 
 
 @dataclass
@@ -138,7 +138,7 @@ class MachineTestbed(Testbed):
 
     def explain_own_race(self, failure: CheckedRun) -> str:
         """Explain how the program fails in the same way when only the machine is interrupted, or return ""."""
-        if not _overlaps(failure.run):
+        if not failure.run.has_overlap:
             return ""
         run, plan = super().run, failure.plan
         traced = run(plan, script_of(plan.switches), traces=True)
@@ -154,7 +154,7 @@ class MachineTestbed(Testbed):
             if _symptom(other) == _symptom(failure) and is_object_atomic(other.run, self._own_code, self.runner.points):
                 verdict = with_interleaving(other, self).verdict
                 assert isinstance(verdict, Refuted)
-                return "\n".join((OWN_RACE, *verdict.anomaly.explanation)) if _overlaps(other.run) else ""
+                return "\n".join((OWN_RACE, *verdict.anomaly.explanation)) if other.run.has_overlap else ""
         return ""
 
 
@@ -192,10 +192,6 @@ def _symptom(checked: CheckedRun) -> Hashable:
         if call is None
         else (type(call.error).__name__, call.where, call.operation.is_concurrent)
     )
-
-
-def _overlaps(run: StressRun) -> bool:
-    return any(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
 
 
 def _without_skipped(checked: CheckedRun) -> CheckedRun:

@@ -77,14 +77,8 @@ class ModelCheck:
         if raised := list(filter(self.is_fatal, run.calls)):
             return self._refute_exceptions(run, raised)
         verdict = check_events(run, run.events(self._completion), model, self._blocks_alone, self._template.consistency)
-        # A model cannot tell whether a refusal was due. Those that allow more than sequential runs do are exempt.
-        refused = [call for call in run.calls if self._is_undeclared(call) and not self._finds_nothing(call)]
-        if (
-            verdict is None
-            and refused
-            and not isinstance(model, LossyMap | MultiRegister)
-            and not self._raises_alone(run)
-        ):
+        is_unexplained = verdict is None and self._unverified(run) and not self._raises_alone(run)
+        if is_unexplained and (refused := self._unverified(run)):  # the search may have added to the known places
             return self._refute_exceptions(run, refused)
         is_full = any(call.operation.action == "enqueue" and call.result is False for call in run.calls)
         if isinstance(verdict, Refuted) and type(model) is Queue and is_full:
@@ -93,6 +87,14 @@ class ModelCheck:
 
     def history(self, run: StressRun) -> History:
         return history_of(run.events(self._completion), self._subject.model)
+
+    def _unverified(self, run: StressRun) -> list[CallRecord]:
+        """Return the calls with an exception of which the model cannot tell whether it was due."""
+        calls = filter(self._is_undeclared, run.calls)
+        if isinstance(self._subject.model, LossyMap | MultiRegister):
+            # These allow more than sequential runs do, so it is enough that some such run raises at the same line.
+            return [call for call in calls if call.where not in self.sequential_runs.places]
+        return [call for call in calls if not self._finds_nothing(call)]
 
     def _is_undeclared(self, call: CallRecord) -> bool:
         return call.error is not None and not isinstance(call.error, self._subject.definite)
@@ -111,6 +113,7 @@ class ModelCheck:
     def _raises_alone(self, run: StressRun) -> bool:
         """Return whether some sequential order of the calls raises the same exceptions."""
         if not run.log.switches and all(call.operation.thread == 0 for call in run.calls):
+            self.sequential_runs.places.update(call.where for call in run.calls if call.error is not None)
             return True
         calls = [call for call in run.calls if not (call.is_blocked or isinstance(call.error, self._subject.definite))]
         try:

@@ -21,7 +21,7 @@ def factory_name(plan: StressPlan) -> str:
 
 def sources_of(plan: StressPlan) -> list[str]:
     """Return the locations of code in a plan, except those in arguments."""
-    return [each for each in (plan.factory, plan.model, plan.invoke, *plan.definite) if ":" in each]
+    return [each for each in (plan.factory, plan.model, plan.invoke, plan.invariant, *plan.definite) if ":" in each]
 
 
 def files_of(plan: StressPlan) -> list[Path]:
@@ -30,7 +30,7 @@ def files_of(plan: StressPlan) -> list[Path]:
 
 def with_sources(plan: StressPlan, convert: Callable[[str, Path], str], folder: Path) -> StressPlan:
     """Return the plan with each location of code converted for `folder`."""
-    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke")}
+    sources = {name: convert(getattr(plan, name), folder) for name in ("factory", "model", "invoke", "invariant")}
     return replace(plan, **sources, definite=tuple(convert(each, folder) for each in plan.definite))
 
 

@@ -14,6 +14,7 @@ from typing import Final, Literal, NamedTuple
 from ....histories.values import Value, identity
 from ....usercode.blame import is_allocation_failure
 from ..caller import Caller, describe_call
+from ..control.points import format_place
 from ..control.workers import Worker
 from ..execution import Runner, Session
 from ..plan import ThreadOperation
@@ -87,6 +88,8 @@ class SequentialRuns:
     Attributes:
         count: The number of objects created.
         errors: The types of all exceptions that were raised, in operations or in the background.
+        places: The locations at which operations raised them.
+        asserting: By the location of each failed assertion, the creation argument and the operations of its first run.
         last_clock: The treatment of time that was last needed to match a run; see `orders`.
     """
 
@@ -95,10 +98,13 @@ class SequentialRuns:
         self.count = self._size = 0
         self.last_clock = ""
         self.errors: set[type] = set()
+        self.places: set[str] = set()
+        self.asserting: dict[str, tuple[Value, list[ThreadOperation]]] = {}
         self.ran_out_of_memory = False
         self._roots: dict[Hashable, Node] = {}
         self._stack = ExitStack()
         self._session: Session | None = None
+        self._argument: Value = None
         self._position: Node | None = None
         self._waiting: dict[Worker, CallRecord] = {}
 
@@ -146,13 +152,17 @@ class SequentialRuns:
                 *(call.error for call in self._session.calls),
             ]
             self.errors.update(map(type, raised))
+            self.places.update(call.where for call in self._session.calls if call.error is not None)
+            for error in self._session.scheduler.log.assertions:
+                program = self._argument, [call.operation for call in self._session.calls]
+                self.asserting.setdefault(format_place(self._runner.points.raised(error)), program)
             self.ran_out_of_memory |= any(map(is_allocation_failure, raised))
         self._session, self._position, self._waiting = None, None, {}
         self._stack.close()
 
     def _restart(self, argument: Value) -> Session:
         self.close()
-        self.count += 1
+        self.count, self._argument = self.count + 1, argument
         self._session = session = self._stack.enter_context(self._runner.open(self._caller))
         session.create(argument)
         return session
