@@ -273,7 +273,9 @@ def _formats(_modules: list[str]) -> Rows:
     from ..histories.formats.registry import CODECS, WRITERS
 
     writable = {codec.NAME for codec in WRITERS}
-    return [{"format": codec.NAME, "written": codec.NAME in writable, "what": _first_line(codec)} for codec in CODECS]
+    return [
+        {"format": codec.NAME, "written": codec.NAME in writable, "what": _first_line(codec.module)} for codec in CODECS
+    ]
 
 
 def _summary(counts: Mapping[str, int]) -> str:

@@ -87,7 +87,7 @@ def actions_of(model: Model[Any]) -> frozenset[str]:
 
 def rename_actions(view: OperationView, model: Model[Any] | None) -> None:
     """Give the actions the names that `model` has for them or, without a model, those of the object they suggest."""
-    if model is not None and view.actions <= model.actions:
+    if view.actions <= (CasRegister if model is None else model).actions:
         return
     if isinstance(model, KeyValue) and view.actions <= CasRegister.actions:
         return  # exactly the actions of another model, so the name is probably a mistake

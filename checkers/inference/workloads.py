@@ -126,11 +126,11 @@ def match_workload(view: OperationView) -> KnownWorkload | None:
 def guess_workload(view: OperationView) -> KnownWorkload:
     """Return the simplest guessable model that has these actions, or a problem that asks the user to choose one."""
     actions = sorted(view.actions)
-    candidates = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
     listed = ", ".join(actions)
-    for name in candidates:
-        if MODELS[name].is_guessable and actions:
-            return KnownWorkload(name, f"the model {name} was guessed from the actions {listed}", model=MODELS[name]())
+    for name, model in MODELS.items():
+        if model.is_guessable and actions and model.actions.issuperset(actions):
+            return KnownWorkload(name, f"the model {name} was guessed from the actions {listed}", model=model())
+    candidates = [name for name, model in MODELS.items() if model.actions.issuperset(actions)]
     if not actions:
         return KnownWorkload("", problem="the history has no client operations")
     if any(action_set.issuperset(actions) for action_set in action_sets()) and (nothing := _nothing_answered(view)):

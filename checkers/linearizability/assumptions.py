@@ -13,7 +13,7 @@ only the states that the model suggests (`may_begin`) are tried, and a history t
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 import numpy as np
@@ -23,11 +23,14 @@ from ...histories.values import Map, Value, identity, to_json
 from ...specs.model import Call, Model, append_actions, get_may_begin, is_cell, is_pure, put_by, shown_by
 from ..reads_from.relation import Outside
 from .prepare import OpSignature, SignatureTable
-from .progress import Progress, Widened
 from .result import StrategyResult
-from .search.backend import Backend
 from .subhistory import Subhistory, step_limit
 from .transitions import START
+
+if TYPE_CHECKING:
+    from .progress import Progress, Widened
+    from .search.backend import Backend
+
 
 UNSEEN: Final = "a value that no operation has seen"
 """Represents all values that an object may hold and that no result shows."""
@@ -148,6 +151,8 @@ class AssumptionSearch:
             result = self._search_with_external_writes(subhistory, starts, values)
             if not result.refuted:
                 return result
+        from .progress import Widened  # noqa: PLC0415  # only when needed
+
         result = self._search_widened(subhistory, Widened("start", transitions, starts))
         if result.order is not None:
             self._note_start(subhistory, result, starts)
@@ -179,6 +184,8 @@ class AssumptionSearch:
     ) -> StrategyResult:
         """Search with external writes: first of values that no recorded operation writes, then of any value that was read."""
         step = _ExternalWrites(self._backend.transitions, self._signatures, values)
+        from .progress import Widened  # noqa: PLC0415  # only when needed
+
         result = self._search_widened(subhistory, Widened("anything", step, starts, step.pure()))
         if result.order is not None:
             self.assumptions.foreign += step.count_external_writes(result.order, subhistory)
@@ -197,6 +204,8 @@ class AssumptionSearch:
         return retried
 
     def _search_widened(self, subhistory: Subhistory, widened: Widened) -> StrategyResult:
+        from .progress import Progress  # noqa: PLC0415  # only when needed
+
         return self._decide(
             Progress(subhistory, self._signatures, self._backend, step_limit(subhistory, self._steps_max), widened)
         )

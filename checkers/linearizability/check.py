@@ -13,7 +13,9 @@ from ...histories.event import Missing
 from ...histories.history import History
 from ...histories.values import to_json
 from ...specs.model import Model, get_with_initial, model_name
-from ...specs.objects import CasRegister, KeyValue, Register
+from ...specs.objects.cas_register import CasRegister
+from ...specs.objects.kv import KeyValue
+from ...specs.objects.register import Register
 from ...specs.objects.registry import guess_model, model_named
 from ..advice import Advice
 from ..coverage import account_for_input

@@ -18,14 +18,17 @@ rules of the model.
 The refutation of a monitor or of order repair is confirmed by a search of the operations in its proof, and that of
 `bounds` by adding up the updates again. A replay takes linear time. The brute-force check stops after a few thousand
 steps.
+
+A strategy's module is imported when the strategy first runs, because a monitor decides most histories by itself.
 """
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, Final, Literal, NamedTuple, Self, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Self, TypeAlias
 
 from ... import native
 from ...histories.history import History
@@ -36,18 +39,21 @@ from ...specs.objects.bank import Bank
 from ...specs.objects.counter import Counter
 from ..reads_from.relation import Outside
 from ..verdict import Anomaly, Checker, Refuted, Upheld, Verdict, is_vacuous
-from . import beam, bounds, counting, restart
 from .assumptions import Assumptions, AssumptionSearch
-from .facts import Facts
 from .formatting import LINES_MAX
 from .monitors import MonitorRun, run_monitor
 from .prepare import Prepared, prepare
-from .progress import BUDGET_DIVISOR, EXPLAIN_OPERATIONS_MAX, Progress, encode_facts
 from .result import SMALL_COUNTEREXAMPLE_MAX, Segment, StrategyResult
-from .search.backend import Backend, select_backend
 from .subhistory import Subhistory, step_limit
 from .verdicts import VerdictBuilder, refuted_by_rule, refuted_without_search
 from .witness import find_witness_error
+
+if TYPE_CHECKING:
+    from . import bounds
+    from .facts import Facts
+    from .progress import Progress
+    from .search.backend import Backend
+
 
 EXPLAIN_STEPS_MAX: Final = 20_000
 """Base step limit of the search that explains a monitor's refutation."""
@@ -105,15 +111,19 @@ class Run:
     @cached_property
     def backend(self) -> Backend:
         """The Rust core or the Python fallback."""
+        from .search.backend import select_backend
+
         return select_backend(self.case, self.options.engine, self.options.memory_max)
 
     @cached_property
     def objects(self) -> list[Progress]:
         """The progress on each subhistory."""
-        case, backend = self.case, self.backend
-        return [
-            Progress(each, case.signatures, backend, step_limit(each, self.steps_max)) for each in case.subhistories
-        ]
+        return [self._start(each) for each in self.case.subhistories]
+
+    def _start(self, subhistory: Subhistory) -> Progress:
+        from .progress import Progress
+
+        return Progress(subhistory, self.case.signatures, self.backend, step_limit(subhistory, self.steps_max))
 
     @property
     def undecided(self) -> list[Progress]:
@@ -148,9 +158,12 @@ def _monitor(run: Run) -> None:
     run.is_finished = run.is_refuted_without_search
     if run.monitor is not None and not run.is_finished:
         run.history = run.monitor.remaining_history
+        run.is_finished = run.options.engine is None and not len(run.history)  # `backend` validates an engine
 
 
 def _check_bounds(run: Run) -> None:
+    from . import bounds
+
     run.violation = bounds.find_violation(run.case) if run.is_complete else None
     run.is_finished = run.violation is not None
 
@@ -158,6 +171,8 @@ def _check_bounds(run: Run) -> None:
 def _search_opaque_model(run: Run) -> None:
     """Give the search the whole budget if the model declares nothing that another strategy could use."""
     model = run.model
+    from . import counting
+
     if not counting.is_owned_lock(model) and not any(
         hint(model) for hint in (get_touches, deque_shape, get_state_after, get_states_before)
     ):
@@ -166,6 +181,8 @@ def _search_opaque_model(run: Run) -> None:
 
 
 def _count_lock_holders(run: Run) -> None:
+    from . import counting
+
     for progress in run.objects if counting.is_owned_lock(run.model) else ():
         if progress.is_long:
             counting.refute_by_holders(progress)
@@ -184,16 +201,22 @@ def _repair_short(run: Run) -> None:
 
 
 def _beam_search_sums(run: Run) -> None:
+    from . import beam
+
     beam.search_sums([each for each in run.undecided if each.remaining])
 
 
 def _count_elements(run: Run) -> None:
+    from . import counting
+
     for progress in run.objects:
         if progress.is_hard:
             counting.refute_by_elements(progress)
 
 
 def _restart_from_anchor(run: Run) -> None:
+    from . import restart
+
     for progress in run.objects:
         if progress.is_hard:
             restart.restart(progress)
@@ -205,6 +228,8 @@ def _full_search(run: Run) -> None:
         return
     objects = [each for each in run.undecided if each.remaining]
     _search(run.backend, [(each, each.remaining) for each in objects])
+    from . import restart
+
     for progress in objects:
         restart.restart(progress)
 
@@ -235,9 +260,11 @@ def _search(backend: Backend, jobs: Sequence[tuple[Progress, int]]) -> None:
 
 
 def _repair(objects: Sequence[Progress], outside: Outside = "nothing") -> None:
+    from .progress import encode_facts
+
     if (encoded := encode_facts(objects, outside)) is None:
         return
-    from . import repair  # noqa: PLC0415  # most histories never get here
+    from . import repair
 
     facts, jobs = encoded
     if not facts.evicts:
@@ -252,11 +279,15 @@ def _decide_cache(progress: Progress, facts: Facts, encoded: Subhistory) -> None
 
     The relaxed problem is cheap, its refutation holds for the real cache, and its order matches each hit to a put.
     """
-    from . import repair  # noqa: PLC0415  # most histories never get here
+    from . import repair
 
     relaxed_facts = facts.without_evictions()
+    from .progress import BUDGET_DIVISOR
+
     (relaxed,) = repair.repair_orders(progress.backend.core, relaxed_facts, [(encoded, progress.share(BUDGET_DIVISOR))])
     repair.confirm_proof(progress, relaxed, relaxed_facts, encoded)
+    from . import beam
+
     if facts.capacity <= BEAM_FIRST_CAPACITY_MAX:
         beam.search_cache(progress, facts, encoded, relaxed)
     if not progress.result.decided:
@@ -290,14 +321,18 @@ def implied_invariant(model: object) -> Checker | None:
     """Return a single-pass checker of an invariant that every linearizable history of `model` satisfies, if any."""
     if type(model) not in {Counter, Bank}:
         return None
-    from .. import invariants  # noqa: PLC0415  # slow to import, and rarely needed
+    from .. import invariants
 
     return invariants.Bank(may_be_negative=True) if type(model) is Bank else invariants.Counter()
 
 
 def invariant_may_be_shorter(verdict: Verdict, model: object) -> bool:
     """Return whether `implied_invariant` may give a shorter counterexample, as a bank's total often does."""
-    return verdict.method == bounds.BY_BOUNDS and type(model) is Bank
+    if type(model) is not Bank:
+        return False
+    from . import bounds
+
+    return verdict.method == bounds.BY_BOUNDS
 
 
 # --- from results to a verdict
@@ -318,7 +353,7 @@ def check_history(history: History, model: Model[Any], options: Options, notes: 
     else:
         verdict = _explain_monitor(run, notes) if run.violation is None else _explain_bounds(run, run.violation, notes)
     if isinstance(verdict, Refuted) and verdict.anomaly.history is not None:
-        from .certificates import confirm_counterexample  # noqa: PLC0415  # only for refutations
+        from .certificates import confirm_counterexample
 
         confirm_counterexample(verdict.anomaly.history, model, verdict.method)
     # The Rust core replays the orders of its monitors, but only on its own versions of the built-in models.
@@ -347,16 +382,21 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
         return UNEXPLAINED
     builder = VerdictBuilder(run.history, run.case, results, assumed, notes, monitor)
     if not is_refuted:
-        is_decided = all(each.decided for each in results)
-        hint = "" if is_decided or run.backend.core is not None else beam.missing_core_hint(run.case.signatures)
-        return builder.decided() if is_decided else builder.undecided(run.steps_max, hint)
-    from .explain.explanation import Whole, explanations  # noqa: PLC0415  # only for refutations
+        return builder.decided() if all(each.decided for each in results) else _undecided(run, builder)
+    from .explain.explanation import Whole, explanations
 
     whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
     for each in explanations(run.history, run.case, results, run.backend, assumed.starts, whole):
         if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):
             return builder.refuted(each.anomaly, each.event, each.left_out)
     return builder.refuted(replace(each.anomaly, history=run.history), each.event, each.left_out)
+
+
+def _undecided(run: Run, builder: VerdictBuilder) -> Verdict:
+    from . import beam
+
+    hint = "" if run.backend.core is not None else beam.missing_core_hint(run.case.signatures)
+    return builder.undecided(run.steps_max, hint)
 
 
 def _is_refuted_alone(part: History, run: Run) -> bool:
@@ -366,6 +406,8 @@ def _is_refuted_alone(part: History, run: Run) -> bool:
 
 def _search_near(run: Run, suspect: int | None, monitor: MonitorRun | None, notes: tuple[str, ...]) -> Verdict:
     """Search a history that is known to be refuted, starting near the operation invoked at event `suspect`."""
+    from . import restart
+
     if suspect is None or not restart.refute_near(run.objects, suspect):
         run.execute(SEARCH_STRATEGIES)
     return _build_verdict(run, monitor, notes)
@@ -376,6 +418,8 @@ def _bounds_verdict(
 ) -> Refuted:
     anomaly = violation.anomaly(run.history, run.model)
     (event,) = (each.completion for each in anomaly.operations if each.invocation == violation.read)
+    from . import bounds
+
     method = bounds.BY_BOUNDS if monitor is None or monitor.refuted is None else monitor.method
     counts = run.case.counts if monitor is None else monitor.counts
     return refuted_without_search(anomaly, run.model, method, notes, counts, event)
@@ -399,6 +443,9 @@ def _explain_monitor(run: Run, notes: tuple[str, ...]) -> Verdict:
     monitor = run.monitor
     assert monitor is not None
     whole, core = monitor.refuted_object, monitor.core(with_writers=True)
+    from . import bounds
+    from .progress import EXPLAIN_OPERATIONS_MAX
+
     for part in (core,) if whole is None else (whole, core):
         suspect = monitor.suspect if part is whole and len(part.pairing) > EXPLAIN_OPERATIONS_MAX else None
         rerun = Run(part, run.model, run.options, EXPLAIN_STEPS_MAX + 2 * len(part))

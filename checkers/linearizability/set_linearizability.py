@@ -19,7 +19,6 @@ from ...specs.objects.queue import Queue
 from ..advice import RAISE_STEPS
 from ..minimal import ddmin, run_proposals
 from ..verdict import Anomaly, Refuted, Upheld, Verdict, is_vacuous, undecided_on
-from .brute_force import search_classes
 from .check import Linearizable
 from .formatting import format_operations
 from .prepare import prepare
@@ -44,6 +43,8 @@ def check_set_linearizability(checker: Linearizable, history: History) -> Verdic
         "method": "search",
         "operations": len(by_invocation) - case.failed,
     }
+    from .brute_force import search_classes  # noqa: PLC0415  # slow to import
+
     for subhistory in case.subhistories:
         order, stuck, steps = search_classes(subhistory, case.signatures, step_limit(subhistory, checker.steps_max))
         operations = [by_invocation[index] for index in subhistory.invocation.tolist()]
@@ -81,6 +82,8 @@ def _fewest_elements(history: History, model: Any, last: Operation) -> History:
 
     def only(retained: Sequence[Any]) -> History:
         return history.without(chain.from_iterable(groups[name] for name in groups.keys() - retained))
+
+    from .brute_force import search_classes  # noqa: PLC0415  # slow to import
 
     def is_stuck_there(retained: Sequence[Any]) -> bool:
         nonlocal remaining

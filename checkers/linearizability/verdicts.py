@@ -14,7 +14,6 @@ from ...histories.values import identity, to_json
 from ...specs.model import Model, get_explain, model_name
 from ..advice import Advice
 from ..operation_table import format_call
-from ..reads_from.explain import format_assumptions, vacuity_reason
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .assumptions import Assumptions
 from .formatting import LINES_MAX, OperationListing, format_operations
@@ -56,7 +55,7 @@ class VerdictBuilder:
             "model": model_name(case.model),
             "method": method if monitor is None else monitor.method_with(len(case.subhistories), method),
             "operations": self.counts.pop("operations"),
-            "notes": (*notes, *format_assumptions(assumptions.started_as, assumptions.foreign), *assumptions.notes),
+            "notes": (*notes, *_describe(assumptions), *assumptions.notes),
         }
 
     @property
@@ -81,6 +80,8 @@ class VerdictBuilder:
         counts = [*count_informative_results(self.case), *(() if self.monitor is None else self.monitor.observed)]
         evidence = self._evidence(observed=sum(counts))
         if not any(counts):
+            from ..reads_from.explain import vacuity_reason  # noqa: PLC0415  # rarely needed
+
             reason = vacuity_reason(self.whole.operations)
             return Undecided(reason, is_vacuous=True, **self.common, evidence=evidence)
         self.common["notes"] += unread_notes(counts)
@@ -120,6 +121,14 @@ class VerdictBuilder:
         monitor_orders = () if self.monitor is None else self.monitor.named_orders
         orders = [(name, searched[identity(name)][1] if order is None else order) for name, order in monitor_orders]
         return Witness(self.whole, orders or searched.values(), outside=self.assumptions.outside)
+
+
+def _describe(assumptions: Assumptions) -> tuple[str, ...]:
+    if not assumptions.started_as and not assumptions.foreign:
+        return ()
+    from ..reads_from.explain import format_assumptions  # noqa: PLC0415  # rarely needed
+
+    return format_assumptions(assumptions.started_as, assumptions.foreign)
 
 
 def extent_of(results: Sequence[StrategyResult], *, upheld_before: int = 0) -> dict[str, str]:

@@ -4,25 +4,64 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from functools import partial
-from typing import Final, TypeVar
+from functools import cached_property, partial
+from importlib import import_module
+from types import ModuleType
+from typing import Any, Final, TypeVar
 
 from ..errors import MalformedHistory, no_such
 from ..event import Kind
 from ..io.sources import HEAD_BYTES, Source
-from . import short
 from .codec import Codec, PartialHistory, Writer
-from .jepsen import edn_events, jepsen_json, jepsen_log, kv_log
-from .json import json_array, jsonl
 from .json.objects import first_object
 from .line_based.fields import FIELDS
 from .sampling import sample_log_lines, sample_starts
-from .tables import csv_table, logfmt, records
-from .third_party import etcd, otlp, porcupine
 
 C = TypeVar("C", bound=Codec)
 
-CODECS: Final[Sequence[Codec]] = (
+
+class _Format:
+    """A stand-in for the module of a format, which is imported on first use.
+
+    Args:
+        module: The module's name, relative to this package.
+        sign: A pattern that matches the start of every file in the format. Other files do not import the module.
+    """
+
+    def __init__(self, module: str, sign: bytes = b"") -> None:
+        self._name, self._sign = module, re.compile(sign, re.DOTALL)
+
+    @cached_property
+    def module(self) -> ModuleType:
+        return import_module(self._name, __package__)
+
+    def recognize(self, head: bytes) -> bool:
+        return self._sign.match(head) is not None and self.module.recognize(head)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):  # `copy` and `pickle` ask before `__init__` has run
+            raise AttributeError(name)
+        return getattr(self.module, name)
+
+
+_JSON: Final = rb"\s*[\[{](?![\s{]*:)"
+_EDN: Final = rb".*?:type"
+
+etcd = _Format(".third_party.etcd", _JSON)
+porcupine = _Format(".third_party.porcupine", _JSON)
+otlp = _Format(".third_party.otlp", _JSON)
+records = _Format(".tables.records", _JSON)
+jepsen_json = _Format(".jepsen.jepsen_json", _JSON)
+jsonl = _Format(".json.jsonl", _JSON)
+json_array = _Format(".json.json_array", _JSON)
+kv_log = _Format(".jepsen.kv_log", _EDN)
+edn_events = _Format(".jepsen.edn_events", _EDN)
+jepsen_log = _Format(".jepsen.jepsen_log", rb".*?\s:")
+csv_table = _Format(".tables.csv_table")
+logfmt = _Format(".tables.logfmt")
+short = _Format(".short")
+
+CODECS: Final[Sequence[_Format]] = (
     etcd, porcupine, otlp, records, jepsen_json, jsonl, json_array, kv_log, edn_events, jepsen_log, csv_table, logfmt, short,
 )  # fmt: skip
 """The readable formats, in the order in which detection tries them."""

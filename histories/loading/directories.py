@@ -13,7 +13,6 @@ import msgspec
 
 from ..errors import LimitExceeded, MalformedHistory, UsageError, input_error
 from ..formats.line_based.fields import decode
-from ..formats.parsing.edn import EdnReader
 from ..formats.registry import is_history
 from ..formats.third_party import etcd
 from ..io.encodings import MixedEncodings
@@ -87,6 +86,8 @@ def jepsen_result(history: Path | str, limits: Limits = DEFAULT_LIMITS) -> Jepse
 
 
 def _forms(path: Path, limits: Limits) -> Iterator[Any]:
+    from ..formats.parsing.edn import EdnReader  # noqa: PLC0415  # slow to import
+
     reader = EdnReader(depth_max=limits.depth_max)
     with open_source(path, limits) as source:
         for piece in source.pieces():

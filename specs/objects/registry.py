@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+from functools import cache
 from importlib import import_module
 from typing import Any, Final
 
@@ -14,16 +16,39 @@ from ...histories.values import Value
 from ..model import Model
 from .base import BuiltinModel
 
-MODELS: Final[dict[str, type[BuiltinModel]]] = {}
+_PATHS: Final[list[str]] = []
+
+
+class _Models(Mapping[str, type[BuiltinModel]]):
+    """The registered models. A look-up or an iteration imports only those that it reaches."""
+
+    def __getitem__(self, name: str) -> type[BuiltinModel]:
+        for model in map(_import_model, _PATHS):
+            if model.name == name:
+                return model
+        raise KeyError(name)
+
+    def __iter__(self) -> Iterator[str]:
+        return (_import_model(path).name for path in _PATHS)
+
+    def __len__(self) -> int:
+        return len(_PATHS)
+
+
+MODELS: Final[Mapping[str, type[BuiltinModel]]] = _Models()
 """The built-in models by name. Of two models with the same actions, the simpler one comes first."""
 
 
 def add_model(path: str) -> None:
     """Register the `BuiltinModel` subclass at `module:Class`. A module name that starts with a dot is in this package."""
+    _PATHS.append(path)
+
+
+@cache
+def _import_model(path: str) -> type[BuiltinModel]:
     module, _, name = path.partition(":")
-    model = getattr(import_module(module, __package__), name)
-    assert model.name not in MODELS, f"two models are named {model.name}"
-    MODELS[model.name] = model
+    model: type[BuiltinModel] = getattr(import_module(module, __package__), name)
+    return model
 
 
 add_model(".register:Register")

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from upheld.specs.objects.registry import MODELS, add_model
+from upheld.specs.objects import registry
+from upheld.specs.objects.registry import add_model
 
 LAMP = """
 class Lamp:
@@ -79,10 +80,10 @@ class Latch(BuiltinModel):
 '''
 
 
-def test_a_builtin_model_is_one_file_and_one_line(upheld, monkeypatch, request) -> None:
+def test_a_builtin_model_is_one_file_and_one_line(upheld, monkeypatch) -> None:
     Path("latch_model.py").write_text(LATCH)
     monkeypatch.syspath_prepend(Path.cwd())
-    request.addfinalizer(lambda: MODELS.pop("latch", None))
+    monkeypatch.setattr(registry, "_PATHS", [*registry._PATHS])
     add_model("latch_model:Latch")
 
     assert "A latch: `trip` opens it forever" in upheld("list", "models", "--json").out
@@ -94,3 +95,7 @@ def test_a_builtin_model_is_one_file_and_one_line(upheld, monkeypatch, request) 
     guessed = upheld("check", "unnamed.txt", "--json")
     assert guessed.status == 1
     assert "the model latch was guessed from the actions probe, trip" in guessed.out
+
+
+def test_builtin_models_have_distinct_names() -> None:
+    assert len({*registry.MODELS}) == len(registry.MODELS)

@@ -30,10 +30,19 @@ NOT_FOR_CHECK = (
     "upheld.checkers.linearizability.monitors.containers",
     "upheld.checkers.linearizability.repair",
     "upheld.histories.formats.embedded_events",
-    "upheld.histories.formats.tables.rows",
     "upheld.histories.loading.spilling",
 )
 """Modules that checking a small register history does not need."""
+NOT_AFTER_A_MONITOR = (
+    *(f"upheld.checkers.linearizability.{name}" for name in ("explain", "search", "beam", "bounds", "restart")),
+    *(f"upheld.specs.objects.{name}" for name in ("mutex", "lru_cache", "unique_ids")),
+)
+"""The strategies and some of the models that an upheld register history does not need."""
+FORMATS = "upheld.histories.formats"
+EVENTS = ("invoke", "write"), ("ok", "write"), ("invoke", "read"), ("ok", "read")
+JSON_LINES = "".join(f'{{"process": 0, "type": "{kind}", "f": "{action}", "value": 7}}\n' for kind, action in EVENTS)
+EDN = "".join(f"{{:process 0, :type :{kind}, :f :{action}, :value 7}}\n" for kind, action in EVENTS)
+CSV = "process,type,f,value\n" + "".join(f"0,{kind},{action},7\n" for kind, action in EVENTS)
 COMMANDS = ("verify", "run", "replay", "check", "show", "list", "runs", "convert")
 
 
@@ -48,10 +57,13 @@ def test_help_imports_nothing_heavy() -> None:
 @pytest.mark.parametrize(
     ("text", "verdict", "unneeded"),
     [
-        (STALE, "refuted", ()),
-        (STALE.replace("null", "7"), "upheld", ("upheld.checkers.linearizability.explain",)),
+        (STALE, "refuted", (f"{FORMATS}.tables.rows",)),
+        (STALE.replace("null", "7"), "upheld", (*NOT_AFTER_A_MONITOR, f"{FORMATS}.third_party.otlp")),
+        (JSON_LINES, "upheld", (*NOT_AFTER_A_MONITOR, f"{FORMATS}.parsing.edn", f"{FORMATS}.tables.rows")),
+        (EDN, "upheld", (*NOT_AFTER_A_MONITOR, f"{FORMATS}.tables.records", f"{FORMATS}.tables.csv_table")),
+        (CSV, "upheld", (*NOT_AFTER_A_MONITOR, f"{FORMATS}.parsing.edn", f"{FORMATS}.third_party.otlp")),
     ],
-    ids=["refuted", "upheld"],
+    ids=["refuted", "upheld", "jsonl", "edn", "csv"],
 )
 @pytest.mark.slow
 def test_check_imports_nothing_heavy_but_numpy(

@@ -11,11 +11,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from . import duplicate_writes
-from .failed_cas import insert_failed_cas
 from .operations import Core, Encoding, Linearization, Operations, OpKind
 from .register_ops import CAS, READ, SWAP, WRITE, has_invalid_result
-from .unique_writes import UniqueWrites, WriteConflict
 
 METHOD: Final = "matching reads with writes"
 OP_KINDS: Final = {
@@ -31,9 +28,15 @@ def decide(operations: Operations) -> Linearization | Core | None:
     invalid = next((each for each in range(len(operations)) if has_invalid_result(operations, each)), None)
     if invalid is not None:
         return Core([invalid])
+    from .unique_writes import UniqueWrites, WriteConflict  # noqa: PLC0415  # not needed with the Rust core
+
     values = UniqueWrites(operations)
     if not values.are_unique():
+        from . import duplicate_writes  # noqa: PLC0415  # not needed with the Rust core
+
         return duplicate_writes.decide(operations)
+    from .failed_cas import insert_failed_cas  # noqa: PLC0415  # not needed with the Rust core
+
     try:
         order = insert_failed_cas(operations, values.order())
     except WriteConflict as problem:

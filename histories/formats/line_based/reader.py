@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from ...errors import MalformedHistory
 from ...io.sources import Source, lines_of
 from ..codec import PartialHistory
 from .native_lines import NativeLines
-from .truncation import TRUNCATION_HINT, TruncatedWord, find_truncated_word
+
+if TYPE_CHECKING:
+    from .truncation import TruncatedWord
+
 
 Parse: TypeAlias = Callable[[bytes, int, PartialHistory], None]
 BulkParser: TypeAlias = Callable[[Sequence[bytes], int, PartialHistory], bool]
@@ -96,6 +99,8 @@ def _read_last(line: bytes, number: int, draft: PartialHistory, parse: Parse, *,
         draft.skip_or_raise(_truncation_error(problem, number) if is_truncated else problem.located(line=number))
         return
     message = f"the last line has no newline and may be truncated: {truncated.word} may be the start of a longer word"
+    from .truncation import TRUNCATION_HINT  # noqa: PLC0415  # rarely needed
+
     draft.skip_or_raise(MalformedHistory(message, line=number, hint=TRUNCATION_HINT))
 
 
@@ -106,6 +111,8 @@ def _find_truncation(line: bytes, number: int, draft: PartialHistory, parse: Par
     if not len(scratch):
         return None
     event = scratch.finish().event(0)
+    from .truncation import find_truncated_word  # noqa: PLC0415  # rarely needed
+
     return find_truncated_word(line.decode(errors="replace"), event, draft)
 
 
