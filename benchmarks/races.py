@@ -100,7 +100,8 @@ def main() -> None:
     parser.add_argument("--jobs-ratio", action="store_true", help="compare --jobs 2 with --jobs 1 instead")
     parser.add_argument("--runs", type=int, default=20_000, help="runs of each command of --jobs-ratio")
     options = parser.parse_args()
-    bugs, seeds = {bug.package: bug for bug in BUGS}, range(options.seeds)
+    bugs = {bug.package: bug for bug in BUGS if (FRONTRUN_CASES / bug.case).exists()}
+    seeds = range(options.seeds)
     if options.jobs_ratio:
         print_jobs_ratio(options.runs, seeds)
         return

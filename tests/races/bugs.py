@@ -43,6 +43,10 @@ BUGS = (
         "async-lru", "2.0.2", "2.0.3", "aio-libs/async-lru#480", "cached_coroutine.py",
         r"KeyError: \S+ in _task_done_callback .*self.__cache\[key\]",
     ),
+    Bug(
+        "asynciolimiter", "1.1.1", "1.1.2", "bharel/asynciolimiter#17", "leaky_bucket.py",
+        r"(?s)wait must finish.* 5\. main task  wait\(\) blocks\s+the main task waits .*await fut",
+    ),
 )  # fmt: skip
 
 
