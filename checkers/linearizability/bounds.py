@@ -3,14 +3,14 @@
 Between two reads, a sum changes by all updates that lie between them, and by any subset of the updates that overlap one
 of them. A read outside the resulting interval refutes the history. Staying within the bounds proves nothing.
 
-Precondition: the model describes its operations as shifts of sums, and the numbers are below 2**53.
+Precondition: the model describes its operations as shifts of sums, and their total is below 2**50.
 
 Cost: O(n log n) for sorting, then O(n) for each sum.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
 import numpy as np
@@ -30,8 +30,8 @@ BY_BOUNDS: Final = "bounds on a sum"
 SHORT_PENDING_MAX: Final = 16
 """With more pending operations than this, the search of even a short history may not end: it tries all their subsets."""
 
-EXACT_FLOAT_MAX: Final = 2**53
-"""Floating-point sums of integers are exact below this value."""
+SUM_MAX: Final = 2**50
+"""Floating-point arithmetic on sums is exact up to this value. It stands for any larger observation, which no sum reaches."""
 
 
 class OutOfBounds(NamedTuple):
@@ -119,21 +119,26 @@ def find_violation(case: Prepared) -> OutOfBounds | None:
         return None
     signatures, count = sums
     added, lows, highs = np.zeros((count, len(signatures))), *np.full((2, count, len(signatures)), np.nan)
+    observed: dict[tuple[int, int, int], int] = {}
     for code, (shifts, is_pending, _) in enumerate(signatures):
         for sum_index, amount, lower, upper in shifts if IMPOSSIBLE_SHIFT not in shifts else ():
-            if 4 * (abs(amount) * size + abs(lower or 0) + abs(upper or 0)) >= EXACT_FLOAT_MAX:
+            if abs(amount) * size >= SUM_MAX:
                 return None
             if amount:
                 added[sum_index, code] = amount
             if lower is not None and not is_pending:
-                lows[sum_index, code] = lower
+                lows[sum_index, code] = max(-SUM_MAX, min(lower, SUM_MAX))
+                observed[sum_index, code, 1] = lower
             if upper is not None and not is_pending:
-                highs[sum_index, code] = upper
+                highs[sum_index, code] = max(-SUM_MAX, min(upper, SUM_MAX))
+                observed[sum_index, code, -1] = upper
     may_be_skipped = np.array([is_pending for _, is_pending, _ in signatures], dtype=np.bool_)
     violations = (
         violation
         for subhistory in long
-        for violation in _Sums(subhistory, may_be_skipped[subhistory.signature]).violations(added, lows, highs)
+        for violation in _Sums(subhistory, may_be_skipped[subhistory.signature], observed).violations(
+            added, lows, highs
+        )
     )
     return min(violations, key=lambda each: (each.ended, len(each.updates)), default=None)
 
@@ -142,11 +147,15 @@ class _Sums:
     """The timing of the operations on one object. An operation that may have had no effect counts as never completing.
 
     Attributes:
+        observed: The exact bounds that operations observed, by sum, signature and sign (1 for the lower bound).
         completed_before: For each operation, how many operations completed before its invocation.
         invoked_before: For each operation, how many operations were invoked before its completion.
     """
 
-    def __init__(self, subhistory: Subhistory, may_be_skipped: Any) -> None:
+    def __init__(
+        self, subhistory: Subhistory, may_be_skipped: Any, observed: Mapping[tuple[int, int, int], int]
+    ) -> None:
+        self.observed = observed
         self.subhistory, self.ended = subhistory, np.where(may_be_skipped, NEVER, subhistory.ended)
         self.by_end = np.argsort(self.ended, kind="stable")
         self.completed_before = np.searchsorted(self.ended[self.by_end], subhistory.began)
@@ -209,7 +218,7 @@ class _Sums:
             ended=int(subhistory.ended[read]),
             sum_index=sum_index,
             read=int(subhistory.invocation[read]),
-            observed=sign * int(lower[read]),
+            observed=self.observed[sum_index, int(subhistory.signature[read]), sign],
             is_update=bool(changes[read] or upper[read] != lower[read]),
             is_exact=bool(upper[read] == lower[read]),
             earlier=None if earlier is None else int(subhistory.invocation[earlier]),

@@ -49,6 +49,8 @@ def find_conflicts(history: History, numbering: Numbering, *, starts_absent: boo
             if numbering != "opaque":
                 yield from _shared_conditions(results)
                 yield from _falling_versions([each for each in versioned if type(each.version) is int])
+            if numbering == "counter" and starts_absent:
+                yield from _unreachable_versions(versioned, sum(each.action == "put" for each in operations))
 
 
 def _replaced_values(operations: Sequence[Operation], *, starts_absent: bool) -> Iterator[Conflict]:
@@ -107,6 +109,17 @@ def _shared_versions(results: Sequence[_Shown], numbering: Numbering) -> Iterato
                 else f"{version} has the value {quote(other.value)}, but a get returned it with {quote(each.value)}."
             )
             yield Conflict("duplicate-version", statement, (other.operation, each.operation))
+
+
+def _unreachable_versions(results: Sequence[_Shown], puts: int) -> Iterator[Conflict]:
+    """A version that counts the puts of a key cannot exceed their number."""
+    for each, version, _ in results:
+        if type(version) is int and not 0 <= version <= puts:
+            statement = (
+                f"a {each.action} returned version {version} of {name_key(each.key)}, but versions count the puts, "
+                f"and at most {puts:,} can have taken effect."
+            )
+            yield Conflict("not-linearizable", statement, (each,))
 
 
 def _shared_conditions(results: Sequence[_Shown]) -> Iterator[Conflict]:

@@ -57,6 +57,7 @@ class RegisterChecker:
         numbering = model.numbering if isinstance(model, VersionedRegister) else "opaque"
         is_decidable = history.header.has_real_time and self.outside != "anything"
         starts_absent = self.outside == "nothing" and isinstance(model, VersionedRegister) and model.cells_start is None
+        starts_absent &= not history.header.initial_by_key
         verdict: Verdict
         if is_decidable and (conflict := next(find_conflicts(history, numbering, starts_absent=starts_absent), None)):
             operations = sorted(conflict.operations, key=lambda each: each.began)

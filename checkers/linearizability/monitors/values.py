@@ -18,8 +18,8 @@ from .lists import Integers, Lists, Narrow, concatenate_lists
 from .operations import Encoding
 from .parts import split_texts
 
-NUMBER_MAX: Final = 2**31
-"""The exclusive upper bound on plain numbers. A history with larger ones is left to the search."""
+NUMBER_MAX: Final = 2**30
+"""The largest plain number. Offsets and counts never reach it, so it also stands for every larger or negative one."""
 
 LIST_OFFSET: Final = 2**30
 """The provisional offset of list indices, used until the number of value codes is known."""
@@ -201,10 +201,8 @@ def _numbers(values: Sequence[Value]) -> Integers:
     try:
         numbers: Integers = np.array(values, dtype=np.int64)
     except OverflowError:
-        raise NotEncodable from None
-    if np.any((numbers < 0) | (numbers >= NUMBER_MAX)):
-        raise NotEncodable
-    return -1 - numbers
+        numbers = np.array(values, dtype=np.object_).clip(-1, NUMBER_MAX).astype(np.int64)
+    return -1 - np.where(numbers < 0, NUMBER_MAX, np.minimum(numbers, NUMBER_MAX))
 
 
 def _ones(values: Sequence[Value]) -> Integers:
