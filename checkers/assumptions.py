@@ -60,7 +60,12 @@ EXPLAINED_BY_INITIAL_STATE: Final = frozenset(
 )
 """Anomaly kinds that an unknown initial state may explain."""
 
-EXPLAINED_BY_OTHER_CLIENTS: Final = EXPLAINED_BY_INITIAL_STATE | {"lost-write", "poll-skip", "int-poll-skip"}
+EXPLAINED_BY_OTHER_CLIENTS: Final = EXPLAINED_BY_INITIAL_STATE | {
+    "future-read",
+    "lost-write",
+    "poll-skip",
+    "int-poll-skip",
+}
 """Anomaly kinds that unrecorded clients may explain."""
 
 

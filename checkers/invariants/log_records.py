@@ -5,20 +5,34 @@
     ["poll"]                                        invocation
     ["poll", {key: [[offset, value], ...], ...}]    completion
 
-An operation is an array of such steps. Log keys are strings, and a numeric key is converted to its text.
+An operation is an array of such steps. One that fails or stays pending may record the steps that it completed. Its polls
+count like any others, because a consumer must return only committed values whatever becomes of its transaction.
+
+Log keys are strings, and a numeric key is converted to its text.
 """
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
+from ...histories.columnar.columns import ABSENT
 from ...histories.errors import MalformedHistory
-from ...histories.event import Kind, Missing, Operation
+from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, same, to_json
 from .invariant import malformed
+
+SEEK: Final = "seek-to-beginning?"
+"""The field of an `assign` that moves the consumer to the start of its logs."""
+
+REBALANCES: Final = "rebalance-log"
+"""The field of a completion that lists the rebalances during the operation."""
+
+REPOSITIONING_ACTIONS: Final = frozenset({"assign", "subscribe", "crash"})
+"""The actions that change which logs a consumer polls."""
 
 
 class Produced(NamedTuple):
@@ -40,11 +54,12 @@ class Polled(NamedTuple):
 
 
 class LogTransaction(NamedTuple):
-    """An operation with its sent and polled values, in order."""
+    """An operation with its sent and polled values, in order. `is_recorded` is false if its completion lacks its steps."""
 
     operation: Operation
     sent: Sequence[Produced]
     polled: Sequence[Polled]
+    is_recorded: bool = True
 
 
 @dataclass(slots=True)
@@ -58,6 +73,7 @@ class TopicLog:
         attempts: For each value, the sends that may have taken effect.
         aborted: For each value, the first failed send.
         polled: For each value, the first poll that returned it.
+        commits: For each pending send that has committed, by invocation index, a poll that shows it.
         rank: Each known offset's position among the known offsets; set by `rank_offsets`.
         in_order: The known offsets, sorted.
         highest: The polled value with the highest offset.
@@ -69,6 +85,7 @@ class TopicLog:
     attempts: dict[Hashable, list[Produced]] = field(default_factory=dict)
     aborted: dict[Hashable, Produced] = field(default_factory=dict)
     polled: dict[Hashable, Polled] = field(default_factory=dict)
+    commits: dict[int, Operation] = field(default_factory=dict)
     rank: dict[int, int] = field(default_factory=dict)
     in_order: Sequence[int] = ()
     highest: Polled | None = None
@@ -79,6 +96,19 @@ class TopicLog:
             name = identity(observation.value)
             self.at.setdefault(observation.offset, {}).setdefault(name, observation)
             self.offsets.setdefault(name, {}).setdefault(observation.offset, observation)
+
+    def evidence(self, observations: Iterable[Produced | Polled]) -> Iterator[Operation]:
+        """Yield the operations of these observations, and for a pending send the poll that shows its commit."""
+        for each in observations:
+            yield each.by
+            if isinstance(each, Produced) and each.by.invocation in self.commits:
+                yield self.commits[each.by.invocation]
+
+    def poll_of(self, sent: Produced) -> Polled | None:
+        """Return the first poll that observed this send and cannot have observed another, if any."""
+        name = identity(sent.value)
+        attempts = self.attempts.get(name, ())
+        return self.polled.get(name) if len(attempts) == 1 and attempts[0] is sent else None
 
     def rank_offsets(self) -> None:
         """Rank the known offsets. An offset that was never observed holds nothing that a client could see."""
@@ -100,19 +130,29 @@ def transactions(history: History) -> Iterator[LogTransaction]:
     Raises:
         MalformedHistory: A step is malformed.
     """
+    columns = history.columns
+    ends = history.pairing.completion[history.pairing.completion != ABSENT]
+    value_codes = dict(zip(columns.index[ends].tolist(), columns.value[ends].tolist(), strict=True))
     for operation in history.operations:
         argument = operation.argument
-        if isinstance(argument, tuple) and all(
-            isinstance(step, tuple) and step[:1] in {("send",), ("poll",)} for step in argument
-        ):
-            yield _transaction(operation, history)
+        if operation.action in REPOSITIONING_ACTIONS or not isinstance(argument, tuple):
+            continue
+        if all(isinstance(step, tuple) and step[:1] in {("send",), ("poll",)} for step in argument):
+            code = value_codes.get(operation.completion, ABSENT)
+            yield _transaction(operation, MISSING if code == ABSENT else columns.values[code], history)
 
 
-def _transaction(operation: Operation, history: History) -> LogTransaction:
+def _transaction(operation: Operation, responses: Value | Missing, history: History) -> LogTransaction:
+    if not isinstance(responses, Missing):
+        if operation.outcome is Kind.OK:
+            return _parse_steps(operation, responses, history)
+        with suppress(MalformedHistory):  # the value of a failure may be an error message
+            return _parse_steps(operation, responses, history)
+    return _parse_steps(operation, operation.argument, history)._replace(is_recorded=False)
+
+
+def _parse_steps(operation: Operation, responses: Value, history: History) -> LogTransaction:
     requests = operation.argument if isinstance(operation.argument, tuple) else ()
-    responses = operation.result if operation.outcome is Kind.OK else requests
-    if isinstance(responses, Missing):
-        responses = requests
     if not isinstance(responses, tuple) or len(responses) != len(requests):
         raise _malformed_step(operation, history)
     sent: list[Produced] = []
@@ -121,7 +161,7 @@ def _transaction(operation: Operation, history: History) -> LogTransaction:
         match request, response:
             case ("send", key, value), ("send", returned_key, returned) if same(key, returned_key):
                 sent.append(Produced(name_of(key), value, _offset(value, returned, operation, history), operation))
-            case ("poll", *_), ("poll",):
+            case ("poll", *_), ("poll",) | ("poll", None):
                 pass
             case ("poll", *_), ("poll", Map() as logs):
                 polled += [
@@ -170,7 +210,7 @@ def _malformed_step(operation: Operation, history: History) -> MalformedHistory:
 
 
 def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
-    """Return the observations of the transactions `txns`, by log."""
+    """Return the observations of `txns`, by log. The offsets of a pending transaction count if it has committed."""
     logs: dict[str, TopicLog] = {}
     for transaction in txns:
         failed = transaction.operation.outcome is Kind.FAIL
@@ -180,6 +220,7 @@ def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
                 log.aborted.setdefault(name, sent)
             else:
                 log.attempts.setdefault(name, []).append(sent)
+            if transaction.operation.outcome is Kind.OK:
                 log.add(sent)
         for polled in transaction.polled:
             log = logs.setdefault(polled.key, TopicLog(polled.key))
@@ -187,6 +228,37 @@ def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
             if log.highest is None or polled.offset > log.highest.offset:
                 log.highest = polled
             log.add(polled)
+    for transaction in txns:
+        if transaction.operation.is_pending and (proof := proof_of_commit(transaction, logs)) is not None:
+            for sent in transaction.sent:
+                logs[sent.key].add(sent)
+                logs[sent.key].commits[sent.by.invocation] = proof
     for log in logs.values():
         log.rank_offsets()
     return logs
+
+
+def proof_of_commit(transaction: LogTransaction, logs: Mapping[str, TopicLog]) -> Operation | None:
+    """Return the transaction if it is acknowledged, or else a poll that observed one of its sends, or else None."""
+    if transaction.operation.outcome is Kind.OK:
+        return transaction.operation
+    polls = (logs[sent.key].poll_of(sent) for sent in transaction.sent)
+    return next((polled.by for polled in polls if polled is not None), None)
+
+
+def assigned_logs(operation: Operation) -> list[str]:
+    """Return the names of the logs in the argument of an `assign`."""
+    return [*map(name_of, operation.argument)] if isinstance(operation.argument, tuple) else []
+
+
+def is_seek(operation: Operation, history: History) -> bool:
+    """Return whether `operation` has moved its consumer to the start of the assigned logs."""
+    is_assigned = operation.action == "assign" and operation.outcome is Kind.OK
+    return is_assigned and bool(extra_field(operation, SEEK, history))
+
+
+def extra_field(operation: Operation, name: str, history: History) -> Value:
+    """Return an extra field of the invocation or the completion, or None."""
+    extras = history.columns.extras
+    events = (index for index in (operation.invocation, operation.completion) if index in extras)
+    return next((extras[index][name] for index in events if name in extras[index]), None)

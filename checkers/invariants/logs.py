@@ -4,23 +4,29 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import ClassVar, Final
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
-from ...histories.event import Kind, Operation, Process
+from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult
-from .log_records import LogTransaction, LogViolation, Polled, Produced, TopicLog, logs_of, transactions
+from .log_cycles import cycle_violations
+from .log_losses import final_seeks, loss_violations
+from .log_order import order_violations
+from .log_records import REBALANCES, SEEK, LogTransaction, LogViolation, TopicLog, logs_of, transactions
 
 KINDS: Final[Mapping[str, str]] = {
     "inconsistent-offsets": "one offset holds two values",
     "aborted-read": "a poll returns a value that only a failed operation sent",
     "thin-air-read": "a poll returns a value that was never sent",
     "precommitted-read": "a transaction polls a value that it sends itself",
-    "lost-write": "a sent value was never polled, although a higher offset was",
+    "future-read": "a poll returns a value before its send is invoked",
+    "cyclic-read": "transactions poll each other's values in a cycle, so one of the values was not committed yet",
+    "lost-write": "a committed value was never polled although a higher offset was, or the final polls lack it",
     "duplicate": "a value is at more offsets than the number of times it was sent",
     "int-poll-skip": "the polls of one transaction skip an offset",
     "int-nonmonotonic-poll": "the polls of one transaction go backward",
@@ -32,27 +38,31 @@ KINDS: Final[Mapping[str, str]] = {
 }
 """The kinds of log anomalies with their descriptions, in order of reporting priority."""
 
+_REBALANCE_NOTE: Final = "consumers that subscribe may be rebalanced, so their positions may jump between operations"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Logs(Invariant):
     """Checks for the anomalies of Jepsen's Kafka workload (see `KINDS`). O(n log n) in values sent and polled.
 
-    Offsets need not be consecutive: only an offset that is known to hold a value can be skipped. A process's position
-    may jump after `assign`, `subscribe`, a failed poll or a rebalance (the field `rebalance-log`). The offsets of a
-    pending transaction are unknown, and all of its sends count as acknowledged once one of them is polled.
+    Offsets need not be consecutive: only an offset that is known to hold a value can be skipped. An operation is atomic,
+    so all sends of a pending one are committed once one of them is polled. As in Jepsen, the sends of concurrent
+    transactions may interleave. `log_order` says when a consumer's position may jump, and `log_losses` defines final polls.
 
     Attributes:
         allowed: The anomaly kinds that are not violations. The default is `unseen`, since a consumer may still be
-            behind.
+            behind. In a history with final polls, an unseen value makes the verdict undecided.
+        may_rebalance: Whether `subscribe` joins a consumer group, which may move the position between any two operations.
     """
 
     allowed: Collection[str] = frozenset({"unseen"})
+    may_rebalance: bool = True
 
     name: ClassVar[str] = "logs"
     rule: ClassVar[str] = "A sent value must keep one offset, and consumers must see all offsets in order."
     requires: ClassVar[str] = "polled value"
     needs_real_time = False
-    """The rules depend only on the order within each process."""
+    """Without real-time order, the rules use only the order within each process."""
 
     def __post_init__(self) -> None:
         unknown = sorted(set(self.allowed) - set(KINDS))
@@ -66,7 +76,17 @@ class Logs(Invariant):
         checked = sum(len(transaction.polled) for transaction in txns)
         sent = sum(len(transaction.sent) for transaction in txns)
         evidence = {"sent": sent, **{kind: counts[kind] for kind in KINDS if counts[kind]}}
-        return ScanResult(anomaly=anomalies[forbidden[0]] if forbidden else None, checked=checked, evidence=evidence)
+        coverage = _used_fields(history)
+        if "unseen" in anomalies and final_seeks(history, txns):
+            coverage.append(_unreached_sends(history, anomalies["unseen"].operations[0], counts["unseen"]))
+        has_groups = self.may_rebalance and any(each.action == "subscribe" for each in history.operations)
+        return ScanResult(
+            anomaly=anomalies[forbidden[0]] if forbidden else None,
+            checked=checked,
+            evidence=evidence,
+            notes=(_REBALANCE_NOTE,) if has_groups else (),
+            coverage=coverage,
+        )
 
     def shows(self, history: History, kind: str) -> bool:
         """Return whether `history` has an anomaly of the given kind, even if it also has others."""
@@ -97,8 +117,9 @@ class Logs(Invariant):
         groups = (
             _offset_violations(logs),
             _value_violations(txns, logs),
-            _loss_violations(txns, logs),
-            order_violations(history, txns, logs),
+            cycle_violations(history, txns, logs),
+            loss_violations(history, txns, logs),
+            order_violations(history, txns, logs, may_rebalance=self.may_rebalance),
         )
         for violations in groups:
             for kind, headline, operations in violations:
@@ -109,6 +130,26 @@ class Logs(Invariant):
         return anomalies, counts
 
 
+def _used_fields(history: History) -> list[CoverageEntry]:
+    names = {name for extra in history.columns.extras.values() for name in extra}
+    return [
+        CoverageEntry(kind="field", name=name, treatment="checked", reason="it moves the consumer's position")
+        for name in sorted(names & {SEEK, REBALANCES})
+    ]
+
+
+def _unreached_sends(history: History, first: Operation, count: int) -> CoverageEntry:
+    return CoverageEntry(
+        kind="value",
+        name="unseen",
+        treatment="unchecked",
+        reason="these acknowledged sends were never polled, and may be lost or beyond the last final poll",
+        count=count,
+        line=history.lines[first.invocation] if history.lines else None,
+        remedy="continue the final polls of every log until they return nothing",
+    )
+
+
 def _offset_violations(logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
     """Yield the offsets with two values, and the values with too many offsets."""
     for log in logs.values():
@@ -116,14 +157,14 @@ def _offset_violations(logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
             if len(values) > 1:
                 one, other = list(values.values())[:2]
                 headline = f"Offset {offset} of {log.key} holds {to_json(one.value)} and {to_json(other.value)}:"
-                yield LogViolation("inconsistent-offsets", headline, (one.by, other.by))
+                yield LogViolation("inconsistent-offsets", headline, [*log.evidence((one, other))])
         for name, offsets in log.offsets.items():
             sent = log.attempts.get(name, ())
             if len(offsets) > max(1, len(sent)):
                 observations = list(offsets.values())
                 offset_list = ", ".join(map(str, sorted(offsets)))
                 headline = f"{to_json(observations[0].value)} of {log.key} is at offsets {offset_list}:"
-                yield LogViolation("duplicate", headline, [each.by for each in (*sent, *observations)])
+                yield LogViolation("duplicate", headline, [*log.evidence((*sent, *observations))])
 
 
 def _value_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
@@ -144,104 +185,3 @@ def _value_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLo
             if (polled.key, identity(polled.value)) in own_sends:
                 headline = f"{to_json(polled.value)} was polled from {polled.key} by the transaction that sent it:"
                 yield LogViolation("precommitted-read", headline, (polled.by,))
-
-
-def _loss_violations(txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> Iterator[LogViolation]:
-    """Yield the sent values that were never polled. Such a value is lost if a higher offset was polled."""
-    for transaction in txns:
-        if transaction.operation.outcome is Kind.FAIL:
-            continue
-        polled_later: dict[str, Polled] = {}
-        for sent in reversed(transaction.sent):
-            polled = logs[sent.key].polled.get(identity(sent.value))
-            if polled is not None:
-                polled_later[sent.key] = polled
-                continue
-            highest = logs[sent.key].highest
-            is_below = sent.offset is not None and highest is not None and sent.offset < highest.offset
-            higher = highest if is_below else polled_later.get(sent.key)
-            if higher is not None:
-                headline = (
-                    f"{to_json(sent.value)} was sent to {sent.key} and never polled, although the higher offset "
-                    f"{higher.offset} was:"
-                )
-                yield LogViolation("lost-write", headline, (sent.by, higher.by))
-            elif transaction.operation.outcome is Kind.OK:
-                yield LogViolation(
-                    "unseen", f"{to_json(sent.value)} was sent to {sent.key} and never polled:", (sent.by,)
-                )
-
-
-# --- the order of each process's sends and polls
-
-REPOSITIONING_ACTIONS: Final = frozenset({"assign", "subscribe", "crash"})
-"""The actions after which a consumer may be at any offset."""
-
-
-@dataclass(slots=True)
-class _Client:
-    """The last value that a process sent to each log, and the last that it polled from each."""
-
-    sent: dict[str, Produced] = field(default_factory=dict)
-    polled: dict[str, Polled] = field(default_factory=dict)
-
-
-def order_violations(
-    history: History, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
-) -> Iterator[LogViolation]:
-    """Yield polls that skip or go backward and sends that go backward, within (`int-`) and between transactions."""
-    transactions = {transaction.operation.invocation: transaction for transaction in txns}
-    clients: dict[Process, _Client] = {}
-    for operation in history.operations:
-        client = clients.setdefault(operation.process, _Client())
-        transaction = transactions.get(operation.invocation)
-        if transaction is None:
-            if operation.action in REPOSITIONING_ACTIONS:
-                client.polled.clear()
-            continue
-        was_rebalanced = _was_rebalanced(history, operation)
-        if was_rebalanced:
-            client.polled.clear()
-        yield from _send_violations(transaction, client)
-        yield from _poll_violations(transaction, client, logs)
-        if was_rebalanced or (operation.outcome is not Kind.OK and operation.action != "send"):
-            client.polled.clear()
-
-
-def _send_violations(transaction: LogTransaction, client: _Client) -> Iterator[LogViolation]:
-    for sent in transaction.sent:
-        if sent.offset is None:
-            continue
-        previous = client.sent.get(sent.key)
-        client.sent[sent.key] = sent
-        if previous is not None and previous.offset is not None and sent.offset <= previous.offset:
-            kind = "int-nonmonotonic-send" if previous.by is sent.by else "nonmonotonic-send"
-            headline = f"A send to {sent.key} got offset {previous.offset}, and the next send got offset {sent.offset}:"
-            yield LogViolation(kind, headline, (previous.by, sent.by))
-
-
-def _poll_violations(
-    transaction: LogTransaction, client: _Client, logs: Mapping[str, TopicLog]
-) -> Iterator[LogViolation]:
-    for polled in transaction.polled:
-        previous = client.polled.get(polled.key)
-        client.polled[polled.key] = polled
-        if previous is None:
-            continue
-        log = logs[polled.key]
-        distance = log.rank[polled.offset] - log.rank[previous.offset]
-        prefix = "int-" if previous.by is polled.by else ""
-        description = f"Polls of {polled.key} returned offset {previous.offset} and then {polled.offset}"
-        if distance < 1:
-            yield LogViolation(f"{prefix}nonmonotonic-poll", f"{description}:", (previous.by, polled.by))
-        elif distance > 1:
-            skipped = log.in_order[log.rank[previous.offset] + 1]
-            witness = next(iter(log.at[skipped].values())).by
-            headline = f"{description}, skipping the value at offset {skipped}:"
-            yield LogViolation(f"{prefix}poll-skip", headline, (previous.by, polled.by, witness))
-
-
-def _was_rebalanced(history: History, operation: Operation) -> bool:
-    """Return whether the consumer was rebalanced during `operation`. Jepsen records that in the completion."""
-    extra = None if operation.completion is None else history.columns.extras.get(operation.completion)
-    return extra is not None and bool(extra.get("rebalance-log"))

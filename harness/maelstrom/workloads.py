@@ -100,7 +100,10 @@ WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
     "txn-list-append": _transactions("append", "list-append", former_model="list-append"),
     "txn-rw-register": _transactions("w", "rw-register", former_model="multi-register"),
     "kafka": MaelstromWorkload(
-        operations.logs, KafkaClient, lambda history, _: Logs().check(history), operations.final_polls
+        operations.logs,
+        KafkaClient,
+        lambda history, _: Logs(may_rebalance=False).check(history),
+        operations.final_polls,
     ),
 }
 

@@ -27,21 +27,23 @@ def history(text: str) -> History:
     """Operations between semicolons, one after the other: `PROCESS [KIND] STEP ...`.
 
     `a@3` sends a to the log k, where it comes to lie at offset 3, and `a@?` at one that nobody knows; `<3a,4b` polls k.
-    `assign` and the like stand for themselves; an operation is ok unless it says `fail` or `info`.
+    `assign` and the like stand for themselves; an operation is ok unless it says `fail` or `info`. With `fail!` and
+    `info!`, the completion records the steps. `seek` is an assign to the beginning, and `leave` assigns another log.
     """
     events: list[Event] = []
     for line in filter(None, map(str.strip, text.split(";"))):
         process, *steps = line.split()
-        kind = Kind(steps.pop(0)) if steps[0] in {"fail", "info"} else Kind.OK
+        word = steps.pop(0) if steps[0].startswith(("fail", "info")) else "ok!"
+        kind, extra = Kind(word.rstrip("!")), Map({"seek-to-beginning?": True} if steps[0] == "seek" else {})
         if steps[0].isalpha():
-            action = steps[0]
-            asked: list[Any] = ["k"]
-            told: list[Any] = ["k"]
+            action = "assign" if steps[0] in {"seek", "leave"} else steps[0]
+            asked: list[Any] = ["other" if steps[0] == "leave" else "k"]
+            told: list[Any] = asked
         else:
             action = "txn" if len(steps) > 1 else "poll" if steps[0][0] == "<" else "send"
             asked, told = [_asked(step) for step in steps], [_told(step) for step in steps]
-        invoked = Event(process=int(process), kind=Kind.INVOKE, action=action, value=freeze(asked))
-        result: dict[str, Any] = {"value": freeze(told)} if kind is Kind.OK else {}
+        invoked = Event(process=int(process), kind=Kind.INVOKE, action=action, value=freeze(asked), extra=extra)
+        result: dict[str, Any] = {"value": freeze(told)} if word.endswith("!") else {}
         events += [invoked, Event(process=int(process), kind=kind, action=action, **result)]
     return History.of_events(events)
 
@@ -89,7 +91,34 @@ SENT = "0 a@0; 0 b@1; 0 c@2;"
         ("another process is at another place", SENT + "1 <0a,1b,2c; 2 <0a", "upheld"),
         ("a send goes back", "0 a@1; 0 b@0; 1 <0b,1a", "nonmonotonic-send"),
         ("sends of two processes", "0 a@1; 2 b@0; 1 <0b,1a", "upheld"),
-        ("assigned in between", SENT + "1 <0a; 1 assign; 1 <2c; 2 <1b", "upheld"),
+        ("assigned again in between", SENT + "1 <0a; 1 assign; 1 <2c; 2 <1b", "poll-skip"),
+        ("unassigned in between", SENT + "1 <0a; 1 leave; 1 assign; 1 <2c; 2 <1b", "upheld"),
+        ("a seek goes back", SENT + "1 <0a,1b; 1 seek; 1 <0a,1b,2c", "upheld"),
+        ("a seek misses the beginning", SENT + "1 <0a,1b; 2 seek; 2 <1b,2c", "poll-skip"),
+        ("a group member jumps", SENT + "1 subscribe; 1 <0a; 1 <2c; 1 <1b", "upheld"),
+        ("a group member skips within a poll", SENT + "1 subscribe; 1 <0a,2c; 1 <1b", "int-poll-skip"),
+        ("an aborted poll is repeated", SENT + "1 <0a; 1 fail! <1b; 1 <1b,2c", "upheld"),
+        ("an aborted poll is not repeated", SENT + "1 <0a; 1 fail! <1b; 1 <2c", "poll-skip"),
+        ("an aborted poll shows a duplicate", "0 a@0; 1 fail! <7a", "duplicate"),
+        ("the offset of an aborted send is a gap", "0 a@0; 0 fail! b@1; 0 c@2; 1 <0a,2c", "upheld"),
+        ("the offset of a pending send proves nothing", "0 info! a@0; 2 b@0; 1 <0b", "upheld"),
+        ("half of a pending transaction is skipped", "0 info! a@0 b@1; 2 c@2; 1 <0a; 3 <2c", "lost-write"),
+        ("a pending transaction has a taken offset", "0 info! a@0 b@1; 2 c@1; 1 <0a", "inconsistent-offsets"),
+        ("another send explains a pending value", "0 info a@? b@?; 2 b@0; 1 <0b", "upheld"),
+        ("polls show that sends went back", "0 a@?; 0 b@?; 1 <0b,1a", "nonmonotonic-send"),
+        ("polled before it is sent", "1 <0a; 0 a@0", "future-read"),
+        ("polled before it is sent again", "0 info a@?; 1 <0a; 2 a@1", "upheld"),
+        ("the final polls are complete", SENT + "1 seek; 1 <; 1 <0a,1b,2c; 1 <", "upheld"),
+        ("the final polls end early", SENT + "1 seek; 1 <0a; 1 <", "lost-write"),
+        ("the final polls return nothing", SENT + "1 seek; 1 <", "lost-write"),
+        ("the final polls lack what was polled", SENT + "1 <0a,1b,2c; 2 seek; 2 <0a; 2 <", "lost-write"),
+        ("the final polls lack half of a transaction", "0 info a@? b@?; 1 seek; 1 <0a; 1 <", "lost-write"),
+        ("the final polls lack a pending send", "0 a@0; 0 info b@?; 1 seek; 1 <0a; 1 <", "upheld"),
+        ("the final polls are cut off", SENT + "1 seek; 1 <0a; 2 seek; 2 <", "undecided"),
+        ("the final polls fail", SENT + "1 <0a; 2 seek; 2 fail <", "undecided"),
+        ("one final consumer is behind", SENT + "1 seek; 1 <0a,1b,2c; 2 seek; 2 <0a; 2 <", "upheld"),
+        ("a seek before the last send is not final", SENT + "1 seek; 1 <0a; 1 <; 0 d@3", "upheld"),
+        ("a huge offset", SENT + f"1 <0a,1b,{2**61}c", "duplicate"),
         ("subscribed in between", SENT + "1 <0a,1b; 1 subscribe; 1 <1b,2c", "upheld"),
         ("a poll that failed in between", SENT + "1 <0a; 1 fail <1b; 1 <2c; 2 <1b", "upheld"),
         ("a send that failed in between", SENT + "1 <0a; 1 fail d@?; 1 <2c; 2 <1b", "poll-skip"),
@@ -116,6 +145,19 @@ def test_a_rebalance_excuses_what_comes_before_and_after_it() -> None:
         )
         told = History.of_events([*events[:poll], moved, *events[poll + 1 :]])
         assert outcome(Logs().check(told)) == "upheld"
+
+
+@pytest.mark.parametrize(("keys", "expected"), [(["k"], "upheld"), (["other"], "int-poll-skip")])
+def test_a_rebalance_excuses_a_jump_within_a_transaction_only_in_its_logs(keys: list[str], expected: str) -> None:
+    *events, last = history(SENT + "2 <1b; 1 <0a <2c")
+    extra = Map({"rebalance-log": freeze([{"keys": keys}])})
+    moved = Event(process=1, kind=Kind.OK, action="txn", value=last.value, extra=extra)
+    assert outcome(Logs().check(History.of_events([*events, moved]))) == expected
+
+
+def test_without_consumer_groups_a_subscriber_keeps_its_position() -> None:
+    jumps = history(SENT + "1 subscribe; 1 <0a; 1 <2c; 2 <1b")
+    assert small.judged(Logs(may_rebalance=False), jumps) == "poll-skip"
 
 
 def test_logs_have_names_and_a_number_is_its_text() -> None:
@@ -214,17 +256,25 @@ def kinds_of(told: list[tuple[int, str, list[str]]]) -> set[str]:
     for number, _, _, value in polls:
         if any(mine == number and sent == value for mine, _, sent, _ in sends):
             found.add("precommitted-read")
+    senders = {
+        value: [number for number, kind, sent, _ in sends if sent == value and kind != "fail"] for value in "abc"
+    }
+    if any(senders[value] and number < min(senders[value]) for number, _, _, value in polls):
+        found.add("future-read")
+    first_polls = {value: str(offset) for _, _, offset, value in reversed(polls) if len(senders[value]) == 1}
     highest = max((offset for _, _, offset, _ in polls), default=-1)
     for at, (number, kind, value, offset) in enumerate(sends):
         if value in polled or kind == "fail":
             continue
-        above = any(mine == number and sent in polled for mine, _, sent, _ in sends[at + 1 :])
+        above = any(mine == number and sent in first_polls for mine, _, sent, _ in sends[at + 1 :])
         if above or (offset != "?" and int(offset) < highest):
             found.add("lost-write")
         elif not kind:
             found.add("unseen")
     for process in sorted({who for who, _, _ in told}):
-        mine = [(number, int(offset)) for number, _, _, offset in sends if told[number][0] == process and offset != "?"]
+        own = [each for each in sends if told[each[0]][0] == process and each[1] != "fail"]
+        shown = [(number, first_polls.get(value, "?") if offset == "?" else offset) for number, _, value, offset in own]
+        mine = [(number, int(offset)) for number, offset in shown if offset != "?"]
         for (one, first), (other, second) in pairwise(mine):
             if second <= first:
                 found.add("int-nonmonotonic-send" if one == other else "nonmonotonic-send")

@@ -1,0 +1,123 @@
+"""Lost messages in Kafka-style logs.
+
+A committed value is lost if no poll returned it although one returned a higher offset, or if the final polls lack it.
+
+*Final polls* follow a seek to the beginning that is invoked after the last send. They have reached the end of a log if
+the consumer that got furthest in it ends with an empty poll. If they stop earlier, they prove no loss.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ...histories.event import Kind, Operation, Process
+from ...histories.history import History
+from ...histories.values import identity, to_json
+from .log_records import (
+    REPOSITIONING_ACTIONS,
+    LogTransaction,
+    LogViolation,
+    Polled,
+    Produced,
+    TopicLog,
+    assigned_logs,
+    is_seek,
+    proof_of_commit,
+)
+
+
+@dataclass(slots=True)
+class _FinalConsumer:
+    """A consumer between a final seek and its next change of position.
+
+    Attributes:
+        seek: The `assign` that moved it to the beginning.
+        highest: The highest offset that it polled from each log.
+        empty_poll: Its last successful poll, if that returned nothing.
+    """
+
+    seek: Operation
+    highest: dict[str, int] = field(default_factory=dict)
+    empty_poll: Operation | None = None
+
+    def progress(self, key: str) -> tuple[int, bool]:
+        """Return a sort key that is larger for a consumer that got further in this log."""
+        return self.highest.get(key, -1), self.empty_poll is not None
+
+
+def final_seeks(history: History, txns: Sequence[LogTransaction]) -> list[Operation]:
+    """Return the seeks to the beginning that were invoked after the last send."""
+    last_send = max((each.operation.began for each in txns if each.sent), default=-1)
+    return [each for each in history.operations if each.began > last_send and is_seek(each, history)]
+
+
+class _FinalPolls:
+    """The values that the final polls returned, and the consumer that got furthest in each log."""
+
+    def __init__(self, history: History, txns: Sequence[LogTransaction]) -> None:
+        self._polled: set[tuple[str, Hashable]] = set()
+        self._furthest: dict[str, _FinalConsumer] = {}
+        if history.header.has_real_time and (seeks := final_seeks(history, txns)):
+            for consumer in self._follow(history, txns, seeks):
+                for key in assigned_logs(consumer.seek):
+                    if consumer.progress(key) > self._furthest.setdefault(key, consumer).progress(key):
+                        self._furthest[key] = consumer
+
+    def _follow(
+        self, history: History, txns: Sequence[LogTransaction], seeks: Sequence[Operation]
+    ) -> list[_FinalConsumer]:
+        """Record the polls from the first of `seeks` on, and return the consumer of each seek."""
+        consumers = {each.invocation: _FinalConsumer(each) for each in seeks}
+        polls = {each.operation.invocation: each.polled for each in txns if each.operation.began > seeks[0].began}
+        current: dict[Process, _FinalConsumer | None] = {}
+        for operation in history.operations:
+            if operation.action in REPOSITIONING_ACTIONS and operation.outcome is not Kind.FAIL:
+                current[operation.process] = consumers.get(operation.invocation)
+            polled = polls.get(operation.invocation, ())
+            self._polled.update((each.key, identity(each.value)) for each in polled)
+            consumer = current.get(operation.process)
+            if consumer is not None and operation.invocation in polls and operation.outcome is Kind.OK:
+                consumer.highest |= {each.key: each.offset for each in polled}
+                consumer.empty_poll = None if polled else operation
+        return [*consumers.values()]
+
+    def find_loss(self, sent: Produced, proof: Operation) -> LogViolation | None:
+        """Return the violation if the final polls reached the end without a value that `proof` shows as committed."""
+        consumer = self._furthest.get(sent.key)
+        if consumer is None or consumer.empty_poll is None or not proof.precedes(consumer.empty_poll):
+            return None
+        if (sent.key, identity(sent.value)) in self._polled:
+            return None
+        headline = f"{_describe(sent)}, but the final polls read that log from the beginning and ended without it:"
+        return LogViolation("lost-write", headline, (sent.by, proof, consumer.seek, consumer.empty_poll))
+
+
+def loss_violations(
+    history: History, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]
+) -> Iterator[LogViolation]:
+    """Yield the committed values that are lost, and the other acknowledged values that were never polled."""
+    final_polls = _FinalPolls(history, txns)
+    for transaction in txns:
+        if (proof := proof_of_commit(transaction, logs)) is None:
+            continue
+        polled_later: dict[str, Polled] = {}
+        for sent in reversed(transaction.sent):
+            log = logs[sent.key]
+            is_polled = identity(sent.value) in log.polled
+            is_below = sent.offset is not None and log.highest is not None and sent.offset < log.highest.offset
+            higher = log.highest if is_below else polled_later.get(sent.key)
+            if not is_polled and higher is not None:
+                headline = f"{_describe(sent)} and never polled, although the higher offset {higher.offset} was:"
+                yield LogViolation("lost-write", headline, (sent.by, proof, higher.by))
+            elif (loss := final_polls.find_loss(sent, proof)) is not None:
+                yield loss
+            elif not is_polled and transaction.operation.outcome is Kind.OK:
+                yield LogViolation("unseen", f"{_describe(sent)} and never polled:", (sent.by,))
+            if (polled := log.poll_of(sent)) is not None:
+                polled_later[sent.key] = polled
+
+
+def _describe(sent: Produced) -> str:
+    sender = " by a transaction whose other values were polled," if sent.by.is_pending else ""
+    return f"{to_json(sent.value)} was sent to {sent.key}{sender}"
