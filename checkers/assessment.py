@@ -14,6 +14,7 @@ from ..specs.objects.registry import model_named
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
 from .coverage import with_coverage
 from .inference import InferenceResult
+from .inference.named_checkers import NAMED_CHECKERS
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
@@ -29,7 +30,7 @@ class Question:
     """The options for checking a history.
 
     Attributes:
-        model: A model, the name of a built-in model, or None to infer it from the history.
+        model: A model, the name of a built-in model or of a Jepsen checker, or None to infer it from the history.
         consistency: Comma-separated ids or families of consistency models. If None, check linearizability, or strict
             serializability for transactions, or use the checker of the inferred workload.
         steps_max: The step limit of a search, or None for the checker's default.
@@ -75,7 +76,7 @@ class Question:
             raise no_such("condition", self.condition, CONDITIONS)
         if self.condition is not None and self.consistency is not None:
             raise UsageError("--condition applies only to linearizability; check --consistency in a separate command")
-        if isinstance(self.model, str):
+        if isinstance(self.model, str) and self.model not in NAMED_CHECKERS:
             model_named(self.model)
 
     @property

@@ -232,11 +232,12 @@ def _stored_notes(stored: Mapping[str, Any]) -> RenderableType:
 
 
 def _models(_modules: list[str]) -> Rows:
+    from ..checkers.inference.named_checkers import NAMED_CHECKERS
     from ..specs.objects.registry import MODELS
 
-    return [
-        {"model": name, "actions": sorted(model.actions), "what": _first_line(model)} for name, model in MODELS.items()
-    ]
+    models = [(name, model.actions, _first_line(model)) for name, model in MODELS.items()]
+    checkers = [(name, each.actions, each.description) for name, each in NAMED_CHECKERS.items()]
+    return [{"model": name, "actions": sorted(actions), "what": what} for name, actions, what in (*models, *checkers)]
 
 
 def _consistency(_modules: list[str]) -> Rows:

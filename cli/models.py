@@ -14,7 +14,8 @@ if TYPE_CHECKING:
 
 
 def parse_model_option(name: str | None) -> Model[Any] | str | None:
-    """Return the name of a built-in model, or load the model at `file.py:Model`. Raise `UsageError` if there is none."""
+    """Return the name of a built-in model or checker, or load `file.py:Model`. Raise `UsageError` if there is none."""
+    from ..checkers.inference.named_checkers import NAMED_CHECKERS
     from ..specs.objects.registry import MODELS
 
     if name is not None and (":" in name or name.endswith(".py")):
@@ -23,7 +24,7 @@ def parse_model_option(name: str | None) -> Model[Any] | str | None:
 
         # Without a colon, `load_object` raises an error that explains the syntax.
         return resolve_model(name if ":" in name else load_object(name))
-    return None if name is None else one_of("--model", name, tuple(MODELS))
+    return None if name is None else one_of("--model", name, (*MODELS, *NAMED_CHECKERS))
 
 
 @contextmanager

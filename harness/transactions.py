@@ -13,7 +13,7 @@ from ..histories.coverage import CoverageEntry
 from ..histories.event import Kind, Operation
 from ..histories.history import History
 from ..histories.values import identity
-from ..specs.objects import ListAppend, ReadWriteRegister, model_named
+from ..specs.objects import ListAppend, ReadWriteRegister
 from ..specs.objects.multi_register import READS, Step, is_result_of
 
 FRONTIER: Final = "frontier"
@@ -36,8 +36,9 @@ def is_about_isolation(question: Question) -> bool:
     """Return whether the question asks for isolation levels, by name or through its model."""
     if question.consistency is not None:
         return any(name.startswith("isolation.") for name in question.ids)
-    model = model_named(question.model) if isinstance(question.model, str) else question.model
-    return isinstance(model, ListAppend | ReadWriteRegister)
+    if isinstance(question.model, str):
+        return question.model in {ListAppend.name, ReadWriteRegister.name}
+    return isinstance(question.model, ListAppend | ReadWriteRegister)
 
 
 def asking_for_levels(question: Question) -> Question:

@@ -11,7 +11,7 @@ from ...platforms import shell
 from ...specs.objects.bank import Bank as BankModel
 from .decisions import interpreted
 from .fields import Field, account_for_fields, leaves, other_fields
-from .grammar import field, payload
+from .grammar import KEY, RESULT_FIELDS, field, payload
 from .results import interpret_success
 from .view import OperationView
 from .workloads import KnownWorkload, StrongerReading
@@ -52,11 +52,23 @@ def interpret_bank(view: OperationView) -> None:
     interpret_success(view, "transfer")
 
 
+def reads_balances(view: OperationView) -> bool:
+    """Return whether each read returns several numbers by name, and neither a key nor a value among them."""
+    return not view.has_keys and all(
+        isinstance(each, Map)
+        and len(fields := payload(each)) > 1
+        and fields.keys().isdisjoint((*KEY, *RESULT_FIELDS))
+        and all(type(balance) is int or balance is None for balance in each.values())
+        for each in view.distinct_results("read")
+    )
+
+
 def bank_workload(view: OperationView) -> KnownWorkload:
     """Return the checks of a bank. Transfers can be checked only if the initial balances are known."""
     from ..invariants import Bank  # noqa: PLC0415  # slow to import
 
-    note = "treated as a bank: the history has transfers"
+    reason = "the history has transfers" if "transfer" in view.actions else "reads return balances"
+    note = f"treated as a bank: {reason}"
     if isinstance(view.header.initial, Map):
         return KnownWorkload("bank", note, model=BankModel(), checker=Bank())
     note += ". The initial balances are unknown, so only totals are compared; pass --initial to check each transfer"
@@ -73,11 +85,9 @@ def bank_workload(view: OperationView) -> KnownWorkload:
 
 
 def named_bank_workload(view: OperationView, model: BankModel) -> KnownWorkload:
-    """Return the check of a bank that the user has named. Without its initial balances, every read would be wrong."""
+    """Return the check of a bank that the user has named. Without its initial balances, it is Jepsen's checker."""
     has_balances = model.initial() or not isinstance(view.header.initial, Missing)
-    example = shell.quote('{"a":10,"b":5}')
-    problem = f"the model bank needs the initial balances; pass --initial {example}, or omit --model to compare totals"
-    return KnownWorkload("bank", model=model, problem="" if has_balances else problem)
+    return KnownWorkload("bank", model=model) if has_balances else bank_workload(view)
 
 
 def _fields_beside_transfer(recorded: Value, _transfer: Value) -> Iterator[Field]:

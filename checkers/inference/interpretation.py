@@ -36,6 +36,7 @@ from .empty_runs import is_empty_run
 from .fields import account_for_transaction_ids
 from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS
 from .hints import find_mismatch, note_type_confusion, suggest_omitting
+from .named_checkers import NAMED_CHECKERS, choose_checker
 from .names import names_in, rename_actions
 from .requests import (
     account_for_read_arguments,
@@ -70,8 +71,8 @@ def infer(
 
     Args:
         history: The recorded history.
-        model: The model, if the user chose one; otherwise the header or the operations determine it. A user's own
-            model receives the history unchanged, except for `actions`.
+        model: The model or named checker, if the user chose one; otherwise the header or the operations determine it.
+            A user's own model receives the history unchanged, except for `actions`.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
         for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
 
@@ -79,6 +80,9 @@ def infer(
         UsageError: There is no model with the given name, or `actions` maps to an unknown action.
         MalformedHistory: The history is malformed.
     """
+    if isinstance(model, str) and model in NAMED_CHECKERS:
+        view = _view_of(history, None, actions or {})
+        return _result(view, choose_checker(view, model, _interpret(view, None)), is_guess=False)
     header_model = history.header.model if model is None else None
     if header_model is not None and header_model not in MODELS:
         problem = f"the header names the unknown model {header_model}; the models are {', '.join(MODELS)}"
@@ -88,7 +92,7 @@ def infer(
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
     _drop_guessed_size(view, resolved)
-    versioned = infer_versioned(view.history(), resolved)
+    versioned = infer_versioned(view, resolved)
     if versioned is not None and not (for_convergence and resolved is None):
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     if resolved is not None and type(resolved) not in MODELS.values():
@@ -248,7 +252,7 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         restore_read_offsets(view)
     if isinstance(model, Multiset) or (isinstance(model, BuiltinModel) and model.takes_raw_history):
         return named_workload(model)
-    if isinstance(model, Bank) or (model is None and "transfer" in actions and actions <= Bank.actions):
+    if isinstance(model, Bank) or (model is None and _is_bank(view)):
         from .banks import bank_workload, interpret_bank, named_bank_workload
 
         interpret_bank(view)
@@ -272,6 +276,15 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
         view.apply(decision._replace(code="unlike-writes"), reads)
         return workload._replace(problem=mismatch)
     return workload
+
+
+def _is_bank(view: OperationView) -> bool:
+    """Return whether the history has transfers or, without any, only reads of balances."""
+    if view.actions == {"read"} and view.results("read") == {Map}:
+        from .banks import reads_balances
+
+        return reads_balances(view)
+    return "transfer" in view.actions and view.actions <= Bank.actions
 
 
 def _choose_workload(view: OperationView) -> KnownWorkload:

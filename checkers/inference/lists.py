@@ -84,6 +84,8 @@ def _may_be_list(view: OperationView, reads: Sequence[str], verbs: Mapping[str, 
         return False
     if view.has_value(view.argument[view.has_action(*reads)]).any() and str in view.arguments(*reads):
         return False  # the reads name a key in their argument, as those of a map do
+    if any(isinstance(each, tuple) and each[1:] == (None,) for each in view.distinct_arguments(*reads)):
+        return False  # the reads are Jepsen's `[key nil]`, so the first item of an update is no position
     if (
         {*verbs.values()} <= {"insert", "delete"}
         and not _has_index_as_key(view, reads)

@@ -25,6 +25,7 @@ from ...specs.model import Model, model_name
 from ...specs.objects.versioned_kv import VersionedKeyValue
 from ...specs.objects.versioned_register import VersionedRegister
 from .result import InferenceResult
+from .view import OperationView
 
 _FIELD_SIGN: Final = re.compile(r"(?i)ver|rev|etag|match|generation|index|cas|zxid")
 _WRITE_SIGN: Final = re.compile(r"(?i)put|set|write|txn|store|update|insert|del|remove")
@@ -39,14 +40,21 @@ _OWN_FORMS: Final = (
 SAMPLED_RESULTS_MAX: Final = 20
 
 
-def infer_versioned(history: History, model: Model[Any] | None) -> InferenceResult | None:
+def infer_versioned(view: OperationView, model: Model[Any] | None) -> InferenceResult | None:
     """Return the interpretation of a history of a versioned store, or None if it is not one.
 
     A history qualifies if it has the form of `versioned-kv` or `versioned-register`, if it keeps versions, revisions
-    or ETags in extra fields, or if its writes return the previous value. Any other named model is left alone.
+    or ETags in extra fields or in pairs with the values, or if its writes return the previous value. Any other
+    named model is left alone.
     """
     if model is not None and type(model) not in {VersionedKeyValue, VersionedRegister}:
         return None
+    if view.actions <= {"read", "write", "cas"} and view.arguments("write", "cas") == {tuple}:
+        from .version_pairs import interpret_version_pairs
+
+        if (inferred := interpret_version_pairs(view, model)) is not None:
+            return inferred
+    history = view.history()
     results, arguments = _write_results(history)
     own_form = _model_of_results([history.columns.values[code] for code in results[:SAMPLED_RESULTS_MAX]], history)
     if own_form is None and (_may_return_previous(history, results, arguments) or _has_version_field(history)):

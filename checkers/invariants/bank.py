@@ -99,9 +99,10 @@ class Bank(Invariant):
         totals = ((each, sum(balances.values())) for each, balances in reads if not accounts <= balances.keys())
         partial = [each for each, total in totals if total != expected and not self.may_vary]
         checked = full_reads - (first is not None)
-        reason = (
-            "" if checked or not partial else "fewer than two reads return all accounts, so no totals can be compared"
-        )
+        reason = ""
+        if not checked and (partial or first is not None):
+            reason = "fewer than two reads return all accounts, so no totals can be compared"
+            reason += "; pass the initial balances with --initial" if first is not None else ""
         coverage = [_partial_reads(partial, history)] if partial else []
         return ScanResult(checked=checked, undecided_reason=reason, evidence=evidence, notes=notes, coverage=coverage)
 

@@ -12,6 +12,7 @@ from versioned_stores import FIELDS, KEY_BUGS, has_order, key_history
 
 from upheld import History, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.checkers.inference.versions import infer_versioned
+from upheld.checkers.inference.view import OperationView
 from upheld.checkers.verdict import verdict_name
 from upheld.checkers.versioned import registers
 from upheld.checkers.versioned.layout import find_layout, records_of
@@ -183,7 +184,7 @@ def test_named_model_fixes_the_meaning() -> None:
     assert isinstance(check_linearizability(history), Upheld)
     assert isinstance(check_linearizability(history, "versioned-kv"), Refuted)
     assert isinstance(check_linearizability(history, "versioned-register"), Refuted)
-    assert infer_versioned(history, KeyValue()) is None
+    assert infer_versioned(OperationView(history), KeyValue()) is None
 
 
 @pytest.mark.parametrize(
@@ -202,7 +203,7 @@ def test_named_model_fixes_the_meaning() -> None:
     ],
 )
 def test_other_histories_are_left_alone(operations: list[Events]) -> None:
-    assert infer_versioned(history_of(*operations), None) is None
+    assert infer_versioned(OperationView(history_of(*operations)), None) is None
 
 
 @pytest.mark.parametrize("style", FIELDS)

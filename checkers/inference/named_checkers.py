@@ -1,0 +1,73 @@
+"""Jepsen's checkers under the names that `--model` accepts. The name of a model, such as `set`, selects the model."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from .view import OperationView
+from .workloads import KnownWorkload
+
+
+class NamedChecker(NamedTuple):
+    """A checker that the user can choose.
+
+    Attributes:
+        invariant: Its name in `INVARIANTS`.
+        actions: The standard actions that it checks.
+        description: One sentence for `upheld list models`.
+    """
+
+    invariant: str
+    actions: tuple[str, ...]
+    description: str
+
+
+_LOG_ACTIONS: Final = ("assign", "crash", "debug-topic-partitions", "poll", "send", "subscribe", "txn")
+
+NAMED_CHECKERS: Final[Mapping[str, NamedChecker]] = {
+    "set-full": NamedChecker(
+        "set-full", ("add", "read"), "Jepsen's `set-full`: reads may be stale, but no element is lost or duplicated."
+    ),
+    "jepsen-set": NamedChecker(
+        "set", ("add", "read"), "Jepsen's `set`: the last read has every acknowledged element, and no unexpected one."
+    ),
+    "jepsen-counter": NamedChecker(
+        "counter", ("add", "read"), "Jepsen's `counter`: each read lies between the acknowledged and attempted sums."
+    ),
+    "jepsen-queue": NamedChecker(
+        "queue", ("dequeue", "drain", "enqueue"), "Jepsen's `queue`: each dequeued element has its own enqueue."
+    ),
+    "total-queue": NamedChecker(
+        "total-queue",
+        ("dequeue", "drain", "enqueue"),
+        "Jepsen's `total-queue`: every enqueued element is dequeued, and no unexpected one.",
+    ),
+    "long-fork": NamedChecker(
+        "long-fork", ("txn",), "Jepsen's long-fork test: no two reads observe two writes in opposite orders."
+    ),
+    "causal-reverse": NamedChecker(
+        "write-order",
+        ("read", "write"),
+        "Jepsen's causal-reverse test: a read that observes a write observes all writes acknowledged before it.",
+    ),
+    "kafka": NamedChecker(
+        "logs", _LOG_ACTIONS, "Jepsen's Kafka workload: consumers see every committed message once, in offset order."
+    ),
+}
+
+
+def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> KnownWorkload:
+    """Return the workload of a named checker, for operations that were interpreted for the workload `guessed`."""
+    from ..invariants import INVARIANTS  # noqa: PLC0415  # slow to import
+
+    named = NAMED_CHECKERS[name]
+    if unknown := sorted(view.actions - {*named.actions}):
+        problem = (
+            f"the checker {name} has the actions {', '.join(named.actions)}, but not {', '.join(unknown)}; "
+            f"pass --actions {unknown[0]}=ACTION, or {unknown[0]}=ignore if it changes nothing"
+        )
+        return KnownWorkload(name, problem=problem)
+    if guessed.problem and not guessed.name:  # the form of some operation is unclear
+        return KnownWorkload(name, problem=guessed.problem)
+    return KnownWorkload(name, checker=INVARIANTS[named.invariant](), is_transactional=guessed.is_transactional)

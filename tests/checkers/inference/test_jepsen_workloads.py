@@ -1,0 +1,88 @@
+"""Jepsen's checkers by name, its versioned registers, and workloads that resemble others."""
+
+from __future__ import annotations
+
+import pytest
+
+from upheld import History, Refuted, Upheld, parse
+from upheld.checkers.assess import assess
+from upheld.checkers.inference.named_checkers import NAMED_CHECKERS
+from upheld.testing.traces import outcome
+
+
+def history(text: str) -> History:
+    """Parse consecutive operations such as `add 1 > 1; read > [1]`. The result `?` or `fail` is the outcome."""
+    lines = []
+    for process, operation in enumerate(text.split(";")):
+        request, result = map(str.strip, operation.split(">"))
+        kind, value = {"?": ("info", ""), "fail": ("fail", "")}.get(result, ("ok", result))
+        lines += [f"{process} invoke {request}", f"{process} {kind} {request.split()[0]} {value}"]
+    return parse("\n".join(lines))
+
+
+FORK_WRITES = 'write [["w","x",1]] > [["w","x",1]]; write [["w","y",1]] > [["w","y",1]];'
+FORK_READ = 'read [["r","x",null],["r","y",null]] > [["r","x",{}],["r","y",{}]]'
+NAMED = {
+    "set-full": ("add 1 > 1; read > []; add 2 > 2; read > [1,2]", "add 1 > 1; read > [1,1]"),
+    "jepsen-set": ("add 1 > 1; read > [1]; add 2 > 2; read > [1,2]", "add 1 > 1; add 2 > 2; read > [2]"),
+    "jepsen-counter": ("add 2 > ?; add 1 > 1; read > 3; read > 1", "add 2 > 2; read > 1"),
+    "jepsen-queue": ("enqueue 1 > 1; enqueue 2 > 2; dequeue > 2", "enqueue 1 > 1; dequeue > 1; dequeue > 1"),
+    "total-queue": ("enqueue 1 > 1; dequeue > 1; drain > [1]", "enqueue 1 > 1; enqueue 2 > 2; drain > [2]"),
+    "long-fork": tuple(f"{FORK_WRITES}{FORK_READ.format(1, 'null')};{FORK_READ.format(x, 1)}" for x in (1, "null")),
+    "causal-reverse": ("write 1 > 1; write 2 > 2; read > [1,2]", "write 1 > 1; write 2 > 2; read > [2]"),
+    "kafka": tuple(
+        f'send [["send",0,1]] > [["send",0,[0,1]]]; poll [["poll"]] > [["poll",{{"0":[[{offset},1]]}}]]'
+        for offset in (0, 1)
+    ),
+    "bank": ('read > {"a":1,"b":2}; read > {"a":2,"b":1}', 'read > {"a":1,"b":2}; read > {"a":2,"b":2}'),
+}
+
+
+@pytest.mark.parametrize("name", [*NAMED_CHECKERS, "bank"])
+def test_a_named_checker_decides(name: str) -> None:
+    valid, invalid = (assess(history(text), model=name).verdict for text in NAMED[name])
+    assert isinstance(valid, Upheld), valid
+    assert isinstance(invalid, Refuted), invalid
+
+
+def test_a_named_checker_does_not_pass_over_other_actions() -> None:
+    verdict = assess(history("add 1 > 1; remove 1 > 1; read > [1]"), model="set-full").verdict
+    assert outcome(verdict) == "undecided"
+    assert "but not remove" in str(verdict)
+
+
+WRITTEN = "write [0,[null,4]] > [0,[1,4]]; write [1,[null,2]] > [1,[1,2]];"
+READ = "read [0,[null,null]] > [0,{}]"
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        pytest.param(
+            READ.format("[null,null]") + ";" + WRITTEN + READ.format("[1,4]"), Upheld, id="absent, then written"
+        ),
+        pytest.param(WRITTEN + "cas [0,[null,[4,5]]] > [0,[2,[4,5]]];" + READ.format("[2,5]"), Upheld, id="cas"),
+        pytest.param(WRITTEN + "cas [0,[null,[3,5]]] > fail;" + READ.format("[1,4]"), Upheld, id="failed cas"),
+        pytest.param(WRITTEN + "write [0,[null,4]] > ?;" + READ.format("[2,4]"), Upheld, id="pending write"),
+        pytest.param(WRITTEN + "cas [0,[null,[3,5]]] > [0,[2,[3,5]]]", Refuted, id="cas of another value"),
+        pytest.param(WRITTEN + "write [0,[null,4]] > [0,[2,4]];" + READ.format("[1,4]"), Refuted, id="stale version"),
+        pytest.param(WRITTEN + "write [0,[null,3]] > [0,[1,3]]", Refuted, id="version given twice"),
+        pytest.param(WRITTEN + READ.format("[null,null]"), Refuted, id="lost write"),
+    ],
+)
+def test_versions_in_pairs_are_checked(text: str, expected: type) -> None:
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, expected), verdict
+
+
+@pytest.mark.parametrize(
+    ("text", "name", "expected"),
+    [
+        pytest.param('read > {"0":5,"1":5}; read > {"0":5,"1":5}', "bank", "upheld", id="bank without transfers"),
+        pytest.param('read > {"0":5,"1":5}; read > {"0":11,"1":-1}', "bank", "negative-balance", id="overdrawn"),
+        pytest.param("add [0,0] > [0,0]; add [0,1] > [0,1]; read [0,null] > [0,1]", "set", "upheld", id="keyed set"),
+    ],
+)
+def test_a_workload_is_not_taken_for_another(text: str, name: str, expected: str) -> None:
+    assessment = assess(history(text))
+    assert (assessment.about.name, outcome(assessment.verdict)) == (name, expected)
