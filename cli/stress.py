@@ -6,6 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
+from ..histories.durations import parse_duration
 from ..histories.errors import UsageError
 from ..platforms import shell
 from .output import Output
@@ -78,6 +79,10 @@ def stress(
     preemptions: Annotated[
         int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
     ] = None,
+    max_stall: Annotated[
+        str | None,
+        Option(metavar="DURATION", help="Longest pause of a preempted thread. Default: 12 days; 0 with --model."),
+    ] = None,
     no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
     cancel_safe: Annotated[
         list[str] | None, Option(metavar="A,B", help="Methods that must have no effect if cancelled.")
@@ -136,6 +141,7 @@ def stress(
                 cancel=not no_cancel,
                 cancel_safe=cancel_safe or (),
                 preemptions=preemptions,
+                max_stall=None if max_stall is None else parse_duration(max_stall, "--max-stall"),
                 accept=shared.accept,
                 jobs=shared.jobs or (1 if model or allow else available_cores()),  # processes could share a real server
                 keep_going=shared.keep_going,

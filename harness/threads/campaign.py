@@ -28,15 +28,17 @@ from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
 from .execution import Invariant
 from .failures import minimize_and_confirm
+from .machines import is_machine
 from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
 from .properties import property_fields
+from .search.durations import DURATION_MAX_S, draw_duration
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
-from .validation import validate_must_finish
+from .validation import SLEEP_MAX_S, validate_must_finish
 from .world import StressResult, report_failure
 
 UNDECIDED_MAX: Final = 3
@@ -44,9 +46,6 @@ UNDECIDED_MAX: Final = 3
 
 DETERMINISM_PROGRAMS: Final = 10
 """The number of programs that are first run alone, twice each."""
-
-SLEEPS_S: Final = (1, 100, 10_000, 1_000_000)
-"""The times that may pass before the threads start, so that they meet expired entries."""
 
 
 def stress(
@@ -73,6 +72,7 @@ def stress(
     cancel: bool = True,
     cancel_safe: Collection[str] = (),
     preemptions: int | None = None,
+    max_stall: float | str | None = None,
     accept: Collection[str] = (),
     announce: Callable[[Sequence[str]], None] = lambda _: None,
     time_limit: float | str | None = None,
@@ -110,6 +110,8 @@ def stress(
         cancel_safe: Without a model, the methods whose cancelled calls must have no effect, or `none`. Default: blocking
             methods with names such as `get` and `acquire`.
         preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
+        max_stall: The most time that passes in one run while threads are preempted, in seconds or as text such as `2m`.
+            Default: 12 days, or 0 with a model.
         accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
         announce: Without a model, receives the names of the methods before any of them is called.
         time_limit: The wall time for the whole test, in seconds or as text such as `2m`.
@@ -173,6 +175,11 @@ def stress(
         of `preemptions`. A failure there replays only while its entry has not expired, and is undecided if an earlier
         run imported a module that read the clock.
 
+        Runs of threads also have up to four stalls, in which time passes while a thread is preempted. Tasks and
+        state machines have none. A stall never ends a caller's wait with a timeout, and a failure does not count if
+        it needs a call to measure the stall, as one does that polls until a deadline. Durations are of all scales, or
+        fractions of the constants in your methods and of attributes with names such as `ttl`.
+
     Worker processes:
         Workers do not see the patches of a test. The command uses one job with `--model` or `--allow`, because
         processes could share a file or a server. The test stays in one process, and says so, if another process cannot
@@ -189,6 +196,8 @@ def stress(
     for name, number in {"threads": threads, "operations": operations, "jobs": jobs}.items():
         if number is not None and number < 1:
             raise UsageError(f"{name} must be at least 1, got {number}")
+    default_stall_s = DURATION_MAX_S if model is None else 0
+    max_stall_s = default_stall_s if max_stall is None else min(parse_duration(max_stall, "max_stall"), SLEEP_MAX_S)
     owns_control = control is None
     with ExitStack() as stack:
         limit_s = None if time_limit is None else parse_duration(time_limit, "time_limit")
@@ -259,6 +268,7 @@ def stress(
             seed=seed,
             cancel=cancel,
             preemptions=preemptions,
+            max_stall_s=0 if prepared.testbed.caller.is_async or is_machine(target) else max_stall_s,
         )
         # A worker that imported the main script would run this test again.
         source = plan.factory if plan.factory and getattr(target, "__module__", "") != "__main__" else target
@@ -363,14 +373,15 @@ def _reject(options: Mapping[str, object], reason: str) -> None:
 
 
 def _make_sampler(coverage: Coverage, **options: Any) -> Sampler:
-    return Sampler(draw=partial(_draw, coverage), explored=coverage.explored, **options)
+    hints = coverage.testbed.runner.durations
+    return Sampler(draw=partial(_draw, coverage), hints=hints, explored=coverage.explored, **options)
 
 
 def _draw(coverage: Coverage, rng: Rng, threads: int, operations: int) -> Program:
     """Draw a program. Without a model, time may pass after its first operations."""
     assert coverage.programs is not None
     program = coverage.programs.draw(rng, threads=threads, operations=operations)
-    if coverage.testbed.model or not coverage.uses_clock or rng.below(3):
+    if coverage.testbed.model or not coverage.uses_clock or rng.below(3) == 0:
         return program
-    at = sum(each.first for each in program)
-    return (*program[:at], ThreadOperation(0, SLEEP, None, rng.choice(SLEEPS_S), first=True), *program[at:])
+    at, sleep_s = sum(each.first for each in program), draw_duration(rng, coverage.testbed.runner.durations)
+    return (*program[:at], ThreadOperation(0, SLEEP, None, sleep_s, first=True), *program[at:])

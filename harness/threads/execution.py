@@ -28,6 +28,7 @@ from .control.workers import Job, ThreadWorkers, Worker, Workers
 from .plan import ClockStart, StressPlan, ThreadOperation
 from .recording import CallRecord, StressRun, format_error, worker_of
 from .results import EqualityClasses, Outcome, Snapshots
+from .search.durations import find_durations
 
 Invariant: TypeAlias = Callable[[Any], object]
 
@@ -44,6 +45,7 @@ class Runner:
         version: The version of the scheduling rules.
         check_side_effects: Raises if a run has attempted a side effect that is not allowed.
         invariant: The user's function that checks an object while no call is in progress, or None.
+        durations: The numbers in the object that may be durations, in seconds.
     """
 
     points: Points
@@ -55,6 +57,7 @@ class Runner:
     invariant: Invariant | None = None
     baseline: Baseline = field(default_factory=Baseline)
     classes: EqualityClasses = field(default_factory=EqualityClasses)
+    durations: Sequence[float] = ()
 
     def __post_init__(self) -> None:
         self._first_readings = first_readings(is_frozen=self.is_clock_frozen)
@@ -83,6 +86,7 @@ class Runner:
         *,
         is_fatal: Callable[[CallRecord], bool] = lambda _: False,
         gil_points_only: bool = False,
+        hides_stalls: bool = False,
         traces: bool = False,
         random_seed: int = 0,
     ) -> StressRun:
@@ -96,6 +100,7 @@ class Runner:
         with self.open(caller, spin_steps=plan.spin_steps, random_seed=random_seed) as session:
             scheduler, session.is_fatal = session.scheduler, is_fatal
             scheduler.gil_points_only, scheduler.script = gil_points_only, script if self.version == 1 else None
+            scheduler.clock.hides_stalls = hides_stalls
             session.create(argument)
             scheduler.log.steps = [] if traces else None
             holds = partial(session.check_invariant, self.invariant)
@@ -130,6 +135,7 @@ class Runner:
         creation = [each for each in program if each.action == CREATE]
         instance, other = (self.probe(caller, creation)[0].result for _ in range(2))
         self.shared_state.restore()
+        self.durations = find_durations(instance)
         self.shared_state.track_reachable(type(instance), instance if other is instance else None)
         return instance
 
@@ -279,9 +285,7 @@ class Session:
             record.completed, record.end_us, record.is_entered = log.tick(), clock.now_us, log.points > points_before
             log.trace(actor, "completes", operation=record.index)
             self.scheduler.progress.complete(is_alone=self._is_alone)
-            clock.reads = 0
-            clock.readings.pop(actor, None)
-            clock.replayed.pop(actor, None)
+            clock.end_operation(actor)
             return self._problem is None and not self.is_fatal(record)
 
         return Job(record.index, call, finish, lambda: setattr(record, "is_cancelled", True))

@@ -21,6 +21,7 @@ from .reporting.interleaving import with_interleaving
 from .search.exhaustive import Exploration
 from .search.sampling import Sampler
 from .search.shrink import STEPS_MAX, shrink
+from .search.stalls import repeat_stalls
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
 
@@ -39,6 +40,9 @@ LONGER_SCHEDULE_NOTE: Final = (
 )
 """Notes for a schedule that cannot occur under the GIL."""
 
+STALL_NOTE: Final = (
+    "{:,.10g} s pass while a thread is preempted, as in a pause of its process; to rule that out, lower --max-stall"
+)
 BACKGROUND_NOTE: Final = "the calls do not overlap: they race with the object's own threads, tasks or timers"
 NOT_REPRODUCED_ADVICE: Final = (
     "Common causes are real I/O and the order of a set. Remove the cause, or check against a --model"
@@ -69,7 +73,7 @@ def minimize(
     runs = min(GIL_RUNS_MAX, 1 + STEPS_MAX // 2 // (1 + failure.run.log.points))  # at most as long as shrinking
     exploration = Exploration(shrunk.preemptions, lambda _, move: move.event != "cancel", GIL_RUNS_MAX)
     trials = chain(
-        ((shrunk.plan, script) for script in islice(exploration, runs)),
+        ((shrunk.plan, repeat_stalls(script, shrunk.stalls_s)) for script in islice(exploration, runs)),
         ((testbed.plan(each.program), each.script) for each in islice(sampler.random("gil"), runs)),
     )
     others = (testbed.run(plan, script, gil_points_only=True) for plan, script in trials)
@@ -111,6 +115,8 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     failure = replays[0]._replace(verdict=failure.verdict) if replays else failure.with_note(NOT_REPRODUCED_NOTE)
     if failure.plan.clock_start == "now":
         failure = failure.with_note(REAL_TIME_NOTE)
+    if stall_s := sum(failure.stalls_s):
+        failure = failure.with_note(STALL_NOTE.format(stall_s))
     if failure.has_cancellation:
         failure = failure.with_note(failure_note(failure.plan, failure.run))
     return with_interleaving(failure, testbed)

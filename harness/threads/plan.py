@@ -50,6 +50,7 @@ class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
         before: A description of the location, for display.
         event: With tasks, what happens instead of a switch: task `to` may `start` its next operation, has to `delay`
             it or gets a `cancel`, or the loop `wait`s for the next timer or executor.
+        stall_s: The seconds that pass before thread `to` runs.
     """
 
     operation: int
@@ -57,6 +58,7 @@ class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
     to: int
     before: str = ""
     event: Literal["", "start", "delay", "cancel", "wait"] = ""
+    stall_s: float = 0
 
 
 class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

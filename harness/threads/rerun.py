@@ -27,6 +27,7 @@ from .reporting.stress_result import StressResult, result_of
 from .search.exhaustive import Exploration
 from .search.sampling import PREEMPTIONS, Sampler, Trial
 from .search.shrink import shrink
+from .search.stalls import repeat_stalls
 from .testbed import CheckedRun, Testbed
 from .validation import validate_actions, validate_plan
 
@@ -58,12 +59,13 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
         if saved.verdict is not None:
             return RerunResult(result_of(saved, saved.verdict, testbed, 1))
     has_moved = _positions(saved.plan) != _positions(plan)
+    stalls_s = [each.stall_s for each in plan.switches if each.before or each.stall_s]
     opening = MOVED if has_moved else "the saved schedule passes"
     with prepare_replay(replace(plan, scheduler=2, all_clocks=True), factory) as testbed:
         coverage, broken = Coverage(testbed), _broken_actions(saved)
         coverage.add(saved)
         for trial in islice(_trials(plan, runs, coverage), runs):
-            checked = testbed.run(testbed.plan(trial.program), trial.script)
+            checked = testbed.run(testbed.plan(trial.program), repeat_stalls(trial.script, stalls_s))
             coverage.add(checked, trial.strategy)
             broken &= _broken_actions(checked)
             if isinstance(checked.verdict, Refuted):

@@ -54,6 +54,12 @@ class CheckedRun(NamedTuple):
         return sum(choice.is_preemption(switch.event) for choice, switch in zip(log.choices, log.switches, strict=True))
 
     @property
+    def stalls_s(self) -> list[float]:
+        """The stall at each preemption inside a call, or 0."""
+        log = self.run.log
+        return [switch.stall_s for choice, switch in zip(log.choices, log.switches, strict=True) if choice.point]
+
+    @property
     def has_cancellation(self) -> bool:
         return any(call.is_cancelled for call in self.run.calls)
 
@@ -111,7 +117,7 @@ class Testbed:
                 self.caller, plan, script, is_fatal=self.oracle.is_fatal, gil_points_only=gil_points_only, traces=traces
             )
             if not self.oracle.learn(run):
-                verdict, baseline = self._check(run), self.runner.baseline
+                verdict, baseline = self._check(plan, run), self.runner.baseline
                 if not (run.is_computing and baseline.longest > STEPS_MAX and baseline.spin_steps > plan.spin_steps):
                     break
                 plan = replace(plan, spin_steps=baseline.spin_steps)  # a sequential run has shown that calls are long
@@ -125,9 +131,23 @@ class Testbed:
         sequence = (replace(each, thread=0, first=not self.model, last=False) for each in operations)
         return self.run(self.plan((*creation(argument), *sequence)), None)
 
-    def _check(self, run: StressRun) -> Refuted | Undecided | None:
+    def _compare(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
+        """Return the oracle's verdict, or None if it could only blame a call for measuring a stall.
+
+        A call that polls a lock until a deadline does so, and gives up as in no sequential run. A lease that expires is
+        different: it is another call that sees the later time. So the run must also fail with such stalls hidden.
+        """
+        spans = [(call.readings[0], call.readings[-1]) for call in run.calls if call.readings]
+        if any(first <= stall.start_us < last for stall in run.log.stalls for first, last in spans):
+            script = script_of(run.log.switches)
+            other = self.runner.execute(self.caller, plan, script, is_fatal=self.oracle.is_fatal, hides_stalls=True)
+            if self.oracle.check(other) is None:
+                return None
+        return self.oracle.check(run)
+
+    def _check(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
         properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite)
-        verdict = properties.explain_invariant(run) if run.broken_invariant else self.oracle.check(run)
+        verdict = properties.explain_invariant(run) if run.broken_invariant else self._compare(plan, run)
         sequential_runs = self.oracle.sequential_runs
         if verdict is None and any(type(error) not in sequential_runs.errors for _, error in run.log.errors):
             with suppress(Inconclusive):

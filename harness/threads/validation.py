@@ -47,6 +47,8 @@ def _find_problems(plan: StressPlan) -> Iterator[str]:
             yield f"switches[{at}]: there is no thread {switch.to}"
         if switch.step < 0:
             yield f"switches[{at}]: step must be at least 0, got {switch.step}"
+        if not 0 <= switch.stall_s <= SLEEP_MAX_S:
+            yield f"switches[{at}]: stall_s must be from 0 to {SLEEP_MAX_S:,}, got {switch.stall_s}"
 
 
 def validate_actions(plan: StressPlan, testbed: Testbed) -> None:

@@ -16,6 +16,7 @@ class Move(msgspec.Struct, frozen=True, gc=False):
 
     to: int
     event: Literal["", "start", "delay", "cancel", "wait"] = ""
+    stall_s: float = 0
 
 
 class Choice(msgspec.Struct, frozen=True, gc=False):
@@ -31,6 +32,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
         default: The default move, or None if it is to continue.
         place, point: The switch point, if any.
         woken: The tasks that are inside a call and ready to continue.
+        can_stall: Whether a move may have a stall, and the object could notice it.
     """
 
     kind: str
@@ -42,6 +44,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
     place: Place | None = None
     point: Point | None = None
     woken: Sequence[int] = ()
+    can_stall: bool = False
 
     def is_preemption(self, event: str) -> bool:
         """Return whether a move with this event counts towards the bound on preemptions."""
@@ -54,5 +57,5 @@ Script: TypeAlias = Callable[[Choice], Move | None]
 
 def script_of(switches: Iterable[Switch]) -> Script:
     """Return a script that makes exactly these switches."""
-    moves = {(switch.operation, switch.step): Move(switch.to, switch.event) for switch in switches}
+    moves = {(switch.operation, switch.step): Move(switch.to, switch.event, switch.stall_s) for switch in switches}
     return lambda choice: moves.get((choice.operation, choice.step))

@@ -45,17 +45,32 @@ class Clock:
         is_called: Whether its own code, or a library, has called a clock function.
         readings: For each thread or task, by name, the times that its current operation has read.
         replayed: For a thread or task, the times to which its next readings set the clock.
+        hides_stalls: Whether an operation that has read the clock before a stall does not see that time pass.
     """
 
     def __init__(self, monotonic_start_ns: int, wall_start_ns: int | None, *, is_frozen: bool) -> None:
         self.is_frozen, self.is_used, self.is_called = is_frozen, False, False
+        self.hides_stalls = False
         self.now_us = self.reads = 0
+        self._hidden_us: dict[str, int] = {}
         self.readings: dict[str, list[int]] = {}
         self.replayed: dict[str, Iterator[int]] = {}
         self.monotonic_start_ns, self._wall_start_ns = monotonic_start_ns, wall_start_ns or time_ns()
 
     def advance(self, duration_s: float) -> None:
         self.now_us += duration_us(duration_s)
+
+    def stall(self, duration_s: float) -> None:
+        """Advance in the middle of the operations that are in progress."""
+        self.advance(duration_s)
+        for reader, readings in self.readings.items():
+            if readings and self.hides_stalls:
+                self._hidden_us[reader] = self._hidden_us.get(reader, 0) + duration_us(duration_s)
+
+    def end_operation(self, reader: str) -> None:
+        self.reads = 0
+        for each in (self.readings, self.replayed, self._hidden_us):
+            each.pop(reader, None)
 
     def monotonic_ns(self, reader: str) -> int:
         return self.monotonic_start_ns + self._read_ns(reader)
@@ -67,10 +82,10 @@ class Clock:
         self.reads, self.is_used = self.reads + 1, True
         self.now_us += 1_000 if self.reads > BUSY_READS else 0 if self.is_frozen else 1
         self.note_reading(reader)
-        return self.now_us * 1_000
+        return (self.now_us - self._hidden_us.get(reader, 0)) * 1_000
 
     def note_reading(self, reader: str) -> None:
         if reader in self.replayed:
             self.now_us = next(self.replayed[reader], self.now_us)
         if reader in self.readings:
-            self.readings[reader].append(self.now_us)
+            self.readings[reader].append(self.now_us - self._hidden_us.get(reader, 0))

@@ -15,8 +15,8 @@ class TraceStep(NamedTuple):
 
     Attributes:
         actor: The thread, task or callback, such as `thread 1`.
-        kind: `point` if it executes the instruction at `place`; `preempted`, `waits`, `sleeps` or `awaits` if it stops
-            there; `invokes`, `completes` or `cancelled` for an operation.
+        kind: `point` if it executes the instruction at `place`; `preempted`, `stalls`, `waits`, `sleeps` or `awaits` if
+            it stops there; `invokes`, `completes` or `cancelled` for an operation.
         place: The location in the user's code, or None.
         operation: The index of the operation in the plan, for the last three kinds.
     """
@@ -27,6 +27,14 @@ class TraceStep(NamedTuple):
     operation: int | None = None
 
 
+class Stall(NamedTuple):
+    """Time that passed while a thread was preempted: the logical time, the clock before it, and its length."""
+
+    at: int
+    start_us: int
+    duration_s: float
+
+
 @dataclass
 class RunLog:
     """The schedule of a run, and what happened outside its operations.
@@ -34,6 +42,7 @@ class RunLog:
     Attributes:
         steps: Every step, or None if they are not recorded.
         switches, choices: The moves that the script made, and the choice at which it made each.
+        stalls: The stalls of those moves.
         errors: The exceptions that no operation received, each with its source: `thread`, `task` or `callback`.
         assertions: The failed assertions in the object's code, including those that it caught.
         external_block: Where a thread blocked outside the scheduler's control, or "".
@@ -44,6 +53,7 @@ class RunLog:
     steps: list[TraceStep] | None = None
     switches: list[Switch] = field(default_factory=list)
     choices: list[Choice] = field(default_factory=list)
+    stalls: list[Stall] = field(default_factory=list)
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
     assertions: list[AssertionError] = field(default_factory=list)
     external_block: str = ""

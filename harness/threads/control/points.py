@@ -10,6 +10,7 @@ import linecache
 import sys
 from collections import ChainMap, Counter, UserDict, UserList
 from collections.abc import Iterator, MutableSet
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from types import CodeType, FrameType
@@ -17,7 +18,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary, WeakSet, WeakValueDictionary
 
 from ....usercode.local_functions import codes
-from ....usercode.ownership import PACKAGE, is_user_file
+from ....usercode.ownership import PACKAGE, is_user_file, owner
 
 Place: TypeAlias = tuple[CodeType, int]
 """A code object and the offset of an instruction in it."""
@@ -182,6 +183,16 @@ class Points:
         while frame is not None and self._is_external(frame.f_code):
             frame = frame.f_back
         return None if frame is None else (frame.f_code, frame.f_lasti)
+
+
+def is_application_code(code: CodeType) -> bool:
+    """Return whether the code is in one of the user's own files, as opposed to a library or generated code."""
+    return _is_application_file(code.co_filename)
+
+
+@cache
+def _is_application_file(file: str) -> bool:
+    return owner(file) == "user" and not file.startswith("<")
 
 
 def is_generated_for_us(frame: FrameType) -> bool:

@@ -21,7 +21,7 @@ from ..plan import Switch
 from .choices import Choice, Move, Script
 from .clock import Clock, duration_us
 from .locks import REAL_LOCK, VisibleLock
-from .log import RunLog
+from .log import RunLog, Stall
 from .points import Place, Point, Points, format_place
 from .progress import POLL_STEPS, TIMEOUT_STEPS, Progress
 from .stuck import Stuck, describe_stuck
@@ -57,6 +57,7 @@ class Scheduler:
         self._threads: list[Thread] = []
         self._clients: Sequence[Thread] = ()
         self._object_threads: list[Thread] = []
+        self._queued: list[Thread] = []
         self._running: Thread | None = None
         self._passes_time = self._is_paused = True
         self._has_started = False
@@ -76,7 +77,7 @@ class Scheduler:
 
         Other clients stay where they are. Without clients, the object's threads run until they all wait.
         """
-        self._clients, self._passes_time = clients, passes_time
+        self._clients, self._passes_time, self._queued = clients, passes_time, []
         self.has_timed_out = self._is_paused = False
         self.progress.restart()
         with self._guard:
@@ -152,13 +153,14 @@ class Scheduler:
             others = {Move(each.number): each for each in self._candidates(thread) if each is not thread}
             kind = "begin" if point is None else "lock" if thread.is_at_lock or point.access == "lock" else "point"
             thread.is_at_lock = False
-            move = self.choose(
-                Choice(kind, thread.operation, thread.step, thread.number, [*others], None, place, point)
-            )
+            can_stall = point is not None and self._can_stall(thread)
+            position = thread.operation, thread.step, thread.number
+            move = self.choose(Choice(kind, *position, [*others], None, place, point, can_stall=can_stall))
         if move is not None:
-            self.log.trace(thread.name, "preempted", place)
+            self.log.trace(thread.name, "stalls" if move.stall_s else "preempted", place)
             with self._guard:
-                self._give_turn(others[move])
+                successor = others[Move(move.to)]
+                self._give_turn(self._stall(move.stall_s, successor) if move.stall_s else successor)
             thread.await_turn()
         elif thread.step % self.progress.spin_steps == 0 if self.is_version_1 else self.progress.is_spinning():
             self.leave(thread)
@@ -170,9 +172,11 @@ class Scheduler:
         if self.script is None or not choice.moves or (self.progress.is_stalled and not self.is_version_1):
             return None
         move = self.script(choice)
-        if move is None or move not in choice.moves:
+        if move is None or (plain := Move(move.to, move.event)) not in choice.moves:
             return None
-        self.log.switches.append(Switch(choice.operation, choice.step, move.to, event=move.event))
+        if move.stall_s and (not choice.can_stall or self._ends_timed_wait(move.stall_s)):
+            move = plain
+        self.log.switches.append(Switch(choice.operation, choice.step, move.to, event=move.event, stall_s=move.stall_s))
         self.log.choices.append(choice)
         return move
 
@@ -185,6 +189,7 @@ class Scheduler:
             self.clock.advance(timeout_s)
         elif timeout_s is not None:
             thread.deadline_us = duration_us(timeout_s) + (0 if self.is_version_1 else self.clock.now_us)
+            self.clock.is_used |= thread.number < 0  # it is a timer
             self.progress.step(None, TIMEOUT_STEPS)
         self.leave(thread)
         thread.lock = thread.deadline_us = None
@@ -236,7 +241,30 @@ class Scheduler:
             return False
         return not any(each.lock and each.deadline_us and each.deadline_us <= deadline for each in self._clients)
 
+    def _can_stall(self, thread: Thread) -> bool:
+        """Return whether the thread is a client of an object that has a clock or a timer, and no work of its own now."""
+        return self.clock.is_used and thread.number >= 0 and not self.has_background_work()
+
+    def _ends_timed_wait(self, stall_s: float) -> bool:
+        """Return whether a stall would cause a timeout, which no sequential run has.
+
+        One of the object's threads that waits for a lock that it took itself is waiting on a condition, as a timer does.
+        """
+        end_us = self.clock.now_us + duration_us(stall_s)
+        return any(
+            each.number >= 0 or each.lock.taken is None or each.lock.taken[0] is not each
+            for each in self._threads
+            if each.lock is not None and each.deadline_us is not None and each.deadline_us <= end_us
+        )
+
     # --- called with `_guard` held
+
+    def _stall(self, duration_s: float, successor: Thread) -> Thread:
+        """Let time pass, and return the next thread. The object's timers that are now due run before `successor`."""
+        self.log.stalls.append(Stall(self.log.tick(), self.clock.now_us, duration_s))
+        self.clock.stall(duration_s)
+        first, *self._queued = *filter(self.can_run, self._object_threads), successor
+        return first
 
     def _give_turn(self, thread: Thread) -> None:
         if thread.deadline_us is not None:
@@ -263,6 +291,9 @@ class Scheduler:
 
     def _default(self, after: Thread | None) -> Thread | None:
         """Return the next thread that can run, or else the one with the earliest deadline."""
+        while self._queued:
+            if self.can_run(queued := self._queued.pop(0)):
+                return queued
         threads = self._round_robin(after)
         ready = next((thread for thread in threads if self.can_run(thread)), None)
         timed = [thread for thread in threads if thread.deadline_us is not None and self._passes_time]

@@ -90,6 +90,7 @@ class Interleaving:
     def __init__(self, checked: CheckedRun, testbed: Testbed) -> None:
         self._testbed, self._line = testbed, cache(_read_line)
         self._calls = {call.index: call for call in checked.run.calls}
+        self._stalls = iter(checked.run.log.stalls)
         self._in_progress: dict[str, CallRecord] = {}
         self._names: defaultdict[Row, set[str]] = defaultdict(set)
         self._writes: set[Row] = set()
@@ -149,9 +150,10 @@ class Interleaving:
                 self._names[line].update({point.name} - {"", "self"})
                 if line.function != "__init__" and (point.access == "write" or point.name.startswith(MUTATORS)):
                     self._writes.add(line)
-            elif step.kind == "preempted":
+            elif step.kind in {"preempted", "stalls"}:
+                length = f" for {next(self._stalls).duration_s:,.10g} s" if step.kind == "stalls" else ""
                 access = "leaves the block" if _leaves_block(place) else points.at(place).does
-                yield Row(actor, "stop", f"preempted in {line.function}, before it {access}")
+                yield Row(actor, "stop", f"preempted{length} in {line.function}, before it {access}")
             else:
                 yield Row(actor, "stop", f"{step.kind} in {line.function}")
         elif actor in self._in_progress:

@@ -26,6 +26,8 @@ class Exploration:
 
     Attributes:
         completed: The number of preemptions up to which all schedules have been run, or -1.
+        switches: The schedule of the last script.
+        can_stall: Whether its last switch was made at a choice that allows a stall.
     """
 
     def __init__(self, bound: int, is_allowed: Callable[[Choice, Move], bool], width_max: int) -> None:
@@ -33,7 +35,8 @@ class Exploration:
         self._current: deque[tuple[Switch, ...]] = deque([()])
         self._next: deque[tuple[Switch, ...]] = deque()
         self._is_reproduced = True
-        self.completed = -1
+        self.completed, self.can_stall = -1, False
+        self.switches: tuple[Switch, ...] = ()
 
     def __iter__(self) -> Iterator[Script]:
         while self.completed < self._bound and len(self._current) <= self._width_max:
@@ -46,14 +49,14 @@ class Exploration:
 
     def _script(self, switches: tuple[Switch, ...]) -> Script:
         follow, remaining = script_of(switches), len(switches)
-        self._is_reproduced = not remaining
+        self._is_reproduced, self.switches, self.can_stall = not remaining, switches, False
 
         def script(choice: Choice) -> Move | None:
             nonlocal remaining
             if remaining:
                 planned = follow(choice)
                 remaining -= planned in choice.moves
-                self._is_reproduced = not remaining
+                self._is_reproduced, self.can_stall = not remaining, choice.can_stall
                 return planned
             for move in choice.moves:
                 queue = self._next if choice.is_preemption(move.event) else self._current

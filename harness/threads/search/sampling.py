@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import chain, count, islice
 from typing import Final, NamedTuple
@@ -11,8 +11,9 @@ from typing import Final, NamedTuple
 from ....impl.node import Rng
 from ...randomness import SeededRng, stream
 from ..caller import Program
-from ..control.choices import Script
+from ..control.choices import Script, script_of
 from .exhaustive import Exploration
+from .stalls import draw_stalls, repeat_stalls
 from .strategies import Profile, draw_script
 
 SCHEDULES_PER_PROGRAM: Final = 3
@@ -42,6 +43,9 @@ class Sampler:
     Attributes:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
         preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
+        max_stall_s: The most time that passes in one run while threads are preempted. An exhaustive search repeats
+            each schedule that has one preemption with a stall of this length.
+        hints: The numbers that may be durations of the object.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
         delegate: Given the number of a random program, returns whether its runs were made elsewhere.
     """
@@ -53,6 +57,8 @@ class Sampler:
     seed: int
     cancel: bool
     preemptions: int | None
+    max_stall_s: float = 0
+    hints: Sequence[float] = ()
     explored: Counter[int] = field(default_factory=Counter)
     delegate: Callable[[int], bool] = lambda _: False
 
@@ -77,8 +83,11 @@ class Sampler:
         is_early = first_run < min(SMALL_RUNS, self.runs // 4)
         operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
         program = self.draw(rng, self.threads, operations)
+        stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
         for _ in range(SCHEDULES_PER_PROGRAM):
             name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(2, 3))
+            if self.max_stall_s:
+                script = draw_stalls(script, stall_rng, self.hints, self.max_stall_s)
             yield Trial(program, script, name)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_max: int) -> Iterator[Trial]:
@@ -97,3 +106,6 @@ class Sampler:
                     self.explored[counted := exploration.completed] += 1
                 if script is not None:
                     yield Trial(program, script, "exhaustive")
+                    if self.max_stall_s and exploration.can_stall and exploration.completed == 0:
+                        stalled = repeat_stalls(script_of(exploration.switches), [self.max_stall_s])
+                        yield Trial(program, stalled, "exhaustive")

@@ -6,6 +6,7 @@ program, other schedules are therefore tried too: those with preemptions at the 
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import chain, islice
@@ -20,7 +21,9 @@ from ..caller import CREATE
 from ..control.choices import Choice, Move, Script, script_of
 from ..plan import StressPlan, Switch
 from ..testbed import CheckedRun, Testbed
+from .durations import ROUND_DURATIONS_S
 from .exhaustive import Exploration
+from .stalls import repeat_stalls
 from .strategies import Profile, draw_script
 
 SCHEDULES_MAX: Final = 20
@@ -38,6 +41,7 @@ def shrink(testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], N
         shrinker.remove_parts()
         previous = shrinker.best
         any(map(shrinker.reschedule, _simpler_programs(previous.plan)))
+    shrinker.shorten_stalls()
     shrinker.fails(_renumber_threads(shrinker.best.plan))
     return shrinker.best
 
@@ -72,6 +76,18 @@ class _Shrinker:
     def _minimize(self, parts: Sequence[Any], build: Callable[[Any], StressPlan]) -> None:
         run_proposals(ddmin(parts, build), lambda plan: self._steps < 2 * STEPS_MAX and self.fails(plan))
 
+    def shorten_stalls(self) -> None:
+        """Remove each stall, or else bisect for a shorter one. A failure may also need a stall not to be too long."""
+        for at, switch in enumerate(self.best.plan.switches):
+            if switch.stall_s and not self._fails_with_stall(at, 0):
+                shorter = [each for each in ROUND_DURATIONS_S if each < switch.stall_s]
+                bisect_left(shorter, True, key=partial(self._fails_with_stall, at))
+
+    def _fails_with_stall(self, at: int, stall_s: float) -> bool:
+        plan = self.best.plan
+        switches = (replace(each, stall_s=stall_s) if index == at else each for index, each in enumerate(plan.switches))
+        return self.fails(_with_switches(plan, tuple(switches)))
+
     def reschedule(self, plan: StressPlan) -> bool:
         """Search for a schedule with which the program gives a smaller failure."""
         previous = self.best
@@ -86,17 +102,18 @@ class _Shrinker:
         others = Exploration(previous.preemptions, is_allowed, STEPS_MAX)
         profile = Profile()
         drawn = (draw_script(self._rng, profile, cancels=previous.has_cancellation)[1] for _ in range(SCHEDULES_MAX))
-        for script in chain([None], islice(others, SCHEDULES_MAX), drawn):
+        scripts = (repeat_stalls(each, previous.stalls_s) for each in chain(islice(others, SCHEDULES_MAX), drawn))
+        for script in chain([None], scripts):
             if self._steps > STEPS_MAX or (self.fails(plan, script) and self.best is not previous):
                 break
         return self.best is not previous
 
 
-def _size(checked: CheckedRun) -> tuple[int, ...]:
+def _size(checked: CheckedRun) -> tuple[float, ...]:
     operations = checked.plan.operations
     threads = [each.thread for each in operations if each.is_concurrent]
-    switches = len(checked.plan.switches)
-    return len(operations), len(threads), checked.has_cancellation, checked.preemptions, switches, sum(threads)
+    schedule = checked.preemptions, len(checked.plan.switches), sum(checked.stalls_s)
+    return len(operations), len(threads), checked.has_cancellation, *schedule, sum(threads)
 
 
 def _simpler_programs(plan: StressPlan) -> Iterator[StressPlan]:

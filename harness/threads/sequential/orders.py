@@ -12,6 +12,7 @@ was completed twice.
 
 Sleeps overlap in a concurrent run but add up in a sequential one. So if time passed, the search is repeated with the
 clock as an input: each call gets its recorded readings, or starts at the recorded time of its invocation or completion.
+A stall counts as one more call, which advances the clock and may be placed anywhere among the calls that it overlaps.
 
 Cost: exponential in the number of overlapping calls. The first order tried is usually the right one.
 """
@@ -22,7 +23,12 @@ from asyncio import InvalidStateError
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final, NamedTuple
 
+from ..caller import SLEEP
+from ..control.clock import duration_us
+from ..control.log import Stall
+from ..plan import ThreadOperation
 from ..recording import NEVER, CallRecord, StressRun
+from ..results import Outcome
 from .runs import Inconclusive, Node, SequentialRuns, Step
 
 RUNS_MAX: Final = 5_000
@@ -30,6 +36,9 @@ RUNS_MAX: Final = 5_000
 
 RESUMPTIONS_MAX: Final = 4
 """The number of times that one waiting call is continued."""
+
+STALL_INDEX: Final = -NEVER
+"""The index of a call that stands for a stall."""
 
 
 class Mismatch(NamedTuple):
@@ -69,7 +78,8 @@ def find_mismatch(run: StressRun, runs: SequentialRuns, cancel_safe: Collection[
     def likely_position(call: CallRecord) -> int:
         return NEVER if call.is_blocked else max(run.log.locked_at.get(call.index, call.completed), call.invoked)
 
-    calls = tuple(sorted(run.calls, key=likely_position if run.noun == "thread" else lambda call: call.completed))
+    recorded = (*run.calls, *map(_as_call, run.log.stalls))
+    calls = tuple(sorted(recorded, key=likely_position if run.noun == "thread" else lambda call: call.completed))
     times = {
         time for call in calls if not call.operation.first for time in (call.start_us, call.end_us or call.start_us)
     }
@@ -94,6 +104,12 @@ def find_mismatch(run: StressRun, runs: SequentialRuns, cancel_safe: Collection[
         runs.close()
     assert searches["", True].mismatch is not None
     return searches["", True].mismatch
+
+
+def _as_call(stall: Stall) -> CallRecord:
+    operation = ThreadOperation(0, SLEEP, None, stall.duration_s, last=True)
+    end_us = stall.start_us + duration_us(stall.duration_s)
+    return CallRecord(STALL_INDEX, operation, stall.at, stall.at, stall.start_us, end_us, outcome=Outcome("None"))
 
 
 class _Search:
@@ -147,6 +163,7 @@ class _Search:
             before = state.node
             if self._clock and not call.operation.first:
                 time_us = call.end_us if self._clock == "completion" and not call.is_blocked else call.start_us
+                time_us = max([time_us, *(each.end_us for each in state.ended if each.index == STALL_INDEX)])
                 before = self._runs.after(before, Step("clock", time_us=time_us))
             readings = tuple(call.readings) if self._clock == "readings" else ()
             rest = tuple(each for each in state.remaining if each is not call)
@@ -231,11 +248,11 @@ class _Search:
 
     def _note(self, state: _State, call: CallRecord, node: Node) -> None:
         """Keep the mismatch after the longest order, and among those, one with an exception."""
-        best = self.mismatch
-        if best is None or (len(state.ended), bool(call.error)) > (len(best.order), bool(best.call.error)):
+        best, order = self.mismatch, tuple(each for each in state.ended if each.index != STALL_INDEX)
+        if best is None or (len(order), bool(call.error)) > (len(best.order), bool(best.call.error)):
             names = {number: name for name, number in state.objects.items()}
             expected = node.describe()
             if node.outcome is not None and node.outcome.objects:
                 numbers = tuple(names.get(number, 0) for number in node.outcome.objects)
                 expected = node.outcome._replace(objects=numbers).describe().replace(" 0>", ", a new one>")
-            self.mismatch = Mismatch(state.ended, call, expected)
+            self.mismatch = Mismatch(order, call, expected)

@@ -1,0 +1,42 @@
+"""Adds stalls to the schedule of a script. In a stall, time passes while a thread is preempted."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from ....impl.node import Rng
+from ..control.choices import Choice, Move, Script
+from .durations import draw_duration
+
+STALL_COUNTS: Final = (0, 1, 2, 4)
+"""The limits on the number of stalls in a run, which are equally likely."""
+
+
+def draw_stalls(script: Script, rng: Rng, hints: Sequence[float], total_max_s: float) -> Script:
+    """Return a script that stalls at some of its preemptions, for at most `total_max_s` in all."""
+    count, left_s = rng.choice(STALL_COUNTS), total_max_s
+
+    def stalling(choice: Choice) -> Move | None:
+        nonlocal count, left_s
+        move = script(choice)
+        if move is None or not (count and choice.can_stall and rng.happens(3, 4)):
+            return move
+        stall_s = min(draw_duration(rng, hints), left_s)
+        count, left_s = count - 1, left_s - stall_s
+        return replace(move, stall_s=stall_s)
+
+    return stalling
+
+
+def repeat_stalls(script: Script, stalls_s: Sequence[float]) -> Script:
+    """Return a script that stalls for these durations, one at each of its first preemptions inside a call."""
+    remaining = iter(stalls_s)
+
+    def stalling(choice: Choice) -> Move | None:
+        move = script(choice)
+        return move if move is None or choice.point is None else replace(move, stall_s=next(remaining, 0))
+
+    return stalling if any(stalls_s) else script
