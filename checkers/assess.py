@@ -199,7 +199,8 @@ class _Assessor:
         if is_whole:
             validate_initial_by_key(self.inferred, question.ids)
             start = describe_start(self.history, question.outside)
-            self.assessment.coverage = coverage_of(history).with_entries((*self.inferred.coverage, start))
+            recorded = coverage_of(history, checks_failures=self.inferred.name.startswith("versioned-"))
+            self.assessment.coverage = recorded.with_entries((*self.inferred.coverage, start))
 
     def _read_write_problem(self) -> str:
         """Return why the read/write checkers do not apply, or "" if they do.

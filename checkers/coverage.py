@@ -7,11 +7,12 @@ from dataclasses import replace
 from typing import Final
 
 import numpy as np
+from msgspec import structs
 
 from ..histories.columnar.columns import ABSENT, CODES, KINDS
 from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCounts
 from ..histories.event import Kind
-from ..histories.fields import account_for_fields
+from ..histories.fields import IGNORED_SO_FAR, account_for_fields
 from ..histories.history import History
 from .advice import Advice
 from .parts import Part
@@ -21,10 +22,10 @@ NAMED_ENTRIES_MAX: Final = 5
 """The number of unchecked entries that the reason of an undecided verdict describes."""
 
 
-def coverage_of(history: History) -> Coverage:
+def coverage_of(history: History, *, checks_failures: bool = False) -> Coverage:
     """Return the coverage of a history before interpretation: its operations, extra fields and reader's entries."""
     return Coverage(operations=count_operations(history)).with_entries(
-        (*account_for_fields(history), *history.coverage)
+        (*account_for_fields(history, checks_failures=checks_failures), *history.coverage)
     )
 
 
@@ -52,7 +53,14 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
         coverage: The treatment of the input before it reached the checker.
         accept: The names of the unchecked entries that the user accepts.
     """
-    coverage = coverage.with_entries(verdict.coverage).accepting(accept)
+    coverage = coverage.with_entries(verdict.coverage)
+    if isinstance(verdict, Refuted):  # a part that cannot hide a violation may still explain one
+        excuses = _ambiguous_in(verdict.anomaly, [each for each in coverage if each.code == IGNORED_SO_FAR])
+        coverage = coverage.with_entries(
+            structs.replace(each, treatment="unchecked", reason="may change what these operations promise")
+            for each in excuses
+        )
+    coverage = coverage.accepting(accept)
     match verdict:
         case Upheld() if coverage.unchecked:
             opening = f"no violation was found, but unchecked input could hide one ({_names(coverage.unchecked)}):"

@@ -71,7 +71,7 @@ def number_operations(operations: Iterable[Operation]) -> dict[int, int]:
 def format_call(operation: Operation) -> str:
     """Format a call with its key for use in a sentence, as in `put("x", 7)`."""
     arguments = (abbreviate(part) for part in (operation.key, operation.argument) if part is not None)
-    return f"{escape(operation.action)}({', '.join(arguments)})"
+    return f"{escape(operation.recorded_action)}({', '.join(arguments)})"
 
 
 def align(rows: Sequence[Sequence[str]]) -> list[str]:
@@ -130,4 +130,4 @@ def _format_call_and_result(operation: Operation, focus: Sequence[str]) -> str:
     else:
         result = "fail" if operation.outcome is Kind.FAIL else "?"
         result += "" if operation.error is None else f" {abbreviate(operation.error, width_max=ERROR_WIDTH_MAX)}"
-    return f"{escape(operation.action)}({argument}) -> {result}"
+    return f"{escape(operation.recorded_action)}({argument}) -> {result}"

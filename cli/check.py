@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
-from ..histories.errors import UpheldError, UsageError
+from ..histories.errors import MalformedHistory, UpheldError, UsageError
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .interpreting import Interpreting
@@ -24,7 +24,7 @@ from .options import (
 )
 from .output import Output
 from .parameters import FilesArgument, Option
-from .reading import Reading, expand_path
+from .reading import Reading, expand_path, suggest_parse_function
 from .resolving import resolve_run
 from .startup import start_quickly
 from .status import Status
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
     from ..checkers.assessment import Assessment, Question
     from ..harness.world import SavedRun
+    from ..histories.event import Process
     from ..histories.history import History
 
 NEUTRAL_OPTIONS: Final = frozenset({"accept", "limit", "lenient", "format", "encoding"})
@@ -63,6 +64,9 @@ def check(
     ] = None,
     follow: Annotated[
         bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
+    ] = False,
+    join: Annotated[
+        bool, Option("--join", help="Check all files as one history, ordered by time: the clients of one run.")
     ] = False,
     store: StoreOption = STORE,
 ) -> Status:
@@ -97,8 +101,13 @@ def check(
     shared = {"model": model, "consistency": consistency, "condition": condition, "excerpt": excerpt}
     given = {name: value for name, value in (shared | _given(reading) | _given(interpreting)).items() if value}
     session = _Session(output, reading, question, given, store, details=details, dot=dot)
-    if dot is not None and (follow or len(histories) > 1 or not dot.endswith((".dot", ".gv"))):
+    if dot is not None and (follow or (len(histories) > 1 and not join) or not dot.endswith((".dot", ".gv"))):
         raise UsageError("--dot takes a file that ends in .dot or .gv, and needs a single history without --follow")
+    if join and follow:
+        raise UsageError("--follow takes one file; omit --join")
+    if join:
+        session.check_joined(histories)
+        return session.end()
     if follow:
         session.follow(histories)
         return session.end()
@@ -138,6 +147,8 @@ class _Session:
     is_batch: bool = False
     details: bool = False
     dot: str | None = None
+    clients: list[frozenset[Process]] = field(default_factory=list)
+    """The clients of each file that was checked by itself, except for saved runs."""
 
     @property
     def done(self) -> int:
@@ -166,16 +177,23 @@ class _Session:
                     return
                 yield path, path != resolved
 
-    def check(self, path: str, *, is_in_folder: bool) -> None:
-        """Read and check one history, and record its verdicts before printing them."""
+    def check_joined(self, names: Sequence[str]) -> None:
+        """Check all files under these names as one history."""
+        paths = [path for name in names for path in expand_path(name, self.reading.limit)]
+        with self.output.progress(f"checking {len(paths)} files"):
+            self.check(" + ".join(names), is_in_folder=False, joined=paths)
+        self.subject = ""
+
+    def check(self, path: str, *, is_in_folder: bool, joined: list[str] | None = None) -> None:
+        """Read and check one history, and record its verdicts before printing them. It may consist of `joined` files."""
         from ..checkers.assess import assess
 
         try:
             run = _run_of(Path(path)) if is_in_folder else None
             with report_model_errors(self.question.model):
-                history = self.reading.read(path, self.question.actions)
+                history = self.reading.read(joined or path, self.question.actions)
                 result = assess(history, self.question) if run is None else self._recheck(run, history)
-            report = {**_to_json(result), "jepsen": self._jepsen(path)}
+            report = {**_to_json(result), "jepsen": None if joined else self._jepsen(path)}
         except UpheldError as error:
             self.report_error(path, error)
             return
@@ -186,6 +204,9 @@ class _Session:
         self.subject = display_path(run.folder) if run and not self.is_overridden else path
         self.results.append({"path": path, **report})
         self.output.show(lambda: self._render(path, report))
+        if run is None:
+            self.clients.append(history.clients)
+            self._suggest_parsing(joined[0] if joined else path, report["verdicts"])
         if self.dot is not None:
             _write_dot(assess(history, self.question) if isinstance(result, list) else result, self.dot)
 
@@ -210,6 +231,22 @@ class _Session:
         report = {**_to_json([describe(verdict)]), "jepsen": None}
         self.results.append({"path": path, **report})
         self.output.show(lambda: self._render(path, report))
+        self._suggest_parsing(path, report["verdicts"])
+
+    def _suggest_parsing(self, path: str, verdicts: Sequence[dict[str, Any]]) -> None:
+        """Print a parse function for the file if a verdict is undecided and has unchecked fields."""
+        entries = (
+            entry for each in verdicts if each["verdict"] == "undecided" for entry in each["coverage"]["entries"]
+        )
+        if any((entry["kind"], entry["treatment"]) == ("field", "unchecked") for entry in entries):
+            self._show_parse_function(path)
+
+    def _show_parse_function(self, path: str) -> None:
+        from ..reports.text import Passage, unwrapped
+
+        if not self.is_batch and (lines := suggest_parse_function(path, self.reading.options())):
+            advice = "to say what the records mean, save this as parse.py, edit it, and pass --parse parse.py:"
+            self.output.show(lambda: Passage(*map(unwrapped, (advice, "", *lines, ""))))
 
     def _render(self, path: str, report: dict[str, Any]) -> RenderableType:
         if self.is_batch and not self.details:
@@ -232,6 +269,8 @@ class _Session:
         message = str(error) if error.path else f"{path}: {error}"
         self.errors.append({"path": path, "error": message})
         self.output.print_error(message)
+        if type(error) is MalformedHistory and (error.field is not None or error.line is None):
+            self._show_parse_function(error.path or path)
 
     def end(self) -> Status:
         """Print the summary and return the exit status."""
@@ -244,13 +283,23 @@ class _Session:
             self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
         if self.is_batch and {"refuted", "undecided"} & set(outcomes):
             self.output.show(lambda: StyledLine(("for details, run `upheld check` on a single history", "")))
-        elif outcomes == ["refuted"] and self.subject != "-":
+        elif outcomes == ["refuted"] and self.subject not in {"", "-"}:
             show_command = shell.join(["upheld", "show", self.subject, *_format_options(self.given)])
             self.output.show(lambda: unwrapped(f"to see the timeline, run `{show_command}`", "dim"))
+        if _may_be_one_run(self.clients):
+            self.output.show(
+                lambda: StyledLine(("if these are the clients of one run, pass --join to check them together", ""))
+            )
         self.output.control.stopped_by = "interrupt" if self.interrupted else None
         verdict = most_severe_name([*outcomes, *["undecided"] * len(self.errors)])
         status = self.output.conclude(verdict, {"verdict": verdict, "histories": self.results, "errors": self.errors})
         return Status.USAGE_ERROR if self.errors else status
+
+
+def _may_be_one_run(clients: Sequence[frozenset[Process]]) -> bool:
+    """Return whether there are several files, and each has one client, or clients that no other file has."""
+    total = sum(map(len, clients))
+    return len(clients) > 1 and total in {len(clients), len(frozenset[Any]().union(*clients))}
 
 
 def _run_of(history: Path) -> SavedRun | None:

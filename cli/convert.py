@@ -39,7 +39,10 @@ def convert(
 
     The output formats are jsonl (one JSON object per line), json (one array), edn and jepsen-json (for Jepsen, Knossos
     and Elle), csv (one row per event, without extra fields) and short (human-readable). The suffix of FILE selects the
-    format; add .gz or .zst to compress it.
+    format; add .gz or .zst to compress it. If the input is malformed, nothing is written.
+
+    With several keys, each value in Jepsen's formats is [key value]. For jepsen.independent, convert the value of each
+    client operation with (independent/tuple k v).
     """
     from ..histories.files import convert_history
 

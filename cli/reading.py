@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import wraps
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast
 
-from ..histories.errors import UsageError
+from ..histories.errors import MalformedHistory, UpheldError, UsageError
 from ..platforms import shell
 from .limits import LimitOption, apply_limits, input_limits
 from .options import json_value, name_completer, parse_nanoseconds, parse_pairs
@@ -37,6 +39,14 @@ class Reading:
             metavar="F",
             autocompletion=name_completer("formats"),
             help="Input format. Default: detected from the content.",
+        ),
+    ] = None
+    parse: Annotated[
+        str | None,
+        Option(
+            "--parse",
+            metavar="FILE.py[:NAME]",
+            help="Function from each record or line to an operation, for a file that is not understood.",
         ),
     ] = None
     lenient: Annotated[bool, Option("--lenient", help="Skip truncated or malformed lines, and report them.")] = False
@@ -107,6 +117,8 @@ class Reading:
             one_of("--dates", self.dates, ("day", "month"))
         parse_nanoseconds(self.clock_error, "--clock-error")
         apply_limits(self.limit)
+        if self.parse is not None:
+            _load_parse_function(self.parse)  # report a mistake once, and not for each file
 
     @property
     def assumes_initial(self) -> bool:
@@ -125,6 +137,7 @@ class Reading:
 
         return ReadingOptions(
             format=self.format,
+            parse=None if self.parse is None else _load_parse_function(self.parse),
             lenient=self.lenient,
             initial=json_value(self.initial) if self.initial and self.assumes_initial else MISSING,
             initial_by_key=_parse_initial_by_key(self.initial_by_key),
@@ -140,14 +153,50 @@ class Reading:
             limits=input_limits(self.limit),
         )
 
-    def read(self, path: str, actions: Mapping[str, str] | None = None) -> History:
-        """Read the history at `path`, or from standard input if it is `-`. `actions` is the value of `--actions`.
+    def read(self, path: str | list[str], actions: Mapping[str, str] | None = None) -> History:
+        """Read the history at `path`, or from standard input if it is `-`, or join a list of files.
+
+        `actions` is the value of `--actions`.
 
         Raises:
             UsageError: The file cannot be read.
             MalformedHistory: The content is not a valid history.
         """
         return load_long_lived(lambda: self.options(actions).read(path))
+
+
+def _load_parse_function(source: str) -> Callable[[Any], Any]:
+    """Return the user's function, which reports its exceptions as errors of the record that it was given."""
+    from ..usercode.blame import as_usage_error, is_stop
+    from ..usercode.loading import load_object
+
+    function = load_object(source, default="parse")
+    if not callable(function):
+        raise UsageError(f"--parse: {source} is not a function; define one that takes a record")
+
+    @wraps(function)
+    def parse(record: Any) -> Any:
+        try:
+            result = function(record)
+            return list(result) if isinstance(result, Iterator) else result
+        except BaseException as error:
+            if is_stop(error):
+                raise
+            raise MalformedHistory(str(as_usage_error(error, "the parse function"))) from error
+
+    return parse
+
+
+def suggest_parse_function(path: str, options: ReadingOptions) -> list[str]:
+    """Return the lines of a starting version of the parse function for a file, or none if it has no records."""
+    from ..histories.formats.custom.template import write_template
+    from ..histories.io.sources import open_source
+
+    if options.parse is not None or path == "-" or not Path(path).is_file():
+        return []
+    with suppress(UpheldError), open_source(path, options.limits, encoding=options.encoding) as source:
+        return write_template(source)
+    return []
 
 
 def _parse_initial_by_key(text: str | None) -> Mapping[str, Any]:

@@ -115,6 +115,7 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
         invoked_ns: The time of the invocation, or None if it was not recorded.
         completed_ns: The time of the completion, or None if it was not recorded.
         error: The reason given by a `fail` or `info` completion.
+        spelling: The name of the action in the file, if interpretation has renamed it.
     """
 
     process: Process
@@ -132,6 +133,12 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True):
     invoked_ns: int | None = None
     completed_ns: int | None = None
     error: Value = None
+    spelling: str | None = None
+
+    @property
+    def recorded_action(self) -> str:
+        """The name of the action for messages."""
+        return self.spelling or self.action
 
     @property
     def is_pending(self) -> bool:

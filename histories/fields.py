@@ -6,6 +6,11 @@ invocation, and fields from inside a response into `extra["response"]` of the co
 A top-level field is ignored unless its name means a condition, a version, an expiry, a consistency level, a result, a
 scope of the key or a transaction that several operations share.
 A field of a request or response is unchecked unless its name means metadata. A field that is never set is ignored.
+
+Two kinds of field cannot hide a violation, although they may explain one: those of failed operations that the checker
+ignores, and a consistency level that every operation names. They are ignored, but keep their ambiguous events.
+
+An `isolation` field that is the same in every transaction has no effect. `convert` writes the fields to all formats but CSV.
 """
 
 from __future__ import annotations
@@ -39,6 +44,7 @@ from .tally import Tally
 from .values import Map, Value, identity
 
 __all__ = [
+    "IGNORED_SO_FAR",
     "MESSAGES",
     "SHARED_TRANSACTION",
     "WHOLE_TRANSACTIONS",
@@ -52,6 +58,8 @@ SHARED_TRANSACTION: Final = "groups several operations into a transaction, but e
 WHOLE_TRANSACTIONS: Final = (
     'record each transaction as one operation txn, with a value such as [["r","x",1],["w","x",2]]'
 )
+IGNORED_SO_FAR: Final = "ignored-so-far"
+"""The code of an ignored field that would be unchecked if further operations used it differently."""
 
 _REASONS: Final[Mapping[str, tuple[Treatment, str]]] = {
     "condition": ("unchecked", "may be a condition of the request"),
@@ -70,6 +78,8 @@ _REASONS: Final[Mapping[str, tuple[Treatment, str]]] = {
     "own transaction": ("ignored", "no two operations belong to the same transaction"),
     "outcome": ("checked", "compared with the type of its event"),
     "unset": ("ignored", "never set to anything but its default"),
+    "failed": ("ignored", "set only on failed operations, which have no effect"),
+    "constant level": ("ignored", "every operation names the same consistency level"),
     "other": ("ignored", "not used by any check"),
 }
 _MAY_EXCUSE: Final = frozenset({"expiry", "consistency", "result", "request", "flag", "unlogged", "scope"})
@@ -85,6 +95,7 @@ _REMEDIES: Final = {
     "scope": "if it is, pass --columns key={name}+key",
     "keyless scope": "if it is, pass --columns key={name}",
 }
+_CODES: Final = {"other": "unused", "failed": IGNORED_SO_FAR, "constant level": IGNORED_SO_FAR}
 _REFUSALS: Final = frozenset({"aborted", "rejected", "conflict", "committed"})
 _COMPLETION: Final = ABSENT - 1
 """Stands for the key of a completion, which may omit it."""
@@ -107,15 +118,20 @@ def could_change_verdict(name: str, value: Value) -> bool:
     return _REASONS[_effect(name, value)][0] == "unchecked" or plain_name(name) == "final"
 
 
-def account_for_fields(history: History) -> list[CoverageEntry]:
-    """Return an entry for each extra field of the client events, and for each error that bears on an event's type."""
+def account_for_fields(history: History, *, checks_failures: bool = False) -> list[CoverageEntry]:
+    """Return an entry for each extra field of the client events, and for each error that bears on an event's type.
+
+    `checks_failures` says whether the checker draws conclusions from failed operations.
+    """
     columns = history.columns
     if not columns.extras and not columns.errors:
         return []
     from .outcomes.actions import classify_action  # noqa: PLC0415  # most small files need neither
     from .outcomes.events import account_for_outcomes  # noqa: PLC0415
 
-    tally, false_flags = Tally(), defaultdict[str, list[int]](list)
+    tally, ambiguous = Tally(), defaultdict[str, list[int]](list)
+    failed = set[int]() if checks_failures else _events_of_failures(history)
+    levels = defaultdict[str, dict[int, Value]](dict)
     rows = np.flatnonzero(columns.is_client() & np.isin(columns.index, [*columns.extras]))
     classes = [classify_action(action) for action in columns.actions]
     fields = (columns.index, columns.kind, columns.action, columns.key)
@@ -142,18 +158,39 @@ def account_for_fields(history: History) -> list[CoverageEntry]:
             is_requested = kind == invoke and effect == "version"
             if is_requested:  # a read may ask for an old version, and an update for the current one
                 effect = "consistency" if classes[action] == "read" else "condition"
-            tally.add(_entry(name, effect), line, event=index if effect in _MAY_EXCUSE else None)
-            if value is False and _effect(name, value=True) in {"flag", "result"}:
-                false_flags[name].append(index)
-    entries = [  # of an unknown flag that is sometimes true, either value may be the unusual one
-        replace(entry, ambiguous_events=(*entry.ambiguous_events, *false_flags[entry.name]))
-        if entry.treatment == "unchecked"
-        else entry
-        for entry in tally.entries()
-    ]
+            # Of an unknown flag that is sometimes true, either value may be the unusual one.
+            if effect in _MAY_EXCUSE or (value is False and _effect(name, value=True) in {"flag", "result"}):
+                ambiguous[name].append(index)
+            if effect == "consistency":
+                levels[name][index] = value
+            is_without_effect = index in failed and _REASONS[effect][0] == "unchecked"
+            tally.add(_entry(name, "failed" if is_without_effect else effect), line)
+    entries = []
+    for entry in tally.entries():
+        is_constant = _is_constant_level(levels[entry.name], history)
+        shown = (
+            replace(_entry(entry.name, "constant level"), count=entry.count, line=entry.line) if is_constant else entry
+        )
+        may_excuse = shown.treatment == "unchecked" or shown.code == IGNORED_SO_FAR
+        entries.append(replace(shown, ambiguous_events=tuple(ambiguous[entry.name]) if may_excuse else ()))
     entries += [_scope_entry(name, occurrences, history) for name, occurrences in scopes.items()]
     entries += [_transaction_entry(name, ids, history) for name, ids in transactions.items()]
     return [*entries, *account_for_outcomes(columns, history.pairing, lines)]
+
+
+def _events_of_failures(history: History) -> set[int]:
+    """Return the indices of the invocations and completions of the operations that definitely failed."""
+    columns, pairing = history.columns, history.pairing
+    has_failed = (pairing.completion != ABSENT) & (columns.kind[pairing.completion] == CODES[Kind.FAIL])
+    return {*columns.index[np.append(pairing.invocation[has_failed], pairing.completion[has_failed])].tolist()}
+
+
+def _is_constant_level(by_event: Mapping[int, Value], history: History) -> bool:
+    """Return whether a field has one name, such as QUORUM, in every invocation."""
+    level, *others = {*by_event.values()} or {None}
+    if others or not isinstance(level, str) or not level[:1].isalpha():
+        return False
+    return by_event.keys() >= {*history.columns.index[history.pairing.invocation].tolist()}
 
 
 def find_shared_transactions(ids: Iterable[tuple[int, Value]]) -> list[int]:
@@ -202,7 +239,7 @@ def _entry(name: str, effect: str) -> CoverageEntry:
     remedy = "" if effect in {"condition", "version"} and not is_about_versions else _REMEDIES.get(effect, "")
     if effect == "result" and plain_name(name.rpartition(".")[2]) in _REFUSALS:
         remedy = ""
-    remedy, code = remedy.format(name=name), "unused" if effect == "other" else UNSET
+    remedy, code = remedy.format(name=name), _CODES.get(effect, UNSET)
     return CoverageEntry(kind="field", name=name, treatment=treatment, reason=reason, remedy=remedy, code=code)
 
 

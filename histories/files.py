@@ -28,6 +28,7 @@ def read_history(
     path: Path | str | Any,
     *,
     format: str | None = None,  # noqa: A002  # the same word as on the command line
+    parse: Callable[[Any], Any] | None = None,
     lenient: bool = False,
     initial: Value | Missing = MISSING,
     initial_by_key: Mapping[Any, Any] | None = None,
@@ -46,7 +47,10 @@ def read_history(
 
     Args:
         path: The file. It may be compressed, and its events may be embedded in a log (see `docs/formats.md`).
+            A list of files is joined into one history that is ordered by time, as the clients of one run.
         format: The format's name. By default it is detected from the content.
+        parse: A function from each record to an operation, an event, several of them or None (see `docs/formats.md`).
+            Its exceptions propagate.
         lenient: Skip malformed lines and completions without an invocation, and list them in the history's notes.
         initial: The initial value of every key. It overrides the file's header.
         initial_by_key: The initial values of single keys, such as `{"x": 1}`. They override `initial`.
@@ -71,6 +75,7 @@ def read_history(
     """
     return ReadingOptions(
         format=format,
+        parse=parse,
         lenient=lenient,
         initial=initial,
         initial_by_key=initial_by_key or {},

@@ -15,7 +15,7 @@ from ...histories.coverage import NO_COVERAGE, Coverage, CoverageEntry
 from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Event, Kind, Missing
 from ...histories.field_names import is_transaction_id
-from ...histories.fields import extra_fields
+from ...histories.fields import IGNORED_SO_FAR, extra_fields
 from ...histories.formats.json.jsonl import encode_event
 from ...histories.history import ABSENT, CODES, History
 from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
@@ -186,6 +186,10 @@ class Follower:
         self.last, self._notes = assessment.verdict, (*history.notes, *assessment.about.notes)
         is_final = assessment.about.model is not None and history.header.order == "lines"
         self.is_refuted = is_final and isinstance(self.last, Refuted)
+        if self.is_refuted and _has_operation_rows(history):  # the row of a write may follow that of its read
+            as_excerpt = assess(history, replace(self._question, outside="anything")).verdict
+            is_explained = isinstance(as_excerpt, Upheld) or is_vacuous(as_excerpt) or _repeats_an_argument(history)
+            self.is_refuted = isinstance(as_excerpt, Refuted) or not is_explained
         is_affordable = not self._has_large_state and self._reread_lines <= REREADS_MAX * self._lines
         if is_final and is_affordable and self._lines >= self._window and _is_plain(history, assessment):
             model: Any = assessment.about.model
@@ -194,6 +198,16 @@ class Follower:
             self._shapes.update(shapes_of(history, history.coverage, _acknowledged(model)))
             with suppress(UpheldError):  # the events need the interpretation that only `assess` applies
                 self._extend(Tails(model.starting(history.header.initial) if has_initial else model), history)
+
+
+def _has_operation_rows(history: History) -> bool:
+    """Return whether a line holds a whole operation, so that operations in progress are not in the file yet."""
+    return len(set(history.lines)) < len(history.lines)
+
+
+def _repeats_an_argument(history: History) -> bool:
+    calls = [(each.key, each.argument) for each in history.operations if each.argument is not None]
+    return len(set(calls)) < len(calls)
 
 
 def _acknowledged(model: Model[Any]) -> Collection[str]:
@@ -237,4 +251,4 @@ def _without_unused_values(history: History) -> History:
 def _changes_meaning(entry: CoverageEntry) -> bool:
     """Return whether the entry is about something that the tails would not take into account."""
     is_compared = entry.kind == "field" and (entry.treatment == "checked" or is_transaction_id(entry.name))
-    return entry.treatment == "unchecked" or is_compared
+    return entry.treatment == "unchecked" or is_compared or entry.code == IGNORED_SO_FAR

@@ -1,4 +1,13 @@
-"""The standard names of actions, and the names by which clients record them."""
+"""The standard names of actions, and the names by which clients record them.
+
+Case, separators, a receiver and a trailing noun do not matter, so `cache.getValue` is `get`. Names that work at
+opposite ends, such as `LPUSH` with `RPOP` or `push` with `shift`, select the FIFO queue. Names that fit several objects
+apply only once the model is named: `push` and `pop` for a queue, `append` and `pop` for a stack, `POST` for a write,
+`heappush` for a priority queue, `wait` and `post` for a semaphore.
+
+A key-value store may also have `exists` and `put-if-absent`, which return a boolean, or 0 or 1. The latter is checked
+as a `cas` of an absent key. `--actions` also applies to a model of the user's.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +15,6 @@ import re
 from collections.abc import Collection, Mapping
 from typing import Any, Final
 
-from ...histories.columnar.columns import distinct_codes
 from ...specs.model import Model
 from ...specs.objects.cas_register import CasRegister
 from ...specs.objects.kv import KeyValue
@@ -75,9 +83,7 @@ def plain_name(action: str) -> str:
 
 def recorded_names(view: OperationView, *actions: str) -> set[str]:
     """Return the plain names with which the operations that now have these actions were recorded."""
-    columns = view.recorded.columns
-    codes = distinct_codes(columns.action[view.pairing.invocation[view.has_action(*actions)]])
-    return {plain_name(columns.actions[code]) for code in codes}
+    return {*map(plain_name, view.recorded_actions(*actions))}
 
 
 def actions_of(model: Model[Any]) -> frozenset[str]:

@@ -1,4 +1,19 @@
-"""Comparison of the chosen reading of a history with others: a guess must not refute, and a weak one must hide nothing."""
+"""Comparison of the chosen reading of a history with others: a guess must not refute, and a weak one must hide nothing.
+
+A guess does not refute if the reads do not resemble the writes, or if another plausible reading allows the history. A
+history without a write or an initial value, in which every read is empty or 0, is undecided even with a named model.
+
+| Chosen reading | Stronger reading |
+|---|---|
+| unordered queue, whose dequeue may return nothing at any time | `--model bag`, `--model queue` |
+| drained queue, with duplicates allowed | no duplicates, and each client's order is kept |
+| grow-only set | `--model set` |
+| reentrant lock; lock that anyone may release | `--model mutex`; `--model owned-mutex` |
+| bank totals | a linearizable bank, with `--initial` |
+| long forks | `--model multi-register` |
+
+A counter is checked for its bounds and then for linearizability, so it has no weaker reading.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,18 @@
-"""Interpretation of the results of updates: acknowledgements, compare-and-sets, and results that report a change."""
+"""Interpretation of the results of updates: acknowledgements, compare-and-sets, and results that report a change.
+
+| Part | Treatment |
+|---|---|
+| `"OK"`, `true`, a 2xx status, an echo of the request, or always the same 0 or 1 | ignored |
+| Fields that describe the message, are empty, repeat the request or agree with the outcome | ignored |
+| Any other field of a request or response, or an argument of a read other than its key | unchecked |
+| The length that a push returns | checked by a quick search; unchecked if that does not decide |
+| The number that an append to a string returns | checked as its length in bytes; only `APPEND` refutes by it |
+| The 0, 1 or boolean that a delete returns | checked in a key-value store; otherwise unchecked |
+| Another count from a delete of one key | refutes for `DEL`, `UNLINK` and `HDEL`; otherwise unchecked |
+| The value on a delete | ignored if the key can hold no other value then; otherwise unchecked |
+| Whether an add or a remove changed a set | checked |
+| Any other result of a write, such as a message ID or `false` | unchecked |
+"""
 
 from __future__ import annotations
 

@@ -11,6 +11,8 @@ A result that is a written, expected or initial value, or has the shape of one, 
   no read returns a written value as it is, and the verdict is undecided if some do.
 - A write of `{"value":3}` or `[3]` is a write of 3, unless the reads return these objects or arrays. If the user named
   the model, that holds only if no read returns a written value or has this shape.
+
+If the model is not named and no read of a register or key returns null, a read of `""` makes that the initial value.
 """
 
 from __future__ import annotations
@@ -19,20 +21,22 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
 import numpy as np
+from msgspec.structs import replace
 
 from ...histories.event import MISSING, Missing
 from ...histories.values import Map, Value, identity, same
 from ...specs.model import Model
 from ...specs.objects.counter import Counter
-from .decisions import NAME_THE_MODEL, SAME_FORM, Unclear, interpreted, quote
+from .decisions import NAME_THE_MODEL, SAME_FORM, Decision, Unclear, interpreted, quote
 from .fields import Field, account_for_fields, leaves
 from .grammar import CAS_ACTIONS, READ_ACTIONS, RESULT_FIELDS, VALUE_ACTIONS, extract_value, unwrap_argument
 from .requests import envelope_fields
 from .stored import StoredValues, cas_values, collection_reads, kind_of, observed_values, shape_of
-from .view import Mask, OperationView
+from .view import NOTHING, Mask, OperationView
 
 _ABSENT_PLACEHOLDERS: Final = frozenset({"(nil)", "nil", "null", "none", "empty", "not found", "not_found", "notfound"})
 """Values that mean absence, unless the history also stores them."""
+_CELL_ACTIONS: Final = frozenset({"read", "get", "write", "put", "cas", "append", "delete"})
 
 
 def interpret_values(view: OperationView, model: Model[Any] | None) -> None:
@@ -47,6 +51,8 @@ def interpret_values(view: OperationView, model: Model[Any] | None) -> None:
     _unwrap_writes(view, model)
     _unwrap_reads(view, model, view.has_action(*READ_ACTIONS - collections) & ~_reads_whole_map(view))
     _interpret_placeholders(view, model)
+    if model is None and isinstance(view.header.initial, Missing) and view.actions <= _CELL_ACTIONS:
+        _start_with_empty_string(view)
 
 
 def _reads_whole_map(view: OperationView) -> Mask:
@@ -234,6 +240,21 @@ def _fields_beside(recorded: Value, extracted: Value) -> Iterator[Field]:
         return
     if isinstance(recorded, Map) or _is_row(recorded):
         yield from leaves(recorded, lambda name, value: name in RESULT_FIELDS and (not value or same(value, extracted)))
+
+
+def _start_with_empty_string(view: OperationView) -> None:
+    """Let a missing key read as `""`, as in Go, if reads return that and none shows absence by null."""
+    types = view.results("read", "get")
+    if str not in types or not types.isdisjoint({type(None), tuple}) or "" not in view.distinct_results("read", "get"):
+        return
+    written = [*view.distinct_arguments("write", "put", "append"), *cas_values(view)]
+    tests_absence = None in cas_values(view) or not view.results("delete") <= NOTHING
+    if not written or ("" in written and tests_absence):  # a stored "" must then differ from an absent key
+        return
+    note = 'a key that was never written or was deleted is taken to read as ""'
+    decision = Decision("initial", '""', "interpreted", note, "to override, pass --initial null")
+    view.apply(decision, view.has_action("read", "get"), header=replace(view.header, initial=""))
+    view.notes.append(f"{note}; {decision.remedy}")
 
 
 def _interpret_placeholders(view: OperationView, model: Model[Any] | None) -> None:

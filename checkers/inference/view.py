@@ -64,6 +64,7 @@ class OperationView:
         self._types: list[type] = [Missing, type(None)]
         self._type_of: Codes = np.zeros(1, dtype=np.int32)
         self._decisions: list[AppliedDecision] = []
+        self._renamed: set[str] = set()
         self._dropped: list[Indices] = []
         self._history: History | None = history
 
@@ -255,6 +256,7 @@ class OperationView:
         if isinstance(action, str):
             self._action_names += [] if action in self._action_names else [action]
             changes["action"] = self._action_names.index(action)
+            self._renamed |= {action} if decision.kind == "action" and not columns else set()
         for name, new in changes.items():
             column = self._columns[name].copy()
             column[rows] = new
@@ -291,12 +293,30 @@ class OperationView:
             value[ends[is_ok]], value[ends[restated]] = self.result[is_ok], self.argument[restated]
             values = columns.values if self._table is None else tuple(self.values)
             columns = msgspec.structs.replace(
-                columns, action=action, key=key, value=value, actions=tuple(self._action_names), values=values
+                columns,
+                action=action,
+                key=key,
+                value=value,
+                actions=tuple(self._action_names),
+                values=values,
+                spellings=self._spellings(),
             )
             if self._dropped:
                 columns = columns.take(np.delete(np.arange(len(action)), np.concatenate(self._dropped)))
             self._history = self.recorded.replace(columns=columns, header=self._header)
         return self._history
+
+    def recorded_actions(self, *actions: str) -> list[str]:
+        """Return the names with which the operations that now have these actions were recorded."""
+        columns = self.recorded.columns
+        codes = distinct_codes(columns.action[self._pairing.invocation[self.has_action(*actions)]])
+        return sorted(columns.spellings.get(name, name) for name in map(columns.actions.__getitem__, codes))
+
+    def _spellings(self) -> dict[str, str]:
+        """Return the recorded name of each action that was only renamed, and from a single name."""
+        recorded = {action: self.recorded_actions(action) for action in sorted(self._renamed)}
+        renamed = {action: names[0] for action, names in recorded.items() if len(names) == 1}
+        return self.recorded.columns.spellings | renamed
 
     @property
     def ignored_fields(self) -> set[str]:

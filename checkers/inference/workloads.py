@@ -126,7 +126,7 @@ def match_workload(view: OperationView) -> KnownWorkload | None:
 def guess_workload(view: OperationView) -> KnownWorkload:
     """Return the simplest guessable model that has these actions, or a problem that asks the user to choose one."""
     actions = sorted(view.actions)
-    listed = ", ".join(actions)
+    listed = ", ".join(view.recorded_actions(*actions))
     for name, model in MODELS.items():
         if model.is_guessable and actions and model.actions.issuperset(actions):
             return KnownWorkload(name, f"the model {name} was guessed from the actions {listed}", model=model())

@@ -78,7 +78,7 @@ class OutOfBounds(NamedTuple):
         since = "initially" if self.earlier is None else f"for process {by_invocation[self.earlier].process}"
         limit, opposite = ("most", "least")[:: self.sign]
         bound = initial + self.earlier_value + self.sign * (self.change_toward - self.change_away)
-        observation = f"the result of its {read.action} shows that it found" if self.is_update else "it found"
+        observation = f"the result of its {read.recorded_action} shows that it found" if self.is_update else "it found"
         observation += "" if self.is_exact else f" at {opposite}"
         was = "was" if self.was_exact else f"was at {limit}"
         opening = (

@@ -274,9 +274,9 @@ def _split(
 def _validate_operation(history: History, model: Model[Any], operation: Operation) -> None:
     if operation.action not in model.actions:
         raise UsageError(
-            f"the model {model_name(model)} has no action {operation.action!r}, which process {operation.process} "
+            f"the model {model_name(model)} has no action {operation.recorded_action!r}, which process {operation.process} "
             f"invokes at event {operation.invocation}; it has {', '.join(sorted(model.actions))}. "
-            f"Pass --actions {operation.action}=ACTION, or {operation.action}=ignore if it changes nothing"
+            f"Pass --actions {operation.recorded_action}=ACTION, or {operation.recorded_action}=ignore if it changes nothing"
         )
     validate = get_validate(model)
     if validate is not None:
@@ -307,7 +307,7 @@ def result_of(history: History, model: Model[Any], operation: Operation) -> Valu
         return acknowledgements(model)[operation.action]
     if isinstance(operation.result, Missing) and operation.completion is not None:
         raise MalformedHistory(
-            f"an ok {operation.action} of process {operation.process} must have a result",
+            f"an ok {operation.recorded_action} of process {operation.process} must have a result",
             field="value",
             hint="Write null if it found nothing, or use info if the result is unknown",
             **history.where(operation.completion),

@@ -56,6 +56,8 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     nodes: Sequence[str]
     errors: dict[int, Value]
     extras: dict[int, Map]
+    spellings: dict[str, str] = {}
+    """The recorded name of each action that interpretation has renamed."""
 
     def __post_init__(self) -> None:
         for name in ARRAYS:

@@ -71,6 +71,7 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
     ends = np.where(has_end, pairing.completion, begins)
     kind = np.where(has_end, columns.kind[ends], _INFO)
     values, nodes = columns.values, columns.nodes
+    spellings = [*map(columns.spellings.get, columns.actions)]
     rows = zip(
         columns.process[begins].tolist(),
         columns.action[begins].tolist(),
@@ -106,6 +107,7 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
             invoked_ns=None if invoked == NO_TIME else invoked,
             completed_ns=None if completed == NO_TIME else completed,
             error=columns.errors.get(completion),
+            spelling=spellings[action],
         )
         for (
             process, action, key, argument, result, outcome, invocation, completion, began, ended, session, receiver,

@@ -24,6 +24,7 @@ from ..io.sources import Limits, Source
 from ..outcomes.words import Meaning, is_mismatch, parse_overrides
 from ..tally import Tally
 from ..values import Map, Value
+from .lookalikes import find_lookalike_keys
 from .parsing.dates import DateOrder
 from .parsing.key_value_pairs import TRANSACTION, are_pairs, split_pairs
 from .transactions import NO_INVOCATION, REUSED_PROCESS, OmittedFields, find_reuses, find_uninvoked, insert_invocations
@@ -106,6 +107,9 @@ class PartialHistory:
         dates: Whether the day or the month comes first in dates such as 1/3/2026, if the user specified it.
         uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
         time_origin: The origin that is subtracted from all timestamps.
+        time_units: The units in which a table's times were read, unless they are dates or Unix times.
+        is_part: Whether other files belong to the same history, so that a constant column may differ there.
+        is_code_page: Whether the file was assumed to be in a legacy code page.
     """
 
     def __init__(
@@ -129,6 +133,8 @@ class PartialHistory:
         self.pairs: bool | None = False
         self.anonymous, self.uses_index = False, True
         self.time_origin: int | None = None
+        self.time_units: set[str | None] = set()
+        self.is_part = self.is_code_page = False
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
         self._open: dict[Process, str | None] = {}
@@ -293,6 +299,7 @@ class PartialHistory:
             columns = msgspec.structs.replace(columns, values=tuple(table.values))
         self._count_failed_cas(columns)
         self.coverage += self.tally.entries()
+        self.coverage += find_lookalike_keys(columns, self._lines, is_code_page=self.is_code_page)
         return columns
 
     def final_header(self, header: Header) -> Header:

@@ -4,6 +4,8 @@ r"""Extraction of events from log lines, by removing the logger's timestamp, lev
 client-1  | 0 invoke write 7
 {"level":"info","msg":"{\"process\":0,\"type\":\"ok\",\"f\":\"write\"}"}
 INFO:root:{'process': 0, 'type': 'invoke', 'f': 'read', 'value': None}
+
+If the events have no prefix, `--lenient` skips the output before the first one.
 """
 
 from __future__ import annotations
@@ -17,6 +19,7 @@ import msgspec
 
 from ..event import Kind
 from ..values import to_json
+from .line_based.fields import unspace
 from .tables.records import identifying_names, may_be_row
 
 Finder: TypeAlias = Callable[[str], str | None]
@@ -49,7 +52,7 @@ def extract_event(line: bytes, names: Sequence[str] = ()) -> bytes:
     """Return the event in a log line with its newline, or only the newline if there is no event.
 
     A line with neither an event nor a newline is returned unchanged, because it may be truncated. A damaged object with
-    fields of these `names` is returned too, so that the reader rejects it.
+    fields of these `names` is returned too, so that the reader rejects it, and so is an event with spaced characters.
     """
     return _extract(_event, line, names)
 
@@ -67,7 +70,7 @@ def find_row_names(lines: Iterable[bytes]) -> list[str]:
 
 def _extract(find: Finder, line: bytes, names: Sequence[str]) -> bytes:
     text = line.decode(errors="surrogateescape").rstrip("\r\n")
-    extracted = find(text) or _damaged(text, names)
+    extracted = find(text) or _damaged(text, names) or (text if names and find(unspace(text)) else None)
     if not line.endswith(b"\n"):
         return line if extracted is None else extracted.encode(errors="surrogateescape")
     return (extracted or "").encode(errors="surrogateescape") + b"\n"

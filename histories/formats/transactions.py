@@ -5,6 +5,9 @@ transaction is unknown, the history has no real-time order.
 
 A process may also continue after an `:info`. A file that is abbreviated only in part, or has a read such as `[:r :x]`,
 is refused as damaged.
+
+Without real-time order, `serializable.strict` and `snapshot.strong` cannot be upheld; choose another level with
+`--consistency`.
 """
 
 from __future__ import annotations

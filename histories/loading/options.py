@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO, Final, TypeVar
@@ -11,7 +11,7 @@ from typing import Any, BinaryIO, Final, TypeVar
 import msgspec
 
 from ..columnar.pages import Paged, PageFile
-from ..errors import MalformedHistory
+from ..errors import MalformedHistory, UsageError
 from ..event import MISSING, Missing
 from ..formats.codec import ENCLOSING_OBJECT, OTHER_LOG_LINES, FailedCas, PartialHistory
 from ..formats.parsing.dates import DateOrder
@@ -32,6 +32,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     """Options for reading a history. `read_history` documents each one."""
 
     format: str | None = None
+    parse: Callable[[Any], Any] | None = None
     lenient: bool = False
     initial: Value | Missing = MISSING
     initial_by_key: Mapping[Any, Any] = {}
@@ -48,10 +49,31 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def __post_init__(self) -> None:
         parse_overrides(self.outcomes)
+        if self.parse is not None and not callable(self.parse):
+            raise UsageError(f"parse must be a function from a record to an operation, got {self.parse!r}")
+        if self.parse is not None and self.columns:
+            raise UsageError("--columns does not apply with --parse; rename the fields in the function")
 
     def read(self, path: Path | str | Any) -> History:
-        """Read the history in a file or data frame; see `read_history`."""
+        """Read the history in a file or data frame, or in a list of files; see `read_history`."""
+        if isinstance(path, list | tuple) and path and all(isinstance(each, str | os.PathLike) for each in path):
+            return self.read_joined(path)
         return self._read_into(self._configure(PartialHistory(self.limits)), path, History.of_draft)
+
+    def read_joined(self, paths: Sequence[Path | str]) -> History:
+        """Read the files of one run's clients as one history, which is ordered by time."""
+        from .joining import Part, join  # noqa: PLC0415  # rarely needed
+
+        if self.order == "lines":
+            raise UsageError("joined files are ordered by time; omit --order")
+        if len({Path(path).resolve() for path in paths}) < len(paths):
+            raise UsageError("a file is named twice; name each file of the run once")
+        options, parts = msgspec.structs.replace(self, order="time"), []
+        for path in paths:
+            draft = options._configure(PartialHistory(self.limits))  # noqa: SLF001  # same class
+            draft.is_part = True
+            parts.append(Part(options._read_into(draft, path, History.of_draft), draft))  # noqa: SLF001
+        return join(parts)
 
     def read_stream(self, stream: BinaryIO, name: str) -> History:
         """Read the history in an open binary file. `name` is used in error messages."""
@@ -80,11 +102,15 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         if self.encoding is not None:
             validate_encoding(self.encoding)
         if not isinstance(path, str | os.PathLike):
-            from ..formats.tables.frames import add_frame  # noqa: PLC0415  # rarely needed
+            from ..formats.custom.conversion import add_records  # noqa: PLC0415  # rarely needed
+            from ..formats.tables.frames import add_frame, records_of  # noqa: PLC0415
 
-            add_frame(path, draft)
+            if self.parse is None:
+                add_frame(path, draft)
+            else:
+                add_records(enumerate(records_of(path), 1), draft, self.parse)
             return finish(draft, self._header(draft), None)
-        if Path(path).is_dir() and etcd.is_report(Path(path)):
+        if self.parse is None and Path(path).is_dir() and etcd.is_report(Path(path)):
             etcd.read_report(Path(path), draft)
             return finish(draft, self._header(draft), str(path))
         with open_source(
@@ -94,19 +120,28 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def _read_source(self, draft: D, source: Source, finish: Callable[[D, Header, str | None], H]) -> H:
         try:
-            codec = detect_format(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
-            codec.read(source, draft)
+            self._add_events(source, draft)
             if source.ignored_lines:
                 draft.tally.add(OTHER_LOG_LINES, count=source.ignored_lines)
             if source.is_enclosed:
                 draft.tally.add(ENCLOSING_OBJECT, count=0)
             if source.guessed_encoding:
+                draft.is_code_page = True
                 draft.notes.append(
                     f"the file is not UTF-8 and was read as {source.guessed_encoding}; pass --encoding to override"
                 )
             return finish(draft, self._header(draft), source.path)
         except MalformedHistory as problem:
             raise problem.located(path=source.path) from problem
+
+    def _add_events(self, source: Source, draft: PartialHistory) -> None:
+        if self.parse is not None:
+            from ..formats.custom import conversion  # noqa: PLC0415  # rarely needed
+
+            conversion.read(source, draft, self.parse, self.format)
+            return
+        codec = detect_format(source, draft, CODECS if self.format is None else [find_format(self.format, CODECS)])
+        codec.read(source, draft)
 
     def _header(self, draft: PartialHistory) -> Header:
         """Return the file's header, overridden by these options."""

@@ -39,6 +39,8 @@ class Spool:
         Raises:
             MalformedHistory: These lines cannot be parsed on their own.
         """
+        if self._options.parse is not None:
+            raise MalformedHistory("the parse function may depend on the preceding lines")
         source = Source(io.BytesIO(self._flush()), self._name, self._options.limits, encoding=self._options.encoding)
         draft = PartialHistory(self._options.limits, failed_cas=self._options.failed_cas)
         draft.set_outcomes(self._options.outcomes)
@@ -59,7 +61,12 @@ class Spool:
         """
         self._flush()
         with self._path.open("rb") as file:
-            history = self._options.read_stream(file, self._name)
+            try:
+                history = self._options.read_stream(file, self._name)
+            except MalformedHistory as problem:
+                if problem.code != "all-skipped":
+                    raise
+                history = History.of_events(())  # the parse function may accept a later record
         self._has_keys = bool((history.columns.key != ABSENT).any())
         return history
 

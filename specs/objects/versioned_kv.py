@@ -54,6 +54,10 @@ promises nothing about completeness.
 
 `versioned-kv` does not model keys that existed before the history began. With `--initial unknown`, a result that such
 keys may explain makes the verdict undecided.
+
+The check takes about linear time. If nothing shows which indeterminate write created a revision, upheld searches, and
+may reach `--steps`; a watch of all keys avoids this. `upheld generate --model versioned-kv FILE` writes an example with
+all actions.
 """
 
 # ruff: noqa: PLC0415  # every command imports the registry of models, but few need these parts

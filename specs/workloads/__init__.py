@@ -2,6 +2,26 @@
 
 A model names its workload in the attribute `workload`: a key of `WORKLOADS`, or a subclass of `Workload`. One that names
 none gets a workload derived from its `call_mix`, or else from its `step`.
+
+The results of writes are treated as follows, by `exercise` and on real servers:
+
+| Result of a write | Treatment |
+|---|---|
+| None, `True`, `"OK"`, a 2xx status, or an echo of the request | ignored |
+| Booleans, or 0 and 1, from a `delete` of `kv` or an `add` or `remove` of `set` | checked: whether anything changed |
+| `False` or an error from some calls only | unchecked, unless it follows whether a value was there before |
+| Any other JSON value of up to 1,000 bytes | recorded and accepted; `upheld check` may ask for `--accept` |
+
+These entries of the coverage make the verdict of `exercise` undecided, unless `accept` names them:
+
+| Name | Meaning |
+|---|---|
+| `final-reads` | Acknowledged writes were not read back. |
+| an action, or `put.result` and the like | It never succeeded, or its results may be refusals. |
+| `timeouts` | A call did not return, and its client was stopped. |
+| `capacity` | The size is above 1,024, so the object was not filled. |
+| `contention` | A lock or an isolation level was tested with one client. |
+| `commits`, `visibility` | No transaction that reads and writes committed, or none read a write of another. |
 """
 
 from __future__ import annotations

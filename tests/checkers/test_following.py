@@ -124,7 +124,7 @@ def test_coverage_counts_all_operations_after_most_were_discarded(tmp_path) -> N
 
 @pytest.mark.parametrize(("accept", "expected"), [((), "undecided"), (("if_match",), "upheld")])
 def test_an_unchecked_field_that_arrives_late_prevents_upheld(accept, expected, monkeypatch) -> None:
-    def account_for_fields(history: History) -> list[CoverageEntry]:
+    def account_for_fields(history: History, **_: bool) -> list[CoverageEntry]:
         count = len(history.columns.extras)
         return [CoverageEntry(kind="field", name="if_match", treatment="unchecked", count=count)] if count else []
 

@@ -71,7 +71,7 @@ def test_irrelevant_fields_are_listed_and_change_no_verdict() -> None:
         ("modRevision", 3, "ok", False),
         ("ttl_ms", 5, "invoke", True),
         ("lease_id", 5, "invoke", True),
-        ("consistency", "ONE", "invoke", True),
+        ("as_of", "2026-03-01", "invoke", True),
         ("consistent_read", False, "invoke", True),
         ("options", {"ttl": 5}, "invoke", True),
         ("request.mode", "x", "invoke", True),

@@ -297,5 +297,5 @@ class _Text:
         process = escape(str(operation.process))
         by = f" by process {process}" if is_by_process(self.model) else ""
         if isinstance(operation.argument, tuple) and sum(map(len, arguments)) > CALL_MAX:
-            return f"the {operation.action} of process {process}"
-        return f"{operation.action}({', '.join(arguments)}){by}"
+            return f"the {escape(operation.recorded_action)} of process {process}"
+        return f"{escape(operation.recorded_action)}({', '.join(arguments)}){by}"

@@ -33,7 +33,7 @@ edn_as_json: Final[Callable[[str], str | None]] = getattr(native.core, "edn_as_j
 
 _PLAIN_DEPTH: Final = 32
 """The maximum depth of the forms that `edn_as_json` converts, counting record tags."""
-_FIRST_MAP: Final = re.compile(
+FIRST_MAP: Final = re.compile(
     rb"(?:[\s,]+|;[^\n]*\n|#_\s*(?:(?!\{\s*:)\S)*)*+[\[(]?(?:[\s,]+|;[^\n]*\n)*+(?:#[\w.$-]+\s*)?\{\s*:"
 )
 _LIST: Final = rb":[\w./*+!?-]++[\s,]*+(?P<list>[\[(])(?:[\s,]|;[^\n]{0,1000}+\n)*+(?:#[\w.$-]++\s*+)?\{"
@@ -50,7 +50,7 @@ _INTEGER: Final = re.compile(r"0|-?[1-9]\d{0,17}", re.ASCII)
 
 def recognize(head: bytes) -> bool:
     """Return whether `head` starts with a map that has an event type."""
-    start = _FIRST_MAP.match(head)
+    start = FIRST_MAP.match(head)
     if start is None:
         return False
     depth = 0
@@ -112,7 +112,7 @@ def read(source: Source, draft: PartialHistory) -> None:
         MalformedHistory: The file is not valid EDN, or a map is not an event.
     """
     draft.pairs = None
-    events = _EventReader(draft, ignore_rest=source.is_enclosed)
+    events = _EventReader(draft, add_jepsen, ignore_rest=source.is_enclosed)
     native_lines = NativeLines("edn", has_result_field=True, is_ready=events.is_between_events, count=events.count)
     for piece in source.pieces():
         for first, unparsed in native_lines.read(piece, source.number, draft):
@@ -121,11 +121,25 @@ def read(source: Source, draft: PartialHistory) -> None:
     events.end()
 
 
-class _EventReader:
-    """An incremental reader of EDN events."""
+def read_forms(source: Source, draft: PartialHistory) -> Iterator[tuple[int, Mapping[str, Any]]]:
+    """Yield each map of the file with its first line, whether or not it is an event."""
+    forms: list[tuple[int, Mapping[str, Any]]] = []
+    reader = _EventReader(draft, lambda form, line, _: forms.append((line, form)), ignore_rest=False)
+    for piece in source.pieces():
+        for number, line in enumerate(BytesIO(piece), source.number):
+            reader.take(line, number)
+            yield from forms
+            forms.clear()
+    reader.end()
 
-    def __init__(self, draft: PartialHistory, *, ignore_rest: bool) -> None:
-        self._draft = draft
+
+class _EventReader:
+    """An incremental reader of EDN maps, which it passes to `add` with their lines."""
+
+    def __init__(
+        self, draft: PartialHistory, add: Callable[[Mapping[str, Any], int, PartialHistory], None], *, ignore_rest: bool
+    ) -> None:
+        self._draft, self._add_map = draft, add
         self._reader = self._new_parser(enclosed=True, ignore_rest=ignore_rest)
         self._event_line, self._next_line, self._event_bytes = 0, 0, 0
 
@@ -173,7 +187,7 @@ class _EventReader:
 
     def _add(self, form: Any, line: int) -> None:
         try:
-            add_jepsen(_event(form), self._event_line, self._draft)
+            self._add_map(_event(form), self._event_line, self._draft)
         except MalformedHistory as problem:
             self._draft.skip_or_raise(problem.located(line=self._event_line))
         self._event_line = line  # the next event starts on this line

@@ -123,6 +123,16 @@ def decode(line: bytes) -> str:
         raise MalformedHistory(_not_utf8(line, error.start), hint=ENCODING_HINT) from error
 
 
+def unspace(line: str) -> str:
+    """Return the text of a line with a space after each character, as UTF-16 is often displayed, or else ""."""
+    text = line.strip()
+    return text[::2] if text[1::2].isspace() else ""
+
+
+def spaced_line_error(line: int) -> MalformedHistory:
+    return MalformedHistory("the event has a space after each character", line=line, hint=ENCODING_HINT)
+
+
 def _not_utf8(line: bytes, at: int) -> str:
     """Describe the invalid UTF-8 at byte `at` of `line`."""
     problem = f"not UTF-8 at byte {at + 1} of the line"

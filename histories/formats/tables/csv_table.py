@@ -21,12 +21,14 @@ from typing import Any, Final
 
 from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
-from ...event import Kind
+from ...event import MISSING, Kind
 from ...io.sources import HEAD_BYTES, Source
+from ...values import thaw
 from ..codec import PartialHistory
 from ..json.jsonl import add_header, decode_object
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
+from ..parsing.cells import parse_cell
 from ..parsing.headings import TIME_ROLES, Headings
 from ..parsing.outcomes import parse_kind
 from .csv_writer import HEADER, write
@@ -84,6 +86,40 @@ def read(source: Source, draft: PartialHistory) -> None:
             table.add(line, row)
     table.end(is_truncated=not source.complete)
     table.earlier_rows.end(table.columns, table.lines)
+
+
+def has_header_row(head: bytes) -> bool:
+    """Return whether `head` starts a table with a row of column names, whatever they mean."""
+    return recognize(head) or (looks_like_a_table(head) and not any(map(_is_data, _widest_row(head)[1])))
+
+
+def read_rows(source: Source, draft: PartialHistory) -> Iterator[tuple[int, dict[str, Any]]]:
+    """Yield each row below the header row with its line, as values by column name. An empty cell is None."""
+    header_row = _find_header_row(source.head(), {})
+    delimiter, names = (header_row[0], header_row[1].names) if header_row else _widest_row(source.head())
+    is_past_header = False
+    with _cell_size_limit(draft.limits.line_bytes_max):
+        for line, row in _number_rows(csv.reader(_text(source), delimiter=delimiter, strict=True), draft):
+            is_past_header |= row == names
+            if not is_past_header or row == names or not any(cell.strip(" :-+") for cell in row):
+                continue
+            try:
+                yield line, _name_cells(names, row, draft.limits.depth_max)
+            except MalformedHistory as problem:
+                draft.skip_or_raise(problem.located(line=line))
+
+
+def _name_cells(names: Sequence[str], row: Sequence[str], depth_max: int) -> dict[str, Any]:
+    if len(row) != len(names):
+        raise _wrong_width_error(row, len(names))
+    cells = {name.strip(): parse_cell(cell, depth_max) for name, cell in zip(names, row, strict=True)}
+    return {name: None if cell is MISSING else thaw(cell) for name, cell in cells.items()}
+
+
+def _wrong_width_error(row: Sequence[str], width: int) -> MalformedHistory:
+    return MalformedHistory(
+        f"the row has {len(row)} cells, but the header has {width}", hint="Quote any cell that contains the delimiter"
+    )
 
 
 @contextmanager
@@ -153,13 +189,7 @@ class _Table:
         self._is_short = len(row) < self._width
         if len(row) != self._width:
             if any(cell.strip() for cell in row[self._width :]):
-                self._draft.skip_or_raise(
-                    MalformedHistory(
-                        f"the row has {len(row)} cells, but the header has {self._width}",
-                        line=line,
-                        hint="Quote any cell that contains the delimiter",
-                    )
-                )
+                self._draft.skip_or_raise(_wrong_width_error(row, self._width).located(line=line))
                 return
             row = [*row[: self._width], *repeat("", self._width - len(row))]
         self._rows.append(row)

@@ -7,7 +7,7 @@ The types ok, fail and info are kept, as in the other event formats. Any other t
 from __future__ import annotations
 
 from collections import defaultdict
-from functools import partial
+from functools import cache, partial
 from typing import Any, Final
 
 from ...errors import MalformedHistory
@@ -15,8 +15,9 @@ from ...event import MISSING, Kind
 from ...field_names import UNLOGGED_VALUE, signal_role
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import SUCCESS, Signal
+from ...outcomes.results import written_field_names
 from ...outcomes.words import key_of, meaning_of
-from ...values import Value, to_json
+from ...values import Map, Value, to_json
 from ..codec import PartialHistory
 from ..parsing.outcomes import RETURN_WORDS, parse_kind
 from .column_table import Cells, ColumnTable, RowBatch
@@ -37,7 +38,9 @@ def add_events(rows: RowBatch, table: ColumnTable, draft: PartialHistory) -> Non
     extras = defaultdict[int, dict[str, Value]](dict)
     for row, name, cell in extra_cells(reader):
         extras[row][name] = cell
-    absent = _resolve_types(reader, draft, kind, action, error, extras)
+    written = cache(lambda: {*written_field_names(value)})
+    failures = OutcomeColumns(reader, draft).open_results(result, written) if Map in map(type, result) else {}
+    absent = _resolve_types(reader, draft, kind, action, error, extras, failures)
     if any(role == "count" for role, _ in reader.headings.signals.values()):
         OutcomeColumns(reader, draft).place_counts(action, result, kind)
     marks = dict(mark_events(reader, draft, kind, action) if lacks_value_columns(table) else ())
@@ -79,8 +82,12 @@ def _resolve_types(
     action: Cells,
     error: Cells,
     extras: defaultdict[int, dict[str, Value]],
+    failures: dict[int, Signal],
 ) -> list[int]:
-    """Replace each word in `kind` by the outcome of its row, and return the rows of the reads that found nothing."""
+    """Replace each word in `kind` by the outcome of its row, and return the rows of the reads that found nothing.
+
+    `failures` are those that the results report. They decide only if the type says no more than `return`.
+    """
     words = {row: word for row, word in enumerate(kind) if type(word) is str}
     if not words and reader.headings.signals.keys() <= {"error"}:
         return []
@@ -91,7 +98,7 @@ def _resolve_types(
             if name != error_column:
                 extras[row][name if signal_role(name) else "status"] = cell
     more = {row: Signal("status", "type", word) for row, word in words.items() if word.lower() not in RETURN_WORDS}
-    decisions = outcomes.decide([*words], action, [MISSING] * len(kind), more)
+    decisions = outcomes.decide([*words], action, [MISSING] * len(kind), failures | more)
     for row in words:
         decision = decisions.get(row, SUCCESS)
         kind[row], error[row] = decision.kind, decision.error

@@ -85,7 +85,7 @@ def account_for_columns(table: ColumnTable, draft: PartialHistory) -> None:
     for _, name in headings.signals.values():
         entry = CoverageEntry(kind="field", name=name, treatment="interpreted", reason="reports the outcome")
         draft.tally.add(entry, count=0)
-    constant = table.survey.constant_scopes if headings.has_operation_rows else ()
+    constant = table.survey.constant_scopes if headings.has_operation_rows and not draft.is_part else ()
     for name in sorted(headings.extras[role] for role in constant):
         reason = "is the same in every row"
         draft.tally.add(CoverageEntry(kind="field", name=name, treatment="ignored", reason=reason), count=0)

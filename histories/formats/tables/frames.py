@@ -17,6 +17,7 @@ from ..codec import PartialHistory
 from ..parsing.headings import Headings
 from .column_table import ColumnTable, RowBatch
 from .record_table import RecordTable
+from .row_reader import unless_missing
 from .rows import add_table
 
 _HINT: Final = "Pass a pandas or Polars DataFrame, an Arrow table, a dict of columns or a list of dicts"
@@ -37,7 +38,7 @@ def add_frame(frame: Any, draft: PartialHistory) -> None:
         UsageError: `frame` is not a table.
         MalformedHistory: A column is missing, or a cell is invalid and reading is not lenient.
     """
-    if isinstance(frame, Iterable) and not hasattr(frame, "columns") and not isinstance(frame, Mapping | str | bytes):
+    if _is_list_of_rows(frame):
         rows = list(frame)
         if not all(isinstance(row, Mapping) for row in rows):
             raise UsageError(f"{type(frame).__name__} is not a table. {_HINT}")
@@ -54,6 +55,19 @@ def add_frame(frame: Any, draft: PartialHistory) -> None:
         raise UsageError(f"the columns differ in length: {' and '.join(map(str, sorted(sizes)))} rows")
     part = RowBatch(columns=by_role, lines=range(1, max(sizes, default=0) + 1))
     add_table(ColumnTable(headings, lambda: iter([part]), is_text=False, dates=draft.dates), draft)
+
+
+def records_of(frame: Any) -> Iterable[Any]:
+    """Return the items of a list, or the rows of a frame as dicts in which an empty cell is None."""
+    if _is_list_of_rows(frame):
+        return list(frame)
+    columns = {name: [*map(unless_missing, _cells(column))] for name, column in _columns(frame).items()}
+    return (dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True))
+
+
+def _is_list_of_rows(frame: Any) -> bool:
+    is_iterable = isinstance(frame, Iterable) and not isinstance(frame, Mapping | str | bytes)
+    return is_iterable and not hasattr(frame, "columns")
 
 
 def _columns(frame: Any) -> dict[str, Any]:

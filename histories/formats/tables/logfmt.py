@@ -16,7 +16,7 @@ import msgspec
 from ...errors import MalformedHistory
 from ...io.sources import Source
 from ..codec import OTHER_LOG_LINES, PartialHistory
-from ..line_based.fields import decode_lines
+from ..line_based.fields import decode_lines, spaced_line_error, unspace
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..parsing.cells import format_cell
 from .record_table import RecordTable
@@ -51,19 +51,33 @@ def read(source: Source, draft: PartialHistory) -> None:
     records = RecordTable(draft, is_text=True)
     requested = {*draft.columns.values()}
     row_names: list[str] = []
+    layouts: set[tuple[str, ...]] = set()
     for first, lines in source.batches():
         for number, line in enumerate(decode_lines(lines, first).split("\n"), first):
             pairs = _pairs(line)
-            if requested & pairs.keys() or may_be_row(pairs):
+            if number == source.number and not source.complete and _may_be_cut(line, tuple(pairs), layouts):
+                draft.skip_or_raise(MalformedHistory("the last line is truncated", line=number, hint=TRUNCATION_HINT))
+            elif requested & pairs.keys() or may_be_row(pairs):
                 row_names = [*pairs]
+                layouts.add(tuple(pairs))
                 records.add(number, pairs)
             elif _is_shortened(line, [*pairs], row_names):
                 draft.skip_or_raise(MalformedHistory("the line was shortened with an ellipsis", line=number))
+            elif may_be_row(_pairs(unspace(line))):
+                draft.skip_or_raise(spaced_line_error(number))
             elif line.strip():
                 draft.tally.add(OTHER_LOG_LINES, number)
     if not source.complete and records.lines[-1:] == [source.number]:
         _check_last_line(records, draft)
     records.end()
+
+
+def _may_be_cut(line: str, names: tuple[str, ...], layouts: set[tuple[str, ...]]) -> bool:
+    """Return whether a line without a newline may be the start of a row, given the field names of the earlier rows."""
+    if line.endswith("=") or line.count('"') % 2:
+        return True
+    ends_unusually = bool(layouts) and all(names[-1:] != each[-1:] for each in layouts)
+    return bool(line.strip()) and (ends_unusually or any(each[: len(names)] == names != each for each in layouts))
 
 
 def _is_shortened(line: str, names: list[str], row_names: list[str]) -> bool:

@@ -13,6 +13,7 @@ from ...event import MISSING, Kind
 from ...field_names import UNLOGGED_VALUE, VALUE_AS_RESULT
 from ...outcomes.actions import classify_action
 from ...outcomes.decision import is_outcome_word
+from ...outcomes.results import written_field_names
 from ...outcomes.words import Meaning
 from ...values import Value, same
 from ..codec import PartialHistory
@@ -44,7 +45,7 @@ def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
 
     @cache
     def written() -> Collection[Value]:
-        """Return the written values that look like failure words; as results they may be real values."""
+        """Return the written values that look like failure words, and the written field names; results may have them."""
         return _failure_like_values(table, PartialHistory(draft.limits, lenient=True), draft.outcomes)
 
     operations = OperationSink(draft)
@@ -79,6 +80,7 @@ def _failure_like_values(
         for name, argument in zip(action, reader.arguments(action), strict=True):
             if classify_action(name or "") != "read":
                 values.update(each for each in _scalars(argument) if is_outcome_word(each, overrides))
+                values.update(written_field_names([argument]))
     return values
 
 
@@ -150,7 +152,7 @@ class _OperationBatch:
         """Return each row's outcome and error, and adjust `argument` and `result` to them."""
         reader, size = self._reader, self._columns.size
         fields = OutcomeColumns(reader, self._draft)
-        words = fields.words_in(result, written)
+        words = fields.words_in(result, written) | fields.open_results(result, written)
         decisions = fields.decide([row for row in range(size) if end[row] is not None], action, argument, words)
         decisions.update({row: fields.unfinished(row) for row in range(size) if end[row] is None})
         outcome, error = [Kind.OK] * size, list[Value]([None]) * size
@@ -209,7 +211,7 @@ class _OperationBatch:
 
     def _extras(self, end: Cells) -> dict[str, Any]:
         """Return the extra fields of the invocations and of the completions, if the table can have any."""
-        constant = self._survey.constant_scopes
+        constant = frozenset[str]() if self._draft.is_part else self._survey.constant_scopes
         has_extras = self._reader.headings.extras.keys() - constant or "expected" in self._rows.columns
         if not has_extras and not self._unlogged.actions:
             return {}

@@ -11,7 +11,8 @@ from ...coverage import CoverageEntry
 from ...event import MISSING, Kind, Missing
 from ...outcomes.actions import OBSERVERS, ActionClass, classify_action
 from ...outcomes.decision import SUCCESS, Decision, Signal, count_in, decide, is_outcome_word, presence_in
-from ...values import Value, identities
+from ...outcomes.results import nested_failure, unwrap_ok
+from ...values import Map, Value, identities
 from ..codec import PartialHistory
 from ..parsing.headings import SIGNALS
 from .column_table import Cells
@@ -19,6 +20,9 @@ from .row_reader import RowReader
 
 _UNFINISHED: Final = CoverageEntry(
     kind="outcome", name="no end time", treatment="interpreted", reason="treated as indeterminate"
+)
+_UNWRAPPED: Final = CoverageEntry(
+    kind="value", name="Ok", treatment="interpreted", reason="its content is read as the result"
 )
 
 
@@ -103,6 +107,18 @@ class OutcomeColumns:
             for row, each in enumerate(results if words else ())
             if type(each) is str and each in words and not self._reports_success(row)
         }
+
+    def open_results(self, results: Cells, written: Callable[[], Collection[Value]]) -> dict[int, Signal]:
+        """Unwrap each `{"Ok": result}`, and return the failures that other objects report, by row."""
+        failures = {}
+        for row in [row for row, each in enumerate(results) if type(each) is Map]:
+            failure = nested_failure(results[row], written())
+            if failure is not None and not self._reports_success(row):
+                failures[row] = failure
+            elif "Ok" not in written() and (content := unwrap_ok(results[row])) is not results[row]:
+                results[row] = content
+                self._draft.tally.add(_UNWRAPPED, self._lines[row])
+        return failures
 
     def _reports_success(self, row: int) -> bool:
         decision = decide(self.signals(row), "write", self._draft.outcomes)

@@ -1,0 +1,179 @@
+"""Correct files of common recorders pass without options, and their damaged or incorrect versions do not."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import astuple
+from io import BytesIO
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from upheld import Follower, History, MalformedHistory, UsageError, parse, read_history
+from upheld.checkers.assess import assess
+from upheld.checkers.verdict import verdict_name
+from upheld.histories.loading.options import DEFAULT_OPTIONS
+
+
+def read(text: str, encoding: str = "utf-8") -> History:
+    return DEFAULT_OPTIONS.read_stream(BytesIO(text.encode(encoding)), "file")
+
+
+def verdict(history: History, **options: Any) -> str:
+    return verdict_name(assess(history, **options).verdict)
+
+
+def lines(*rows: dict[str, Any], start: int = 0) -> str:
+    """Return operations that follow one another, as JSON Lines."""
+    timed = ({"client": 0, "start": start + 2 * at, "end": start + 2 * at + 1} | row for at, row in enumerate(rows))
+    return "".join(json.dumps(row) + "\n" for row in timed)
+
+
+def put(value: Any, **fields: Any) -> dict[str, Any]:
+    return {"op": "put", "key": "x", "value": value, **fields}
+
+
+def get(result: Any, **fields: Any) -> dict[str, Any]:
+    return {"op": "get", "key": "x", "result": result, **fields}
+
+
+ONE = {"consistency": "ONE"}
+FAILED = {"status": "fail", "ttl": 5}
+TIMEOUT = {"type": "err", "error": "timeout"}
+
+
+@pytest.mark.parametrize(
+    ("rows", "expected"),
+    [
+        pytest.param([put(1), put(2, **FAILED), get(1)], "upheld", id="field of a failed write"),
+        pytest.param([put(1), put(2, status="info", ttl=5), get(1)], "undecided", id="field of a pending write"),
+        pytest.param([put(1, ttl=5), put(2, **FAILED), get(1)], "undecided", id="field of a failed and an ok write"),
+        pytest.param([put(1), put(2), put(3, **FAILED), get(1)], "refuted", id="stale read beside a failed write"),
+        pytest.param(
+            [put(1, etag="a"), put(2, if_match="b", status=412, ttl=5), get(1, etag="a")],
+            "undecided",
+            id="field of a failure that is checked",
+        ),
+        pytest.param([put(1, **ONE), get(1, **ONE)], "upheld", id="constant level"),
+        pytest.param([put(1, **ONE), put(2, **ONE), get(1, **ONE)], "undecided", id="stale read at a constant level"),
+        pytest.param([put(1, consistency="ALL"), get(1, **ONE)], "undecided", id="two levels"),
+        pytest.param([put(1), put(2, result=TIMEOUT), get(1), get(2)], "upheld", id="nested timeout"),
+        pytest.param([put(1), put(2, result=TIMEOUT), get(2), get(1)], "refuted", id="nested timeout, undone"),
+        pytest.param([put(1), get({"Err": "NotFound"})], "refuted", id="nested absence"),
+        pytest.param([put(1), get({"Err": "Odd"}), get({"Ok": 1})], "undecided", id="unknown nested error"),
+        pytest.param([get({"Ok": None}), put(1, result={"Ok": None}), get({"Ok": 1})], "upheld", id="Ok"),
+        pytest.param([put(1), put(2), get({"Ok": 1})], "refuted", id="Ok, stale"),
+        pytest.param([put(TIMEOUT), put(2), get(TIMEOUT)], "refuted", id="stored value that looks like an error"),
+        pytest.param([get(""), put("a"), get("a"), {"op": "delete", "key": "x"}, get("")], "upheld", id="empty string"),
+        pytest.param([put("a"), get("")], "refuted", id="empty string after a write"),
+        pytest.param([get(None), get(""), put("a")], "refuted", id="empty string beside null"),
+        pytest.param([put(""), get(""), {"op": "delete", "key": "x", "result": 1}], "upheld", id="stored empty string"),
+        pytest.param([get(""), get("")], "undecided", id="only empty strings"),
+        pytest.param([put(1, key=-1), get(None, key="\u20131"), put(2), get(2)], "undecided", id="typographic dash"),
+    ],
+)
+def test_verdict(rows: list[dict[str, Any]], expected: str) -> None:
+    assert verdict(read(lines(*rows))) == expected
+
+
+@pytest.mark.parametrize(
+    ("output", "error", "expected"),
+    [({"value": "b"}, None, "upheld"), ({"Ok": "b"}, None, "upheld"), ({"value": "b"}, "rejected", "refuted")],
+)
+def test_porcupine_with_json_tags(output: Any, error: str | None, expected: str) -> None:
+    rows = [
+        {"input": {"op": "put", "key": "x", "value": "a"}, "output": {}},
+        {"input": {"op": "put", "key": "x", "value": "b"}, "output": {}, "error": error},
+        {"input": {"op": "get", "key": "x"}, "output": output},
+    ]
+    timed = [{"client_id": 0, "call_ns": 2 * at, "return_ns": 2 * at + 1, **row} for at, row in enumerate(rows)]
+    assert verdict(read(json.dumps(timed))) == expected
+
+
+def test_a_follower_notices_when_a_field_of_failures_occurs_on_a_success() -> None:
+    failed, succeeded = (
+        [*read(lines(put(1), put(2, ttl=5, status=each), get(seen)))] for each, seen in (("fail", 1), ("ok", 2))
+    )
+    with Follower("kv", window=2) as follower:
+        for events, expected in ((failed, "upheld"), (succeeded, "undecided")):
+            for event in events:
+                follower.add(event)
+            assert verdict_name(follower.verdict()) == expected
+
+
+def test_a_follower_waits_for_the_row_of_a_write_that_was_read() -> None:
+    with Follower(window=1) as follower:
+        assert not follower.add_lines(lines(put(1), get(2)).encode())
+        assert not follower.add_lines(lines(put(2, client=1, start=0, end=9)).encode())
+        assert verdict_name(follower.verdict()) == "upheld"
+        assert follower.add_lines(lines(put(3), put(4), get(3), start=10).encode())
+
+
+def test_messages_use_the_recorded_names() -> None:
+    history = parse("0 invoke SET x: 1\n0 ok SET\n0 invoke hget x:\n0 ok hget null")
+    refuted: Any = assess(history).verdict
+    assert refuted.anomaly.explanation[0].startswith('After SET("x", 1) returned, hget("x") must return 1')
+    assert "the model register was guessed from the actions SET, hget" in refuted.notes
+
+
+# --- joined files
+
+
+@pytest.mark.parametrize(("seen", "status"), [(2, 0), (1, 1)])
+def test_files_are_joined_on_request(upheld: Any, seen: int, status: int) -> None:
+    epoch_ms = 1_772_359_200_000
+    Path("a.jsonl").write_text(lines(put(1), put(2), start=epoch_ms))
+    Path("b.jsonl").write_text(lines(get(seen), start=epoch_ms + 10))
+    assert "pass --join" in upheld("check", "a.jsonl", "b.jsonl").out
+    code, out, _ = astuple(upheld("check", "b.jsonl", "a.jsonl", "--join"))
+    assert (code, "b.jsonl, line 1" in out) == (status, bool(status))
+
+
+def test_joined_files_keep_their_differences(tmp_path: Path) -> None:
+    paths = [tmp_path / "a", tmp_path / "b"]
+    paths[0].write_text(lines(put(1, bucket="a")))
+    paths[1].write_text(lines(get(None, bucket="b"), start=10))
+    assert verdict(read_history(paths)) == "undecided"
+    paths[1].write_text(lines(get(1, start=0.5, end=2.5)))
+    with pytest.raises(UsageError, match="different units"):
+        read_history(paths)
+
+
+# --- damaged logs
+
+LOGS = {
+    "logfmt": ("msg=done client=A op=put key=x value=1 start=1 end=2 status=ok\n",),
+    "rows": ('10:00:00 INFO {"client":"A","op":"put","key":"x","value":1,"start":1,"end":2}\n',),
+    "events": ("10:00:00 INFO 0 invoke write 1\n", "10:00:00 INFO 0 ok write\n"),
+    "jepsen": ("INFO jepsen.util - 0\t:invoke\t:write\t1\n", "INFO jepsen.util - 0\t:ok\t:write\t1\n"),
+}
+
+
+@pytest.mark.parametrize("name", LOGS)
+def test_a_line_with_spaced_characters_is_refused(name: str) -> None:
+    whole = "".join(LOGS[name]) * 3
+    read(whole)
+    with pytest.raises(MalformedHistory):
+        read(whole + " ".join(LOGS[name][0]))
+
+
+def test_a_cut_last_row_is_refused() -> None:
+    (row,) = LOGS["logfmt"]
+    read(row + row.rstrip())
+    for size in range(1, len(row) - len("ok")):
+        with pytest.raises(MalformedHistory):
+            read(row + row[:size])
+    with pytest.raises(MalformedHistory):
+        read("client,op,value,start,end\nA,write,1,1,2\nA,read,7,3,")
+
+
+def test_a_typographic_dash_does_not_hide_an_event_of_jepsen() -> None:
+    with pytest.raises(MalformedHistory):
+        read("".join(LOGS["jepsen"]) + LOGS["jepsen"][0].replace("-", "\u2013"))
+
+
+def test_a_key_in_two_code_pages_is_unchecked() -> None:
+    other = "caf\u00e9".encode("cp437").decode("cp1252")
+    text = f"client,op,key,value,start,end\nA,put,caf\u00e9,1,1,2\nA,get,caf\u00e9,1,3,4\nA,get,{other},,5,6\n"
+    assert (verdict(read(text, "cp1252")), verdict(read(text))) == ("undecided", "upheld")
