@@ -39,6 +39,18 @@ TABLES: Final[Mapping[str, tuple[str, Sequence[str]]]] = {
 """For each page, its introduction and the lists of `upheld list` that it shows."""
 
 RULES: Final = {
+    "Parse functions": "histories.formats.custom.conversion",
+    "Joined files": "histories.loading.joining",
+    "Tables": "histories.formats.tables.rows",
+    "Events in logs": "histories.formats.embedded_events",
+    "Outcomes": "histories.outcomes.decision",
+    "Other fields": "histories.fields",
+    "Names of actions": "checkers.inference.names",
+    "Results of updates": "checkers.inference.results",
+    "Guessed models": "checkers.inference.readings",
+    "Versions in extra fields": "checkers.versioned.vocabulary",
+    "Faults in explanations": "checkers.fault_listing",
+    "OpenTelemetry spans": "histories.formats.third_party.otlp",
     "Porcupine files": "histories.formats.third_party.porcupine",
     "etcd reports": "histories.formats.third_party.etcd",
     "Abbreviated transactions": "histories.formats.transactions",
@@ -59,6 +71,7 @@ RULES: Final = {
     "Edits of lists and text": "checkers.inference.edit_forms",
     "Convergence of lists and text": "checkers.convergence.lists",
     "Isolation levels": "checkers.isolation",
+    "Results and coverage of workloads": "specs.workloads",
     "Following a history": "checkers.following",
     "Built-in protocols": "specs.protocols.registry",
     "Every schedule of an implementation": "claims.exhaustive",

@@ -19,17 +19,7 @@ PAGE = (Path(__file__).resolve().parents[2] / "docs" / "formats.md").read_text()
 EXAMPLES = {
     name: text
     for name, text in re.findall(r'^```\w+ title="([^"]+)"\n(.*?)^```$', PAGE, re.MULTILINE | re.DOTALL)
-    if not name.endswith(".py")
-}
-NAMED = {
-    "requests.tsv": {
-        "process": "machine",
-        "action": "verb",
-        "value": "sent",
-        "result": "got",
-        "start": "from",
-        "end": "to",
-    }
+    if name not in {"parse.py", "requests.log"}  # the commands of the page test these
 }
 
 
@@ -37,12 +27,12 @@ NAMED = {
 def test_an_example_is_read_and_refuted(tmp_path: Path, name: str) -> None:
     path = tmp_path / name
     path.write_text(EXAMPLES[name])
-    assert isinstance(assess(read_history(path, columns=NAMED.get(name))).verdict, Refuted)
+    assert isinstance(assess(read_history(path)).verdict, Refuted)
 
 
 def test_every_format_has_an_example() -> None:
     shown = set()
     for name, text in EXAMPLES.items():
         source = Source(BytesIO(text.encode()), name, DEFAULT_LIMITS)
-        shown.add(detect_format(source, PartialHistory(DEFAULT_LIMITS, columns=NAMED.get(name, {}))).NAME)
+        shown.add(detect_format(source, PartialHistory(DEFAULT_LIMITS)).NAME)
     assert shown == {codec.NAME for codec in CODECS}
