@@ -228,7 +228,7 @@ class _Session:
             raise UsageError(f"--follow takes a history file; to check the run or folder {paths[0]}, omit --follow")
         with self.output.progress(f"following {path}") as line, report_model_errors(self.question.model):
             verdict, self.interrupted = follow_file(path, options, self.question, line)
-        report = {**_to_json([describe(verdict)]), "jepsen": None}
+        report: dict[str, Any] = {**_to_json([describe(verdict)]), "jepsen": None}
         self.results.append({"path": path, **report})
         self.output.show(lambda: self._render(path, report))
         self._suggest_parsing(path, report["verdicts"])
@@ -269,7 +269,8 @@ class _Session:
         message = str(error) if error.path else f"{path}: {error}"
         self.errors.append({"path": path, "error": message})
         self.output.print_error(message)
-        if type(error) is MalformedHistory and (error.field is not None or error.line is None):
+        # An error without a field is in the syntax of a line, and one in `process` is in the pairing of events.
+        if type(error) is MalformedHistory and (error.field not in {None, "process"} or error.line is None):
             self._show_parse_function(error.path or path)
 
     def end(self) -> Status:

@@ -9,6 +9,7 @@ from typing import Final, Literal, TypeAlias
 
 import numpy as np
 
+from ...histories.event import Kind
 from ...histories.field_names import is_transaction_id
 from ...histories.fields import SHARED_TRANSACTION, WHOLE_TRANSACTIONS, find_shared_transactions
 from ...histories.values import Map, Value, same
@@ -49,6 +50,7 @@ _ENVELOPE: Final = "it describes the message, not the object"
 _ECHO: Final = "it repeats the request"
 _STATUS: Final = "it agrees with the outcome and the result"
 _EMPTY: Final = "it is empty"
+_FAILED: Final = "its operation failed, and has no effect"
 _OTHER_KEY: Final = "it is not the requested key"
 _OTHER_STATUS: Final = "it may contradict the outcome or the result"
 _UNKNOWN: Final = "the model does not check it"
@@ -102,6 +104,7 @@ def account_for_fields(
     columns = (view.values_at(codes, indices) for codes in (messages, view.key, view.argument, view.result))
     groups: dict[tuple[str, str], list[int]] = {}
     implicit_key: dict[str, Value] = {}
+    has_failed = view.has_outcome(Kind.FAIL)
     for index, recorded, key, argument, result in zip(indices.tolist(), *columns, strict=True):
         for path, value in unused(recorded, argument if is_request else result):
             name = _plain_field_name(path)
@@ -109,6 +112,7 @@ def account_for_fields(
             reason = (
                 _classify_request(name, value) if is_request else _classify(name, value, requested, argument, result)
             )
+            reason = _FAILED if has_failed[index] else reason
             is_named = (path, reason) in groups or len(groups) < NAMED_FIELDS_MAX
             groups.setdefault((path if is_named else "*", reason), []).append(index)
     for (path, reason), group in groups.items():

@@ -83,7 +83,7 @@ def _join_headers(histories: Sequence[History]) -> Header:
 def _events(parts: Sequence[Part]) -> Iterator[Event]:
     """Yield the events of all files, with the name of their file and with times that have one origin."""
     clients = Counter(client for part in parts for client in part.history.clients)
-    sessions = Counter(session for part in parts for session in part.history.columns.sessions)
+    sessions = Counter[object](session for part in parts for session in part.history.columns.sessions)
     origin = min(part.draft.time_origin or 0 for part in parts)
     names = Counter(Path(part.history.path or "").name for part in parts)
     for history, draft in parts:

@@ -47,6 +47,15 @@ TIMEOUT = {"type": "err", "error": "timeout"}
     ("rows", "expected"),
     [
         pytest.param([put(1), put(2, **FAILED), get(1)], "upheld", id="field of a failed write"),
+        pytest.param(
+            [
+                put({"key": "x", "value": 1}, key=None),
+                put({"key": "x", "value": 2, "mode": "a"}, key=None, status="fail"),
+                get(1, key=None, value={"key": "x"}),
+            ],
+            "upheld",
+            id="field inside a failed request",
+        ),
         pytest.param([put(1), put(2, status="info", ttl=5), get(1)], "undecided", id="field of a pending write"),
         pytest.param([put(1, ttl=5), put(2, **FAILED), get(1)], "undecided", id="field of a failed and an ok write"),
         pytest.param([put(1), put(2), put(3, **FAILED), get(1)], "refuted", id="stale read beside a failed write"),

@@ -107,7 +107,7 @@ NESTED = [
         pytest.param(json.dumps(ROWS), 3, 3, id="an unchecked field is passed on"),
         pytest.param(json.dumps(NESTED), 2, 1, id="nested request"),
         pytest.param(json.dumps({"calls": NESTED}), 2, 1, id="one document"),
-        pytest.param(f"some text {ODD_NAME!r}\n", 2, 2, id="text"),
+        pytest.param(f"some text\n{ODD_NAME!r}\n", 2, 2, id="text"),
     ],
 )
 def test_the_starting_version_runs_as_printed(upheld: Any, text: str, before: int, after: int) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from typing import Any, Final
 
+from ...field_names import is_metadata
 from ...io.sources import Source
 from ..codec import PartialHistory
 from ..parsing.headings import Headings, name_of
@@ -32,14 +33,14 @@ def parse(line):  # such as {sample}
 
 
 def write_template(source: Source) -> list[str]:
-    """Return the lines of a parse function for the file, or none if it has no records or is binary.
+    """Return the lines of a parse function for the file, or none if it has fewer than two records or is binary.
 
     Raises:
         MalformedHistory: Its first records cannot be decoded.
     """
     decoded = DECODERS[choose_syntax(source, None)](source, PartialHistory(source.limits))
     records = [record for _, record in islice(decoded, SAMPLED_RECORDS_MAX)]
-    if records and all(isinstance(record, str) and "\0" not in record for record in records):
+    if len(records) > 1 and all(isinstance(record, str) and "\0" not in record for record in records):
         return _FOR_TEXT.format(sample=_quote(records[len(records) // 2][:SAMPLE_LENGTH_MAX])).split("\n")
     objects = [each for each in records if isinstance(each, Mapping) and ("upheld" not in each or "type" in each)]
     lists = [name for name, value in objects[0].items() if _is_list_of_objects(value)] if len(objects) == 1 else []
@@ -48,7 +49,7 @@ def write_template(source: Source) -> list[str]:
         loop = ["def parse(document):", f"    for record in document[{_quote(name)}]:", "        yield {"]
         return [*loop, *(f"            {line}" for line in _items(objects[0][name])), "        }"]
     body = [f"        {line}" for line in _items(objects)]
-    return ["def parse(record):", "    return {", *body, "    }"] if objects else []
+    return ["def parse(record):", "    return {", *body, "    }"] if len(objects) > 1 else []
 
 
 def _is_list_of_objects(value: Any) -> bool:
@@ -64,6 +65,7 @@ def _items(records: Sequence[Mapping[str, Any]]) -> Iterator[str]:
     sources = {role: names[place] for role, place in headings.indices.items() if role in roles}
     sources = {role: name for role, name in sources.items() if name != request}
     inner = [] if request is None else [name for record in records for name in record[request]]
+    lacks_role = False
     for role, comment in roles.items():
         expression = "None"
         if role in sources:
@@ -72,10 +74,12 @@ def _items(records: Sequence[Mapping[str, Any]]) -> Iterator[str]:
             expression = f"record[{_quote(request)}].pop({_quote(name)}, None)"
         elif role == "result" or (role == "end" and "duration" in headings.indices):
             continue  # the value or the duration may stand for it
+        lacks_role |= expression == "None"
         yield f'"{"f" if role == "action" else role}": {expression},' + (f"  # {comment}" if comment else "")
     if request is not None:
         yield f'"request": record.pop({_quote(request)}),'
     others = [name for name in names if name not in {*sources.values(), request}]
+    others = [name for name in others if lacks_role or not is_metadata(name)]
     listed = ", ".join(map(_quote, others[:NAMED_FIELDS_MAX])) + ", ..." * (len(others) > NAMED_FIELDS_MAX)
     yield "**record," + (f"  # use, keep or remove the other fields: {listed}" if others else "")
 

@@ -76,7 +76,8 @@ def _may_be_cut(line: str, names: tuple[str, ...], layouts: set[tuple[str, ...]]
     """Return whether a line without a newline may be the start of a row, given the field names of the earlier rows."""
     if line.endswith("=") or line.count('"') % 2:
         return True
-    ends_unusually = bool(layouts) and all(names[-1:] != each[-1:] for each in layouts)
+    is_short = any(len(names) < len(each) for each in layouts)
+    ends_unusually = is_short and all(names[-1:] != each[-1:] for each in layouts)
     return bool(line.strip()) and (ends_unusually or any(each[: len(names)] == names != each for each in layouts))
 
 
