@@ -7,10 +7,12 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
+import msgspec
+
 from ..harness.campaigns.campaign import Campaign, RunCount
 from ..harness.modules import names_service, names_suite
-from ..harness.simulator.node_errors import NodeError
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
+from ..histories.node_error import MISTAKE, NodeError
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
@@ -220,7 +222,8 @@ def error_entries(errors: Iterable[tuple[NodeError, int, int]]) -> Iterator[Cove
     """Yield an entry for each exception, given with the number of runs that raised it and the first of their seeds."""
     for error, runs, seed in errors:
         reason = f"first at {error.node} with seed {seed}{error.message and ': '}{error.message}"
-        yield CoverageEntry(kind="exception", name=error.site, treatment="interpreted", count=runs, reason=reason)
+        entry = CoverageEntry(kind="exception", name=error.site, treatment="interpreted", count=runs, reason=reason)
+        yield msgspec.structs.replace(entry, code=MISTAKE) if error.is_mistake else entry
 
 
 def _runs_entry(name: str, treatment: Treatment, count: int, reason: str, remedy: str = "") -> CoverageEntry:

@@ -37,6 +37,16 @@ class UsageError(UpheldError):
     """An argument or option is invalid. The message says how to fix it."""
 
 
+class PlanError(UsageError):
+    """A mistake in the user's code that ended a run without a verdict.
+
+    Attributes:
+        plan: The JSON of the plan that was running, or empty.
+    """
+
+    plan = b""
+
+
 class NoClaims(UsageError):
     """A file or module defines no claims. The message suggests a conformance suite."""
 

@@ -23,8 +23,8 @@ def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = Fal
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
-        *_abbreviate(list(exception_lines(rows, names_systems=names_systems)), "exception"),
-        *_abbreviate(_error_lines(rows), "error"),
+        *_abbreviate(list(exception_lines(rows, names_systems=names_systems)), "exception", upheld),
+        *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]
 
@@ -134,6 +134,12 @@ def _distinct_entries(rows: Sequence[ClaimResult], kind: str) -> list[tuple[str,
     return [(prefix, entry) for (prefix, _), entry in found.items()]
 
 
-def _abbreviate(lines: list[str], noun: str) -> list[str]:
+def _abbreviate(lines: list[str], noun: str, upheld: Sequence[ClaimResult] = ()) -> list[str]:
+    """Return the first lines and a count of the others. It still names the `upheld` rows' entries of the kind `noun`."""
     omitted = len(lines) - LINES_MAX
-    return lines if omitted <= 1 else [*lines[:LINES_MAX], f"and {counted(omitted, f'more {noun}')}; see --details"]
+    if omitted <= 1:
+        return lines
+    shown = lines[:LINES_MAX]
+    names = dict.fromkeys(each.name for row in upheld for each in _entries(row, noun))
+    others = ", ".join(name for name in names if not any(name in line for line in shown))
+    return [*shown, f"and {counted(omitted, f'more {noun}')}{others and f' ({others})'}; see --details"]

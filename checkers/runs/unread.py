@@ -11,8 +11,8 @@ from ...histories.values import identity
 
 def find_unread(final: Sequence[Operation]) -> list[Operation]:
     """Return the operations for which no attempt with the same action, key and argument succeeded."""
-    succeeded = {_call_of(each) for each in final if each.outcome is Kind.OK}
-    return [each for each in final if _call_of(each) not in succeeded]
+    succeeded = {call_of(each) for each in final if each.outcome is Kind.OK}
+    return [each for each in final if call_of(each) not in succeeded]
 
 
 def describe_unread(unread: Sequence[Operation]) -> str:
@@ -21,5 +21,6 @@ def describe_unread(unread: Sequence[Operation]) -> str:
     return f"a final {unread[0].action} succeeded on no node ({error})"
 
 
-def _call_of(operation: Operation) -> object:
+def call_of(operation: Operation) -> object:
+    """Return a hashable form of the action, key and argument."""
     return identity((operation.action, operation.key, operation.argument))

@@ -10,6 +10,7 @@ from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...harness.simulator.node_errors import DETAILS_SEPARATOR
 from ...histories.coverage import CoverageEntry
 from ...histories.evidence import Evidence
+from ...histories.node_error import MISTAKE
 from ..claim import Claim, Trials
 from .suite import SuiteClaim
 
@@ -36,7 +37,7 @@ def exception_claim(claims: Iterable[Claim]) -> SuiteClaim | None:
 def find_forbidden_exception(claim: SuiteClaim, coverage: Iterable[CoverageEntry]) -> CoverageEntry | None:
     """Return the first entry for an exception that `claim`, the claim about exceptions, forbids, or None."""
     raised = (each for each in coverage if each.kind == "exception")
-    return next((each for each in raised if claim.forbids is None or claim.forbids(each.name.split()[0])), None)
+    return next((each for each in raised if each.code == MISTAKE or not claim.forbids_only_mistakes), None)
 
 
 def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import builtins
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
@@ -28,6 +27,7 @@ from ...specs.objects import KeyValue
 from ..availability import check_availability
 from ..claim import Trials
 from ..services.checker import with_service_coverage
+from ..services.exceptions import check_no_mistakes
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
@@ -54,8 +54,6 @@ EXPERIMENT: Final = Experiment(
 NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored")
 
 NO_MISTAKES: Final = "No assertion fails, and no node raises a programming error."
-CAUSED_BY_FAULTS: Final = (OSError, EOFError, ValueError, ExceptionGroup)
-"""The built-in exceptions that a broken connection or a truncated message or file causes in correct code."""
 
 NEEDS_NOTES: Final = "a service records no notes; write a node for the white-box tier"
 NOT_APPLICABLE: Final = {
@@ -98,7 +96,7 @@ def build_for_service(
         name=name,
         reference=reference,
         model=resolve_model("list-append" if suite.name == "transactions" else "kv"),
-        actions=frozenset(service.actions or (*resolve_model(service.model).actions, LOCAL_READ)),
+        actions=frozenset(service.actions or (*resolve_model(service.model or "kv").actions, LOCAL_READ)),
     )
     variant = replace(
         planner.system.variants["reference"],
@@ -145,21 +143,10 @@ def _for_service(claim: SuiteClaim) -> SuiteClaim:
         return replace(claim, not_applicable=reason)
     if claim.by.checker is check_no_exceptions:
         return replace(
-            claim, statement=NO_MISTAKES, by=replace(claim.by, checker=_check_no_mistakes), forbids=_is_mistake
+            claim, statement=NO_MISTAKES, by=replace(claim.by, checker=check_no_mistakes), forbids_only_mistakes=True
         )
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
     return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
-
-
-def _check_no_mistakes(evidence: Evidence) -> Verdict:
-    """Check that no node raised a built-in exception, other than those that faults cause."""
-    mistakes = tuple(each for each in evidence.exceptions if _is_mistake(each.partition(" ns: ")[2].partition(":")[0]))
-    return check_no_exceptions(msgspec.structs.replace(evidence, exceptions=mistakes))
-
-
-def _is_mistake(type_name: str) -> bool:
-    raised = getattr(builtins, type_name, None)
-    return isinstance(raised, type) and issubclass(raised, Exception) and not issubclass(raised, CAUSED_BY_FAULTS)
 
 
 def _check_no_errors(evidence: Evidence) -> Verdict:

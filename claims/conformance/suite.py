@@ -30,7 +30,7 @@ class SuiteClaim(Claim):
         notes: The kinds of note that the checker needs. The claim is not applicable unless the nodes record all of them.
         is_optional: Whether the white-box tier can pass without these notes.
         not_applicable: Why the claim does not apply to the implementation and what would enable it, or "" if it applies.
-        forbids: For the claim about exceptions, returns whether it forbids a type, given by name. None forbids all.
+        forbids_only_mistakes: Whether the claim about exceptions allows those that faults cause in correct code.
     """
 
     chapter: str = "conformance"
@@ -38,7 +38,7 @@ class SuiteClaim(Claim):
     notes: tuple[str, ...] = ()
     is_optional: bool = False
     not_applicable: str = ""
-    forbids: Callable[[str], bool] | None = None
+    forbids_only_mistakes: bool = False
 
     def in_chapter(self, chapter: str, **changes: Any) -> Claim:
         """Return this claim as one about the built-in system of a chapter, with some fields changed."""

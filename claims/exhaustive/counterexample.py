@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+from contextlib import suppress
 
 from msgspec.structs import replace
 
@@ -13,10 +14,12 @@ from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.recording import record_schedule
 from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move
+from ...harness.exhaustive.search import ScheduleError
 from ...harness.plan import Expectation
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.evidence import Evidence
 from ...platforms import shell
+from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl
 from ..claim import Claim
 from ..outcomes import result_of_replay
@@ -38,6 +41,16 @@ def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
         for line in verdict.anomaly.parts
     )
     return dataclasses.replace(verdict, anomaly=dataclasses.replace(verdict.anomaly, explanation=lines))
+
+
+def save_schedule_error(problem: SearchProblem, error: ScheduleError, store: Store) -> None:
+    """Save the run in which a handler raised a programming error, and add its replay command to the message."""
+    run, _ = run_schedule(replace(problem.plan, schedule=error.schedule), problem.system)
+    name = f"{run.plan.variant}-{problem.scope}-error-{run.digest[:8]}"
+    plan = store.with_source(run.plan, name, problem.origin)
+    with suppress(OSError):  # `error` matters more
+        folder = store.save(name, dataclasses.replace(run, plan=plan), {}, world="exhaustive")
+        error.args = (f"{error}\nTo repeat the run: {shell.join(['upheld', 'replay', display_path(folder)])}",)
 
 
 def save_counterexample(

@@ -18,7 +18,7 @@ from ...harness.exhaustive.lockstep import LockStep
 from ...harness.exhaustive.observer import describe_checker_error
 from ...harness.exhaustive.replay import evidence_of, run_schedule
 from ...harness.exhaustive.schedule import Move
-from ...harness.exhaustive.search import ScheduleSearch, SearchOptions, search
+from ...harness.exhaustive.search import ScheduleError, ScheduleSearch, SearchOptions, search
 from ...harness.plan import plain
 from ...histories.coverage import Coverage
 from ...histories.evidence import Evidence
@@ -26,7 +26,7 @@ from ..action_coverage import action_entries, field_entries
 from ..claim import Claim
 from ..outcomes import result_of_verdict
 from ..results import ClaimResult
-from .counterexample import check_schedule, save_counterexample
+from .counterexample import check_schedule, save_counterexample, save_schedule_error
 from .scoping import SearchProblem, trials_of
 from .stored import SearchedCode, StoredSearch
 
@@ -112,9 +112,13 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
     plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
     options = replace(options, stops_at_errors=not expects_errors(plan, problem.origin))
     checkers = {each.id: trials_of(each).checker for each in problem.claims}
-    explored = search(plan, problem.system, problem.bounds, checkers, options)
-    if _needs_thorough_search(problem, _failing_schedule(explored)):
-        explored = search(plan, problem.system, problem.bounds, checkers, replace(options, is_thorough=True))
+    try:
+        explored = search(plan, problem.system, problem.bounds, checkers, options)
+        if _needs_thorough_search(problem, _failing_schedule(explored)):
+            explored = search(plan, problem.system, problem.bounds, checkers, replace(options, is_thorough=True))
+    except ScheduleError as error:
+        save_schedule_error(problem, error, store)
+        raise
     schedule = _failing_schedule(explored)
     refuted = save_counterexample(problem, schedule, store, options.control) if explored.is_refuted else {}
     verdicts = _verdicts(problem, explored)

@@ -1,4 +1,4 @@
-"""The verdict on one run of a service: its history must be consistent, and its nodes must recover."""
+"""The verdict on one run of a service: its history must be consistent, its assertions must hold, and it must recover."""
 
 from __future__ import annotations
 
@@ -10,10 +10,14 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
-from ...checkers.runs.unread import describe_unread, find_unread
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...checkers.runs.unread import call_of, describe_unread, find_unread
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
+from ...harness.services.definition import Service
+from ...harness.services.diagnostics import INVARIANT_HELD, describe_unreachable, describe_waiting
 from ...harness.services.folders import KEPT_WHOLE
+from ...harness.services.plans.operations import plain_writes
+from ...harness.simulator.node_errors import first_programming_error
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
@@ -21,73 +25,131 @@ from ...histories.history import History
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
-from .recovery import find_crash_loop, later_deadline_ns, why_silent
+from .exceptions import find_violation
+from .recovery import (
+    RECOVERY_ADVICE,
+    check_calls_finish,
+    check_recovery,
+    describe_silent,
+    find_crash_loop,
+    find_silent,
+    later_deadline_ns,
+)
 
 FAILED_WRITES_MIN: Final = 3
 
-RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
+REQUIRE_ADVICE: Final = "To refute and shrink such a run, set `must_recover=True`"
 POWER_LOSS_ADVICE: Final = "Test this service with `crash` in place of `power-loss` and `torn`"
 
 
 @dataclass(frozen=True)
 class ServiceChecker:
-    """Implements `RunChecker`."""
+    """Implements `RunChecker`. A service without a model has no `question` and no `workload`."""
 
-    question: Question
-    workload: Workload
+    service: Service
+    question: Question | None = None
+    workload: Workload | None = None
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        if not evidence.history.operations:
-            if anomaly := find_crash_loop(evidence):
-                return _refute_at_deadline(anomaly, evidence)
-            return Undecided("the run has no operations", is_vacuous=True)
-        history, entries = set_aside_optional_results(evidence.history, self.workload.model, {})
-        final = _split_at(evidence.history, "final")[1]
-        entries += [
-            *_error_entries(evidence.history),
-            *_caveats(evidence, final),
-            *self._failed_writes(evidence.history),
-        ]
-        verdict = add_entries(assess(history, self.question).verdict, entries)
-        if not isinstance(verdict, Refuted) and (anomaly := find_crash_loop(evidence)):
-            return _refute_at_deadline(anomaly, evidence, **finding_fields(verdict))
+        if error := first_programming_error(error for _, error in evidence.raised):
+            return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
+        verdict = self._check_history(evidence)
+        if isinstance(verdict, Refuted):
+            return verdict
+        fields, crash_loop = finding_fields(verdict), find_crash_loop(evidence)
+        if crash_loop and not later_deadline_ns(evidence):
+            return Refuted(crash_loop, **fields)
+        if violation := find_violation(evidence):
+            return Refuted(violation, **finding_fields(verdict, checker="assertions", method="", evidence={}))
+        if crash_loop:
+            reason = "a node keeps crashing, but the run ended before the deadline"
+            return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
+        if (hang := check_calls_finish(self.service, evidence)) is not None:
+            return hang
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             return verdict
-        if problem := self._why_unread(history, final) or why_silent(final):
-            reason = f"after all faults had ended, {problem}. {RECOVERY_ADVICE}"
-            return Undecided(reason, until_ns=later_deadline_ns(evidence), **finding_fields(verdict))
-        return _unless_kept_whole(verdict, evidence)
+        unrecovered = self._check_final_phase(evidence, fields)
+        return self._unless_untested(verdict, evidence) if unrecovered is None else unrecovered
 
     def count_at_risk(self, evidence: Evidence) -> int:
-        """Return the number of writes that succeeded before the faults ended."""
-        writes = self.workload.write_actions or self.workload.actions
+        """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""
+        writes = self.workload and (self.workload.write_actions or self.workload.actions)
         early = _split_at(evidence.history, "heal")[0]
         has_failed = any(each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
-        count = sum(each.outcome is Kind.OK and each.action in writes for each in early)
+        count = sum(each.outcome is Kind.OK and (writes is None or each.action in writes) for each in early)
         return count or int(has_failed)  # a service that stays down must not count as vacuous
 
-    def _failed_writes(self, history: History) -> Iterator[CoverageEntry]:
-        """Yield a caveat if the service may have become read-only. Writes end too early in the recovery to decide."""
-        late = [each for each in _split_at(history, "heal")[1] if each.action in self.workload.write_actions]
-        if len(late) >= FAILED_WRITES_MIN and all(each.outcome is not Kind.OK for each in late):
-            name = "no write succeeded after the faults had ended"
-            yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1)
+    def _check_history(self, evidence: Evidence) -> Verdict:
+        history = evidence.history
+        if not history.operations:
+            return Undecided("the run has no operations", is_vacuous=True)
+        entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
+        if self.question is None or self.workload is None:
+            return add_entries(Upheld(checker="invariant", operations=len(history.operations)), entries)
+        checked, set_aside = set_aside_optional_results(history, self.workload.model, {})
+        entries = [*set_aside, *entries, *_failed_writes(history, self.workload)]
+        return add_entries(assess(checked, self.question).verdict, entries)
 
-    def _why_unread(self, history: History, final: Sequence[Operation]) -> str:
-        """Return why the final reads could have missed a lost write, or "". A shrunk plan may have none."""
-        succeeded = [each for each in final if each.outcome is Kind.OK]
-        unread = find_unread(final)
-        if isinstance(self.workload, LockWorkload) and succeeded:
-            unread = []
-        elif isinstance(self.workload, ContainerWorkload):
-            is_empty = any(each.result is None for each in succeeded) or self._is_drained(history)
-            unread = [] if is_empty else [each for each in final if each.outcome is not Kind.OK]
-        return describe_unread(unread) if unread else ""
+    def _check_final_phase(self, evidence: Evidence, fields: dict[str, Any]) -> Verdict | None:
+        """Return the verdict for a service that does not serve its final operations, or None if it does."""
+        final = _split_at(evidence.history, "final")[1]
+        if unserved := self._find_unserved(evidence.history, final):
+            problem, nodes = describe_unread(unserved), self.service.targets or evidence.trace.nodes
+        elif unserved := find_silent(final):
+            problem, nodes = describe_silent(unserved), [str(unserved[0].node)]
+        else:
+            return None
+        if self.service.must_recover and (verdict := check_recovery(unserved, nodes, evidence)) is not None:
+            return verdict
+        waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence))
+        advice = RECOVERY_ADVICE if self.service.must_recover else f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}"
+        reason = f"after all faults had ended, {problem}{waiting}. {advice}"
+        return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
 
-    def _is_drained(self, history: History) -> bool:
-        succeeded = [each for each in history.operations if each.outcome is Kind.OK]
-        added = {each.argument for each in succeeded if each.action in self.workload.write_actions}
-        return added <= {each.result for each in succeeded}
+    def _find_unserved(self, history: History, final: Sequence[Operation]) -> list[Operation]:
+        """Return the final operations of one call, or of the writes, if none of them succeeded."""
+        workload = self.workload
+        if workload is None:  # an action may fail in some states, so all must have been tried
+            return _unless_any_succeeded(final) if {*self.service.actions} <= {each.action for each in final} else []
+        actions = plain_writes(workload) if self.service.must_recover and not self.service.workload else ()
+        reads = [each for each in final if each.action not in actions]
+        writes = [each for each in final if each.action in actions]
+        if unread := _find_unread(workload, history, reads, ignored=writes):
+            return [each for each in unread if call_of(each) == call_of(unread[0])]
+        return _unless_any_succeeded(writes)
+
+    def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
+        if self.service.invariant and all(note.kind != INVARIANT_HELD for note in evidence.diagnostics):
+            reason = "the invariant was never checked, because it would have waited or no node had started"
+            return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
+        return _unless_kept_whole(verdict, evidence)
+
+
+def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:
+    return [] if any(each.outcome is Kind.OK for each in operations) else list(operations)
+
+
+def _failed_writes(history: History, workload: Workload) -> Iterator[CoverageEntry]:
+    """Yield a caveat if the service may have become read-only. Writes end too early in the recovery to decide."""
+    late = [each for each in _split_at(history, "heal")[1] if each.action in workload.write_actions]
+    if len(late) >= FAILED_WRITES_MIN and all(each.outcome is not Kind.OK for each in late):
+        name = "no write succeeded after the faults had ended"
+        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1)
+
+
+def _find_unread(
+    workload: Workload, history: History, reads: Sequence[Operation], *, ignored: Sequence[Operation]
+) -> list[Operation]:
+    """Return the final reads that could have missed a lost write, other than the `ignored` ones."""
+    succeeded = [each for each in reads if each.outcome is Kind.OK]
+    if isinstance(workload, LockWorkload) and succeeded:
+        return []
+    if not isinstance(workload, ContainerWorkload):
+        return find_unread(reads)
+    completed = [each for each in history.operations if each.outcome is Kind.OK and each not in ignored]
+    added = {each.argument for each in completed if each.action in workload.write_actions}
+    is_empty = any(each.result is None for each in succeeded) or added <= {each.result for each in completed}
+    return [] if is_empty else [each for each in reads if each.outcome is not Kind.OK]
 
 
 def with_service_coverage(verdict: Verdict, evidence: Evidence) -> Verdict:
@@ -101,13 +163,6 @@ def _unless_kept_whole(verdict: Verdict, evidence: Evidence) -> Verdict:
     if any(note.facts[0] == KEPT_WHOLE for note in evidence.trace.of_kind("approximated")):
         return Undecided(f"{KEPT_WHOLE}, whose syncs are invisible. {POWER_LOSS_ADVICE}", **finding_fields(verdict))
     return verdict
-
-
-def _refute_at_deadline(crash_loop: Anomaly, evidence: Evidence, /, **fields: Any) -> Verdict:
-    """Refute the run, or ask for a longer one if the node still has time to stop crashing."""
-    if until_ns := later_deadline_ns(evidence):
-        return Undecided("a node keeps crashing, but the run ended before the deadline", until_ns=until_ns, **fields)
-    return Refuted(crash_loop, **fields)
 
 
 def _split_at(history: History, phase: str) -> tuple[list[Operation], list[Operation]]:
@@ -134,4 +189,5 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     texts = {f"approximated: {note.facts[0]}" for note in evidence.trace.of_kind("approximated")}
     silent = {each.node for each in final} - {each.node for each in final if each.outcome is Kind.OK}
     texts |= {f"not read: {node} served no final read" for node in silent}
+    texts |= {describe_unreachable(evidence)} - {""}
     return (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))

@@ -20,7 +20,7 @@ from ...histories.event import MISSING
 from ...histories.values import freeze
 from ...specs.model import Model, model_name
 from ...specs.objects import KeyValue
-from ...specs.workloads import workload_for
+from ...specs.workloads import Workload, workload_for
 from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
 from .checker import ServiceChecker
@@ -48,32 +48,54 @@ def service_module(origin: str) -> ModuleType:
 
 
 def _build(service: Service, name: str, origin: str) -> dict[str, object]:
-    model = _model_of(service)
-    question = Question(model=model, consistency=service.consistency, steps_max=STEPS_MAX)
+    profile = ",".join(service.faults) or "calm"
+    fault_kinds(service, profile)
+    if service.model is None:
+        model, actions, level = None, frozenset(service.actions), "invariant"
+        checker, properties = ServiceChecker(service), []
+    else:
+        model = _model_of(service, service.model)
+        question = Question(model=model, consistency=service.consistency, steps_max=STEPS_MAX)
+        workload = _workload_of(service, model, question)
+        level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
+        checker, actions = ServiceChecker(service, question, workload), workload.actions
+        properties = [f"the service behaves as the model {model_name(model)} ({level})"]
+    named = set() if isinstance(service.must_finish, bool) else {*service.must_finish} - {"all"}
+    if actions and (unknown := named - actions):
+        raise no_such("action", min(unknown), sorted(actions), of="the service")
+    claim = Claim(
+        id=f"{name}.{_kebab(level)}",
+        statement=_statement(service, properties),
+        by=Trials(checker, system=name, workload=WORKLOAD, faults=profile),
+        antecedent=checker.count_at_risk,
+        variants=("reference",),
+    )
+    planner = Planner(service, name=name, reference=origin, model=model, actions=actions)
+    return {"SYSTEM": planner.system, "CLAIMS": (claim,)}
+
+
+def _workload_of(service: Service, model: Model[Any], question: Question) -> Workload:
     if is_about_isolation(question) and "txn" not in model.actions:
         raise UsageError('an isolation level needs transactions; pass model="list-append" or model="rw-register"')
     is_plain_store = type(model) is KeyValue and service.workload is None
     workload = workload_for(model, service.actions or (("get", "put") if is_plain_store else None))
     if workload.initial_read is not None:
         raise UsageError(f"the model {model_name(model)} needs its initial value; pass `initial`")
-    profile = ",".join(service.faults) or "calm"
-    fault_kinds(service, profile)
-    level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
-    checker = ServiceChecker(question, workload)
-    claim = Claim(
-        id=f"{name}.{_kebab(level)}",
-        statement=f"The service behaves as the model {model_name(model)} ({level}), and its nodes restart.",
-        by=Trials(checker, system=name, workload=WORKLOAD, faults=profile),
-        antecedent=checker.count_at_risk,
-        variants=("reference",),
-    )
-    planner = Planner(service, name=name, reference=origin, model=model, actions=workload.actions)
-    return {"SYSTEM": planner.system, "CLAIMS": (claim,)}
+    return workload
 
 
-def _model_of(service: Service) -> Model[Any]:
+def _statement(service: Service, properties: list[str]) -> str:
+    if service.invariant:
+        properties = [*properties, "its invariant holds" if properties else "the service's invariant holds"]
+    if service.must_finish:
+        properties = [*properties, "its calls finish"]
+    text = f"{', '.join(properties)}, and {'it recovers from faults' if service.must_recover else 'its nodes restart'}."
+    return text[0].upper() + text[1:]
+
+
+def _model_of(service: Service, model: Model[Any] | str) -> Model[Any]:
     initial = MISSING if service.initial is None else freeze(service.initial)
-    return with_initial_value(resolve_model(service.model), initial)
+    return with_initial_value(resolve_model(model), initial)
 
 
 def _kebab(text: str) -> str:

@@ -1,19 +1,26 @@
 """Decides whether the nodes of a service recovered after the faults had ended.
 
 The recovery phase of a plan is short. If it was not enough, the run is repeated with its final phase at the deadline.
+If the service must recover, a call that still fails is then repeated until the failures rule out a broken connection.
 """
 
 from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from dataclasses import replace
 from typing import Final
 
+import msgspec
+
+from ...checkers.runs.deadline import Deadline, as_sent, is_cut_off
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Anomaly
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
+from ...harness.services.definition import DEADLINE_FACTOR, Service, must_finish
+from ...harness.services.diagnostics import describe_waiting
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -22,8 +29,10 @@ from ...histories.trace import LIFECYCLE, Note
 CRASHES_MIN: Final = 3
 """The number of consecutive crashes with one exception after which a node counts as unable to run."""
 
-DEADLINE_FACTOR: Final = 5
-"""The time from the heal to the deadline, in multiples of the recovery phase, which follows the time scale."""
+ATTEMPTS_MIN: Final = 5
+"""How often a call must fail on a node after the deadline. Each attempt may use up a connection that a fault broke."""
+
+RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
 NO_ANSWER: Final = re.compile(
     r"timeout|timed out|refused|connect call failed|connection attempts failed", re.IGNORECASE
@@ -31,13 +40,70 @@ NO_ANSWER: Final = re.compile(
 """Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
 
 
+def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
+    """Return the deadline for the recovery, or None if the run has no recovery phase."""
+    timeline = Timeline(evidence)
+    heal_ns, quiet_ns = timeline.heal_ns, timeline.begin_ns("quiet")
+    if heal_ns is None or quiet_ns is None or quiet_ns <= heal_ns:
+        return None
+    return Deadline(checker, heal_ns, DEADLINE_FACTOR * (quiet_ns - heal_ns), quiet_ns - heal_ns, timeline)
+
+
 def later_deadline_ns(evidence: Evidence) -> int:
     """Return the deadline for the recovery if the final phase began before it, and otherwise 0."""
-    heal_ns, quiet_ns, final_ns = map(Timeline(evidence).begin_ns, ("heal", "quiet", "final"))
-    if heal_ns is None or quiet_ns is None or final_ns is None:
-        return 0
-    deadline_ns = heal_ns + DEADLINE_FACTOR * (quiet_ns - heal_ns)
-    return deadline_ns if final_ns < deadline_ns else 0
+    deadline, final_ns = recovery_deadline(evidence), Timeline(evidence).begin_ns("final")
+    return deadline.at_ns if deadline and final_ns is not None and final_ns < deadline.at_ns else 0
+
+
+def check_calls_finish(service: Service, evidence: Evidence) -> Refuted | None:
+    """Refute the run if a call that must finish got no outcome within the bound after the heal, or after its start."""
+    if not service.must_finish or (deadline := recovery_deadline(evidence, "calls-finish")) is None:
+        return None
+    for each in evidence.history.operations:
+        own = replace(deadline, since_ns=max(deadline.since_ns, each.invoked_ns or 0))
+        if must_finish(service, each.action) and each.error == "timeout" and (each.completed_ns or 0) > own.at_ns:
+            headline = (
+                f"The faults ended at {format_time(deadline.since_ns)}, but a call of {each.action} from "
+                f"{format_time(each.invoked_ns or 0)} had not finished by {format_time(own.at_ns)}:"
+            )
+            return own.refuted("hang", _explain_operation(headline, each, evidence), operations=[each])
+    return None
+
+
+def check_recovery(unserved: Sequence[Operation], nodes: Collection[str], evidence: Evidence) -> Verdict | None:
+    """Refute the run if a call keeps failing after the deadline, or ask for a run with more attempts at it.
+
+    Args:
+        unserved: The final operations that show the problem, none of which succeeded.
+        nodes: The nodes on all of which each of their actions must fail.
+        evidence: The run.
+    """
+    deadline = recovery_deadline(evidence, "recovers")
+    if deadline is None or later_deadline_ns(evidence):
+        return None
+    timeline, first = deadline.timeline, unserved[0]
+    failed = [
+        each
+        for each in unserved
+        if each.session == first.session and not is_cut_off(each, deadline.period_ns, timeline)
+    ]
+    attempts = Counter((each.action, as_sent(each, evidence).node) for each in failed)
+    retries = [
+        msgspec.structs.replace(each, node=node, session=first.session)
+        for action, each in {each.action: each for each in unserved}.items()
+        for node in nodes
+        for _ in range(ATTEMPTS_MIN - attempts[action, node])
+    ]
+    if retries:
+        reason = f"a final {first.action} failed, but too few times to show that the service does not recover"
+        timeout_ns = 2 * deadline.period_ns
+        return Undecided(reason, until_ns=timeline.ended_ns, retries=tuple(retries), timeout_ns=timeout_ns)
+    headline = (
+        f"The faults ended at {format_time(deadline.since_ns)}, but {len(failed)} attempts "
+        f"after the deadline of {format_time(deadline.at_ns)} all failed:"
+    )
+    shown = next((each for each in failed if each.error == "timeout"), failed[-1])  # a timeout has the blocked lines
+    return deadline.refuted("unavailable", _explain_operation(headline, shown, evidence), operations=failed)
 
 
 def find_crash_loop(evidence: Evidence) -> Anomaly | None:
@@ -62,15 +128,27 @@ def find_crash_loop(evidence: Evidence) -> Anomaly | None:
     return None
 
 
-def why_silent(final: Sequence[Operation]) -> str:
-    """Return a phrase about a node that answered none of its final reads, not even with an error, or ""."""
+def find_silent(final: Sequence[Operation]) -> list[Operation]:
+    """Return the final operations of a node that answered none of them, not even with an error."""
     for node in sorted({str(each.node) for each in final}):
-        errors = [
-            "" if each.outcome is Kind.OK else str(each.error or "timeout") for each in final if each.node == node
-        ]
-        if errors and all(map(NO_ANSWER.search, errors)):
-            return f"{node} answered no final read ({Counter(errors).most_common(1)[0][0]})"
-    return ""
+        sent = [each for each in final if each.node == node]
+        if sent and all(
+            each.outcome is not Kind.OK and NO_ANSWER.search(str(each.error or "timeout")) for each in sent
+        ):
+            return sent
+    return []
+
+
+def describe_silent(sent: Sequence[Operation]) -> str:
+    """Return a phrase about the result of `find_silent`."""
+    error = Counter(str(each.error or "timeout") for each in sent).most_common(1)[0][0]
+    return f"{sent[0].node} answered no final read ({error})"
+
+
+def _explain_operation(headline: str, operation: Operation, evidence: Evidence) -> tuple[str, ...]:
+    outcome = f"{operation.action} of c{operation.session} on {operation.node} ended with {operation.error}"
+    lines = (outcome, *describe_waiting(operation, evidence))
+    return headline, *(f"  {each}" for each in lines), f"{RECOVERY_ADVICE}."
 
 
 def _is_exception(crash: Note) -> bool:
@@ -86,10 +164,10 @@ def _has_served(history: History, node: str, *, since_ns: int) -> bool:
 
 def _explain(evidence: Evidence, crashes: Sequence[Note], heal_ns: int) -> tuple[str, ...]:
     last = crashes[-1]
-    prefix = f"{last.node} at {last.time} ns: "
+    raised = [error for time_ns, error in evidence.raised if (time_ns, error.node) == (last.time, last.node)]
     return (
         f"After all faults have ended, {last.node} must run again; it keeps crashing with {last.facts[0]}.",
-        *(f"  {each.removeprefix(prefix)}" for each in evidence.exceptions if each.startswith(prefix)),
+        *dict.fromkeys(f"  {each.type}: {each.message} ({each.location})" for each in raised),
         f"  The faults ended at {format_time(heal_ns)}.",
         f"  Its last crashes were at {', '.join(format_time(each.time) for each in crashes)}.",
     )

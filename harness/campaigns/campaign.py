@@ -17,7 +17,7 @@ import msgspec
 
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
-from ..simulator.node_errors import NodeError
+from ...histories.node_error import NodeError
 from .executors import Job, SeedResult
 from .failures import ShrunkFailure
 from .guided_search import UNGUIDED_RUNS, GuidedSearch

@@ -45,6 +45,7 @@ from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from .checking import apply_checker
 from .determinism import check_program
+from .handler_errors import find_fatal_error
 from .run_group import Property, RunGroup
 from .store import EncodedRun, Store
 
@@ -179,6 +180,11 @@ def rerun_unrefuted(group: RunGroup, undecided: str | None, store: Store, seed: 
     name = f"{plan.variant}-{f'{undecided}-undecided' if undecided else 'error'}-{plan.seed}"
     plan = msgspec.structs.replace(plan, claims=(undecided,) if undecided else plan.claims or group.claims)
     run = group.run(store.with_source(plan, name, group.origin), trace="full")
+    if not undecided and not find_fatal_error(run, group.origin):  # it was raised when the run was extended
+        extended = (group.decide(each, run)[0] for each in group.properties)
+        run = group.run(
+            next((each for each in extended if find_fatal_error(each, group.origin)), run).plan, trace="full"
+        )
     verdicts = {each.claim: group.check(each, run) for each in group.properties if each.claim == undecided}
     return EncodedRun.of(name, run, verdicts, steps=record_steps(run, group.system, verdicts))
 
@@ -338,8 +344,9 @@ class Reproduction:
         without_phases = History.of_events(
             (event for event in history if event.process != "phases"), header=history.header
         )
+        without_heal = msgspec.structs.replace(evidence, history=without_phases)
         try:
-            verdict = apply_checker(self.prop.claim, self.prop.checker, Evidence(without_phases, evidence.trace))
+            verdict = apply_checker(self.prop.claim, self.prop.checker, without_heal)
         except UpheldError:  # a checker may assume that phase events exist
             return True
         return not isinstance(verdict, Refuted)

@@ -14,9 +14,10 @@ from msgspec.structs import replace
 from ...checkers.verdict import Refuted, RunChecker
 from ...histories.errors import UpheldError
 from ...histories.evidence import Evidence
+from ...histories.node_error import NodeError
 from ..modules import names_suite
 from ..plan import Plan
-from ..simulator.node_errors import NodeError, first_programming_error
+from ..simulator.node_errors import first_programming_error
 from ..simulator.run import Run
 from .checking import apply_checker
 
@@ -38,7 +39,7 @@ def _refutes_exceptions(checker: RunChecker, evidence: Evidence) -> bool:
     """Return whether `checker` refutes the run because of its `exceptions`."""
     try:
         return isinstance(apply_checker("", checker, evidence), Refuted) and not isinstance(
-            apply_checker("", checker, replace(evidence, exceptions=())), Refuted
+            apply_checker("", checker, replace(evidence, exceptions=(), raised=())), Refuted
         )
     except UpheldError:  # probably a consequence of the exception, which is reported instead
         return False

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import chain
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
@@ -19,10 +20,11 @@ from msgspec.structs import replace
 from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
 from ...checkers.traces.refines import fields_compared, steps_taken
-from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict, is_vacuous, verdict_name
+from ...checkers.verdict import Refuted, RunChecker, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
+from ...histories.node_error import NodeError
 from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
 from ..guards.garbage import collector_paused
@@ -31,10 +33,9 @@ from ..plan import Fences, Plan
 from ..shrinking.edits import extend_for, without_kinds
 from ..simulator.checks import check_generated
 from ..simulator.kernel import EVENTS_MAX
-from ..simulator.node_errors import NodeError
 from ..simulator.run import Run, run_plan
 from ..styles import draw_plan, style_of
-from ..styles.calibration import known_calibrations
+from ..styles.calibration import calibration_key, known_calibrations
 from ..swarm import generate_plan, kinds_within, with_other_faults
 from ..system import System
 from ..workloads import GetsAndPuts
@@ -175,6 +176,7 @@ class RunGroup:
         is_guided: Whether to vary plans that reach new states.
         varied: The variation for each seed whose plan is varied.
         calibration_loss: How the calibration was killed, or "". Only seeds of the default style then have a plan.
+        replaced: The plans that some seeds run in place of their own.
     """
 
     system: System
@@ -196,6 +198,7 @@ class RunGroup:
     is_guided: bool = False
     varied: Mapping[int, Variation] = field(default_factory=dict, hash=False)
     calibration_loss: str = ""
+    replaced: Mapping[int, Plan] = field(default_factory=dict, hash=False)
 
     def __getstate__(self) -> dict[str, Any]:
         """Return the state without the fields that cannot be pickled, and with the calibrations made so far."""
@@ -235,6 +238,8 @@ class RunGroup:
         """
         if self.saved_plans:
             return self._adapt(self.saved_plans[seed])
+        if seed in self.replaced:
+            return self._adapt(self.replaced[seed])
         if self.calibration_loss and style_of(seed):
             raise RunKilled(f"has no plan, because the calibration {self.calibration_loss}")
         arguments: dict[str, Any] = {
@@ -255,6 +260,25 @@ class RunGroup:
                     plan = with_other_faults(plan, self.system, variation.faults, beyond_budget=self.beyond_budget)
         check_generated(plan)
         return replace(plan, fences=self.fences)
+
+    def find_failing_calibration(self, drawn: Plan) -> Plan | None:
+        """Return a plan that was run to prepare the plan `drawn`, and showed a mistake in the user's code, or None."""
+        if self.mutants:
+            return None
+        workload = self.system.variant(self.variant).workloads.get(self.workload)
+        for plan in getattr(workload, "failing_probes", ()):  # of a service
+            if plan.nodes == drawn.nodes and {each.fault for each in plan.faults} <= {*self.kinds}:
+                return replace(plan, workload=drawn.workload, profile=drawn.profile, python=drawn.python)
+        key = calibration_key(
+            variant=self.variant,
+            workload=self.workload,
+            profile=self.profile,
+            nodes=self.nodes,
+            beyond_budget=self.beyond_budget,
+            settings=dict(self.settings),
+        )
+        calibration = known_calibrations(self.system).get(key)
+        return calibration.failing if calibration else None
 
     @property
     def has_styles(self) -> bool:
@@ -310,26 +334,38 @@ class RunGroup:
         selected = set(claims).intersection(plan.claims or claims)
         first = self._run_once(plan)
         run = self._complete(first)
-        if error := find_fatal_error(run, self.origin, (each.checker for each in self.properties)):
-            message = error.explain(f"in the run of {self.system.name} {self.variant} with seed {seed}")
-            return RunResult(digest=first.digest, errors=run.errors, fatal_error=message)
         properties = [each for each in self.properties if each.claim in selected]
         extended: list[Run] = []
+        if failed := self._fatal_result(run, first.digest, seed):
+            return failed
+        judged = {each.claim: self._summarize(each, run, extended, is_repeated=run is not first) for each in properties}
+        for longer in extended:
+            if failed := self._fatal_result(longer, first.digest, seed):
+                return failed
+        errors: dict[str, NodeError] = {}
+        for error in chain(run.errors, *(longer.errors for longer in extended)):
+            errors.setdefault(error.site, error)
         return RunResult(
             digest=first.digest,
             operations=len(run.evidence.history.operations),
-            judged={
-                each.claim: self._summarize(each, run, extended, is_repeated=run is not first) for each in properties
-            },
+            judged=judged,
             fired=dict(run.fired),
             lacking=self._describe_shortfall(run),
             findings=run.findings,
             course=measure_coverage(run, self.states(run.evidence)) if self.states else None,
-            errors=run.errors,
+            errors=tuple(errors.values()),
             successes=self._successes(run),
             refusable=self._refusable(run),
             nodes=plan.nodes,
         )
+
+    def _fatal_result(self, run: Run, digest: str, seed: int) -> RunResult | None:
+        """Return the result that ends the command, if the run has a programming error that must do so."""
+        error = find_fatal_error(run, self.origin, (each.checker for each in self.properties))
+        if error is None:
+            return None
+        message = error.explain(f"in the run of {self.system.name} {self.variant} with seed {seed}")
+        return RunResult(digest=digest, errors=run.errors, fatal_error=message)
 
     def _summarize(self, prop: Property, run: Run, extended: list[Run], *, is_repeated: bool) -> VerdictSummary:
         at_risk = count_at_risk(prop.claim, prop.antecedent, run.evidence)
@@ -386,6 +422,7 @@ class RunGroup:
         `extended` collects the longer runs, so that claims that need the same one share it.
         """
         verdict, extended = self.check(prop, run), [] if extended is None else extended
+        known_sites = {error.site for error in run.errors}
         for _ in range(EXTENSIONS_MAX):
             if not isinstance(verdict, Undecided) or run.is_cut_off or not verdict.until_ns:
                 break
@@ -396,6 +433,10 @@ class RunGroup:
                 extended.append(self.run(plan))
             run = next(each for each in extended if each.plan == plan)
             verdict = self.check(prop, run)
+        unseen = [error for error in run.errors if error.is_failure and error.site not in known_sites]
+        if unseen and isinstance(verdict, Upheld) and not run.plan.mutants:  # the claim about exceptions misses them
+            reason = f"when the run was extended, {unseen[0].node} raised {unseen[0].site}: {unseen[0].message}"
+            return run, Undecided(reason.removesuffix(": "), checker=verdict.checker)
         return run, verdict
 
     def check(self, prop: Property, run: Run) -> Verdict:

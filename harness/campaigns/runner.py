@@ -13,7 +13,7 @@ from uuid import uuid4
 
 import msgspec
 
-from ...histories.errors import NondeterministicRun, UpheldError, UsageError
+from ...histories.errors import NondeterministicRun, PlanError, UpheldError, UsageError
 from ...platforms import shell
 from ...usercode.digests import source_digest
 from ...usercode.ownership import display_path
@@ -21,8 +21,7 @@ from ...usercode.sources import IMPORTED
 from ...usercode.stopping import RunControl, controlling
 from ...usercode.time_limits import Stop, TimeUp, repeat_caught_limit
 from ..modules import names_built_in, names_service, split_origin
-from ..plan import parse_plan, write_plan
-from ..programs.bridge.connection import ProtocolError
+from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Simulator
 from ..styles import style_of
 from ..styles.calibration import Calibration, known_calibrations
@@ -85,8 +84,8 @@ def running(options: Options) -> Iterator[Runner]:
         except HandlerFailed as error:
             runner.save_handler_error(error)
             raise
-        except ProtocolError as error:
-            runner.save_protocol_error(error)
+        except PlanError as error:
+            runner.save_plan_error(error)
             raise
         except NondeterministicRun as error:
             if error.can_simulate:  # only the commands that run campaigns have this option
@@ -156,19 +155,31 @@ class Runner:
         self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def calibrate(self, groups: Sequence[RunGroup]) -> list[RunGroup]:
-        """Calibrate the styles of each group in one worker, for all workers. Return the groups, with any loss recorded."""
+        """Calibrate the styles of each group in one worker, for all workers. Return the groups, with any loss recorded.
+
+        If a run of the calibration showed a mistake in the user's code, its plan replaces that of the first seed.
+        """
         self._groups = {group.system.name: group for group in reversed(groups)} | self._groups
         styled = {group.name: group for group in groups if group.has_styles}
         keys = {name: f"calibrating {_label(group)}" for name, group in styled.items()}
         seed = next(filter(style_of, count(self.options.seed)))
+        replaced: dict[str, dict[int, Plan]] = {}
+
+        def remember(group: RunGroup, result: tuple[dict[str, Calibration], Plan | None]) -> None:
+            calibrations, failing = result
+            known_calibrations(group.system).update(calibrations)
+            replaced[group.name] = {self.options.seed: failing} if failing else {}
+
         for name, group in styled.items():
             self._activities[keys[name]] = f"calibrating the fault schedules for {_subject(group)}"
-            work, remember = partial(_calibrate, group), known_calibrations(group.system).update
-            self.submit(keys[name], work, seed, remember, is_needed=False)
+            self.submit(keys[name], partial(_calibrate, group), seed, partial(remember, group), is_needed=False)
         if styled:
             self.finish()
         losses = {name: self._lost.get(key, "").removeprefix(f"seed {seed} ") for name, key in keys.items()}
-        return [replace(group, calibration_loss=losses.get(group.name, "")) for group in groups]
+        return [
+            replace(group, calibration_loss=losses.get(group.name, ""), replaced=replaced.get(group.name, {}))
+            for group in groups
+        ]
 
     def check_determinism(self, groups: Sequence[RunGroup], timeout_factor: int = 1) -> None:
         """Submit jobs that check that the first seed of each group gives the same run every time."""
@@ -290,8 +301,8 @@ class Runner:
                 where = f"; see {display_path(saved.folder)}" if saved and saved.folder else ""
                 error.args = (f"{error}\nBefore that, {claim} was refuted{where}",)
 
-    def save_protocol_error(self, error: ProtocolError) -> None:
-        """Save the plan during which a program violated the protocol, and add its replay command to the message."""
+    def save_plan_error(self, error: PlanError) -> None:
+        """Save the plan during which the error occurred, and add its replay command to the message."""
         plan, store = parse_plan(error.plan) if error.plan else None, self.options.store
         if plan is None or store is None or (group := self._groups.get(plan.system)) is None:
             return
@@ -558,10 +569,10 @@ def _label(group: RunGroup) -> str:
     return group.name.replace(f"{group.system.name} {'+'.join((group.variant, *group.mutants))}", _subject(group), 1)
 
 
-def _calibrate(group: RunGroup, seed: int) -> dict[str, Calibration]:
-    """Draw the plan of a seed that needs the calibration, and return the calibrations of the system."""
-    group.plan(seed)
-    return known_calibrations(group.system)
+def _calibrate(group: RunGroup, seed: int) -> tuple[dict[str, Calibration], Plan | None]:
+    """Draw the plan of a seed that needs the calibration. Return the system's calibrations, and any plan that failed."""
+    failing = group.find_failing_calibration(group.plan(seed))
+    return known_calibrations(group.system), failing
 
 
 def _one_per_built_in(groups: Iterable[RunGroup]) -> list[RunGroup]:

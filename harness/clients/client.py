@@ -37,6 +37,7 @@ from ..transactions import (
 from .call_thread import in_background
 from .client_run import ClientRun, ThreadClient
 from .client_verdicts import (
+    assertion_entries,
     capacity_entries,
     contention_entry,
     final_reads_entry,
@@ -67,7 +68,7 @@ def exercise(
 
     The clients run the model's workload: first in turns, then all at once, and then one of them reads everything back.
     The verdict is undecided instead of upheld if an action never succeeded, if the final reads miss an acknowledged
-    write, if a call did not return, or if all operations returned the same result.
+    write, if a call did not return or failed an assertion, or if all operations returned the same result.
 
     Args:
         invoke: Performs an operation and returns its result. `call.process` identifies the client, which is useful for
@@ -122,11 +123,14 @@ def exercise(
             verdict = with_client_hints(verdict, history)
             entries += [*uncommitted_kinds(history), *unobserved_writes(history)]
         entries += [*set_aside, *unsuccessful_actions(history), *_run_entries(run, workload, clients, timeout)]
+        entries += assertion_entries([text for client in pool for text in client.failed_assertions])
+        raised = sum((client.raised for client in pool), Counter[str]())
         results = [result for client in pool for result in client.results]
         reads = not acknowledgements(workload.model).keys() >= workload.actions
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
     notes = [f"not checked: {entry}" for entry in set_aside if entry.treatment == "accepted"]
+    notes += [f"{count:,} of the calls raised {name}" for name, count in sorted(raised.items())]
     return with_keyword_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
 
 

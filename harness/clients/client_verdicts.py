@@ -119,6 +119,19 @@ def final_reads_entry(uncovered: int, *, have_failed: bool, remedy: str) -> Cove
     )
 
 
+def assertion_entries(failed: Sequence[str]) -> Iterator[CoverageEntry]:
+    """Yield an entry if assertions failed in the client function, or in code that it calls."""
+    if failed:
+        yield CoverageEntry(
+            kind="run",
+            name="assertions",
+            treatment="unchecked",
+            reason=f"an assertion failed at {failed[0]}",
+            count=len(failed),
+            remedy="fix the code, or raise another exception for an error that is expected",
+        )
+
+
 def contention_entry(remedy: str) -> CoverageEntry:
     """Return the coverage entry for a run with too few clients to show a violation."""
     reason = "was not tested, because there were too few clients"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
@@ -13,7 +14,7 @@ from ...histories.values import Value, freeze
 from ...specs.model import Call, Model
 from ...specs.workloads import Attempt, Client
 from ...specs.workloads.base import is_result_required
-from ...usercode.blame import is_stop
+from ...usercode.blame import format_exception, is_stop, user_location
 from ..randomness import SeededRng, stream
 from .client_verdicts import format_result
 from .update_results import OptionalResults
@@ -24,12 +25,16 @@ class RecordingClient(Client):
 
     Attributes:
         results: The result of each successful operation, as text.
+        raised: The number of calls that raised each type of exception.
+        failed_assertions: A description of each assertion that failed in a call, and was not declared as definite.
         optional: Converts the results that the model does not require.
     """
 
     def __init__(self, model: Model[Any], recorder: Recorder, number: int, clients: int, seed: int) -> None:
         super().__init__(number, clients, SeededRng(stream(seed, "exercise", str(number))).below)
         self.results: list[str] = []
+        self.raised = Counter[str]()
+        self.failed_assertions: list[str] = []
         self.optional = OptionalResults(model)
         self._model, self._recorder = model, recorder
 
@@ -53,6 +58,9 @@ class RecordingClient(Client):
             if isinstance(error, UsageError) or is_stop(error):
                 raise
             attempt = Attempt(call, operation.failure(error))
+            self.raised[type(error).__name__] += 1
+            if isinstance(error, AssertionError) and attempt.outcome is not Kind.FAIL:
+                self.failed_assertions.append(f"{user_location(error) or call.action}: {format_exception(error)}")
         else:
             attempt = Attempt(call, Kind.OK, required)
             self.results.append(format_result(result))

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from ...histories.errors import UpheldError, UsageError, set_occasion
 from ...histories.event import Event
+from ...histories.node_error import NodeError
 from ...histories.trace import SIMULATOR_KINDS, Note
 from ...impl.node import SECOND, Context, Effect, Message, RecordingOutbox
 from ...usercode.blame import add_context, is_stop
@@ -18,7 +19,7 @@ from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..simulator.kernel import locate_error
 from ..simulator.messages import require_immutable
-from ..simulator.node_errors import NodeError, describe_error, describe_input
+from ..simulator.node_errors import describe_error, describe_input
 from ..simulator.notes import freeze_note
 from ..system import Variant
 from .schedule import Envelope, Move

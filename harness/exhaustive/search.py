@@ -28,7 +28,7 @@ from ..system import System
 from .covering import ANY_ACTOR, Covering, ExactSet, Resources
 from .observer import RestartSearch
 from .observers import observers_of
-from .schedule import ScheduleBounds, describe_schedule
+from .schedule import Move, ScheduleBounds, describe_schedule
 from .space import CONSUMABLE_BOUNDS, REFUTED, StateSpace, Transition
 
 CUT_SHORT: Final = {
@@ -38,6 +38,12 @@ CUT_SHORT: Final = {
 
 Parts: TypeAlias = tuple[int, ...]
 """The state of each actor, followed by the combined state of the observers."""
+
+
+class ScheduleError(UsageError):
+    """A handler raised a programming error in the last move of `schedule`."""
+
+    schedule: tuple[Move, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -125,7 +131,9 @@ class ScheduleSearch:
         if self.space.programming_error and self._options.stops_at_errors:
             error, last = self.space.programming_error
             moves = [*(transition.move for transition in self.path(state)), last] if last else []
-            raise UsageError(error.explain(describe_schedule(moves)))
+            failure = ScheduleError(error.explain(describe_schedule(moves)))
+            failure.schedule = tuple(moves)
+            raise failure
 
     def _begin(self, bounds: ScheduleBounds) -> None:
         space = self.space

@@ -14,11 +14,12 @@ from msgspec.structs import replace
 
 from ...checkers.bit_sets import ascending
 from ...checkers.runs.notes import number
+from ...histories.node_error import NodeError
 from ...histories.trace import Note
 from ...impl.node import Message
 from ...usercode.blame import blaming
 from ..plan import Plan
-from ..simulator.node_errors import NodeError, first_programming_error
+from ..simulator.node_errors import first_programming_error
 from ..system import Variant
 from .actor import Observation, Reaction
 from .actors import actors_of

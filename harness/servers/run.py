@@ -92,6 +92,11 @@ class LiveRun:
         return [result for client in self._clients for result in client.results]
 
     @property
+    def failed_assertions(self) -> list[str]:
+        """A description of each assertion that failed in the client function."""
+        return [text for client in self._clients for text in client.failed_assertions]
+
+    @property
     def is_past_opening(self) -> bool:
         return self._start_ns > 0
 

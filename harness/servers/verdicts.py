@@ -29,6 +29,7 @@ from ...usercode.ownership import display_path
 from ..campaigns.store import write_atomically, write_verdicts
 from ..clients.client_verdicts import (
     FINAL_READS,
+    assertion_entries,
     capacity_entries,
     contention_entry,
     final_reads_entry,
@@ -77,6 +78,7 @@ def check_run(
         *node_entries(run),
         *fault_entries(run, operations, flow, _required_faults(run, left_out)),
         *unsuccessful_actions(history),
+        *assertion_entries(run.failed_assertions),
         final_reads,
     ]
     assessment = assess(history, asking_for_levels(question))

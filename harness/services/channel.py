@@ -12,6 +12,9 @@ from typing import Any, Final, TypeAlias
 
 Entry: TypeAlias = tuple[Any, ...]
 
+QUERY: Final = "query"
+"""A message that asks a waiting machine for the lines at which it waits."""
+
 HEADER_BYTES: Final = 4
 READ_BYTES: Final = 1 << 14
 

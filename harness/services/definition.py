@@ -19,6 +19,9 @@ if TYPE_CHECKING:
 
 DEFAULT_FAULTS: Final = ("partition", "crash", "pause", "delay", "loss", "reset")
 
+DEADLINE_FACTOR: Final = 5
+"""The time from the heal to the recovery deadline, in multiples of the recovery phase, which follows the time scale."""
+
 NODES_MAX: Final = 254
 """The number of addresses in the nodes' subnet."""
 
@@ -41,7 +44,16 @@ class Service:
         start: Starts a node, also after a crash. It may block, or return and leave threads or tasks running.
         perform: Takes the result of `connect` and a call, performs the operation, and returns its result.
         connect: Creates a client's connection or pool. Without it, `perform` receives the client's `Machine`.
-        model: A model, or the name of a built-in one.
+        model: A model, or the name of a built-in one. Default: `kv`. A service with an `invariant` and its own `actions`
+            or `workload` has no default, and its results are then not checked. Without a model and a workload, each call
+            has the key "x" or "y" and an argument from 1 to 9, which `perform` may ignore.
+        invariant: Takes a node's `Machine`, and is violated if it returns False or raises an exception. It is called
+            whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
+            connection or datagram. It must be sync and must change nothing. If it would wait, as for a lock that a
+            thread holds, that call is skipped.
+        must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
+            call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
+        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline.
         consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable.
         actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.
         initial: The initial value, if it is not the model's default. The model `bank` needs its balances.
@@ -52,7 +64,8 @@ class Service:
         faults: The kinds or profiles of faults to inject.
         never_crash: The nodes that no fault crashes, such as an in-memory stand-in for a database.
         crashed_max: How many of the other nodes may be down at once: "all", or a "minority".
-        definite: The exceptions of `perform` which mean that the operation had no effect.
+        definite: The exceptions of `perform` which mean that the operation had no effect. A failed assertion
+            refutes the service, unless `AssertionError` or its subclass is listed here.
         cancel: Whether an async client is cancelled after a timeout and lives on. Otherwise it is killed.
         time_scale: The longest timeout that faults should outlast, in seconds. Default: measured.
         settings: JSON values for `Machine.settings`.
@@ -67,7 +80,10 @@ class Service:
     perform: Callable[[Any, ServiceCall], object]
     connect: Callable[[Machine], object] | None = None
     _: KW_ONLY
-    model: Model[Any] | str = "kv"
+    model: Model[Any] | str | None = None
+    invariant: Callable[[Machine], object] | None = None
+    must_finish: Collection[str] | bool = False
+    must_recover: bool = False
     consistency: str | None = None
     actions: Collection[str] = ()
     initial: Any = None
@@ -85,8 +101,10 @@ class Service:
     runs: int = 100
 
     def __post_init__(self) -> None:
-        for name in ("actions", "targets", "faults", "never_crash"):
+        for name in ("actions", "targets", "faults", "never_crash", "must_finish"):
             given = getattr(self, name)
+            if name == "must_finish" and isinstance(given, bool):
+                continue
             names = given.replace(",", " ").split() if isinstance(given, str) else given
             self._require(name, "a list of names", _is_list_of(names, lambda each: isinstance(each, str)))
             names = split_faults(names, DEFAULT_FAULTS) if name == "faults" else names
@@ -96,7 +114,12 @@ class Service:
         self._require("start", "a function of (machine)", _takes(self.start, 1))
         self._require("perform", "a function of (client, call)", _takes(self.perform, 2))
         self._require("connect", "a function of (machine)", self.connect is None or _takes(self.connect, 1))
-        is_model = isinstance(self.model, str) or _has(self.model, "actions", "initial", "step")
+        is_invariant = self.invariant is None or (_takes(self.invariant, 1) and not _is_async(self.invariant))
+        self._require("invariant", "a sync function of (machine)", is_invariant)
+        if self.model is None and (self.consistency or not (self.invariant and (self.actions or self.workload))):
+            object.__setattr__(self, "model", "kv")
+        self._require("initial", "omitted if there is no model", self.model is not None or self.initial is None)
+        is_model = isinstance(self.model, str | None) or _has(self.model, "actions", "initial", "step")
         self._require("model", "a name, or an instance with `actions`, `initial` and `step`", is_model)
         self._require("consistency", "a name from `upheld list consistency`", isinstance(self.consistency, str | None))
         is_workload = self.workload is None or _has(self.workload, "operations")
@@ -110,7 +133,8 @@ class Service:
             self._require(name, f"names from n1 to n{self.nodes}", nodes.issuperset(getattr(self, name)))
         self._require("crashed_max", '"minority" or "all"', str(self.crashed_max) in {"minority", "all"})
         self._require("definite", "a list of exception classes", _is_list_of(self.definite, _is_exception_class))
-        self._require("cancel", "True or False", isinstance(self.cancel, bool))
+        for name in ("cancel", "must_recover"):
+            self._require(name, "True or False", isinstance(getattr(self, name), bool))
         scale = self.time_scale
         is_scale = scale is None or (isinstance(scale, int | float) and 0.1 <= scale <= 86_400)
         self._require("time_scale", "a number of seconds from 0.1 to 86,400", is_scale)
@@ -126,8 +150,13 @@ class Service:
 
 def is_async(service: Service) -> bool:
     """Return whether the service's clients need an event loop."""
-    functions = (service.perform, service.connect)
-    return any(inspect.iscoroutinefunction(each) for given in functions for each in (given, type(given).__call__))
+    return _is_async(service.perform) or _is_async(service.connect)
+
+
+def must_finish(service: Service, action: str) -> bool:
+    """Return whether the service requires calls of this action to finish."""
+    required = service.must_finish
+    return required if isinstance(required, bool) else action in required or "all" in required
 
 
 def targets_among(service: Service, nodes: Sequence[str]) -> tuple[str, ...]:
@@ -135,6 +164,10 @@ def targets_among(service: Service, nodes: Sequence[str]) -> tuple[str, ...]:
     if missing := sorted(set(service.targets).difference(nodes)):
         raise UsageError(f"the service's `targets` include {missing[0]}, which does not exist; use more nodes")
     return tuple(service.targets or nodes)
+
+
+def _is_async(function: object) -> bool:
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
 
 
 def _is_list_of(values: object, is_valid: Callable[[object], bool]) -> bool:

@@ -4,22 +4,27 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
 from msgspec.structs import replace
 
 from ...histories.errors import UsageError
+from ...histories.node_error import NodeError
+from ...histories.trace import Note
 from ...histories.values import thaw
 from ...impl.node import Context, Invocation, Message
 from ...specs.model import Model, acknowledgements
 from ...specs.workloads.base import is_result_required
 from ..plan import Plan
 from ..randomness import SeededRng, stream
-from ..simulator.node_errors import NodeError, ReportedError
+from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
+from .diagnostics import ATTEMPTED, INVARIANT_HELD, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -68,6 +73,8 @@ class ServiceNode:
             "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
             "raised": self._record_error,
+            "attempted": partial(self._diagnose, ATTEMPTED),
+            "invariant_held": partial(self._diagnose, INVARIANT_HELD),
             "uses": lambda package: current_run().server.packages.update([package]),
             "imported": lambda names: current_run().server.request("import", names),
         }
@@ -126,6 +133,13 @@ class ServiceNode:
             except ConnectionError:
                 self._report_exit(self.process)
             self._apply_reply(self.process, now_ns)
+
+    def record_waiting_lines(self) -> None:
+        """Ask the process where it waits. This is no event, so it does not change the run."""
+        if self.process is not None:
+            with suppress(EOFError, ConnectionError):  # its next event reports the exit
+                channel.send(self.process.descriptor, channel.QUERY)
+                self._diagnose(WAITING, *channel.receive(self.process.descriptor))
 
     def kill(self) -> int:
         """End the process and its connections, and return its exit status."""
@@ -189,8 +203,12 @@ class ServiceNode:
         # After a restart, the cause is usually what a crash left in the files. The checker decides whether it recovers.
         raise ReportedError(replace(error, is_programming_error=False) if self._is_restarted else error)
 
-    def _record_error(self, *fields: Any) -> None:
-        self.out.kernel.record_exception(self.name, ReportedError(NodeError(self.name, *fields)), None)
+    def _record_error(self, kind: str, message: str, location: str, occasion: str, flags: dict[str, Any]) -> None:
+        error = NodeError(self.name, kind, message, location, occasion, **flags)
+        self.out.kernel.record_exception(self.name, ReportedError(error), None)
+
+    def _diagnose(self, kind: str, *facts: Any) -> None:
+        self.out.kernel.diagnostics.append(Note(self.out.kernel.now, self.name, kind, facts))
 
 
 class ServiceClient(ServiceNode):
@@ -217,6 +235,11 @@ class ServiceClient(ServiceNode):
 
     def on_timeout(self, _: Any, /) -> None:
         self._number += 1
+        run = self._current_run()
+        if self.out.kernel.now >= run.plan.phases.final_ns:
+            for machine in run.machines.values():
+                if machine is self or machine.name in run.plan.node_ids:
+                    machine.record_waiting_lines()
         if self._cancels:
             self.deliver(("cancel",))
         else:

@@ -133,7 +133,8 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
         )
         for each in verdict.retries
     )
-    phases, end_ns = plan.phases, max(plan.phases.end_ns, verdict.until_ns + 2 * verdict.timeout_ns + 1)
+    timeouts = 1 + len(retries) if plan.python else 2  # each retry of a service may have to time out
+    phases, end_ns = plan.phases, max(plan.phases.end_ns, verdict.until_ns + timeouts * verdict.timeout_ns + 1)
     lasts = phases.heal_ns >= phases.end_ns
     phases = Phases(end_ns, end_ns, end_ns, end_ns) if lasts else replace(phases, end_ns=end_ns)
     return replace(plan, operations=(*plan.operations, *retries), phases=phases)

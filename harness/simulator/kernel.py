@@ -16,6 +16,7 @@ from traceback import walk_tb
 from typing import Any, Final, TypeAlias
 
 from ...histories.history import HistoryBuilder
+from ...histories.node_error import NodeError
 from ...histories.trace import NO_FIELDS, Note
 from ...histories.values import Map, Value
 from ...impl.node import Clock, Context
@@ -23,7 +24,7 @@ from ...usercode.ownership import owner
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..system import Variant
-from .node_errors import DETAILS_SEPARATOR, SAVED_LOCATIONS, NodeError, ReportedError, describe_error
+from .node_errors import DETAILS_SEPARATOR, SAVED_LOCATIONS, ReportedError, describe_error
 from .probe import Probe
 
 Watch: TypeAlias = Callable[[Note], bool]
@@ -54,6 +55,7 @@ class Kernel:
         instant_faults: The number of faults so far that took no time, such as an immediate restart.
         observers: For the name of an input or effect, a `triggers.Observer` of that event on all nodes.
         probe: The observer that records the steps, or None.
+        raised, diagnostics: As in `Evidence`.
         history, notes, findings, errors, fired, busy, order, stopped, is_cut_off: The recorded results; see `run.Run`.
     """
 
@@ -78,6 +80,8 @@ class Kernel:
         self.notes: list[Note] = []
         self.findings: list[str] = []
         self.errors: dict[str, NodeError] = {}
+        self.raised: list[tuple[int, NodeError]] = []
+        self.diagnostics: list[Note] = []
         self.observers: Mapping[str, Callable[[str, tuple[Any, ...]], None]] = {}
         self.probe: Probe | None = None
         self.fired: Counter[str] = Counter()
@@ -143,7 +147,10 @@ class Kernel:
         """Record an exception in the code that `factory` created, and return the reason for the crash note."""
         program = getattr(self.variant.host, "program_name", "")
         found = describe_error(address, error, factory, program)
-        self.errors.setdefault(found.site, found)
+        first = self.errors.setdefault(found.site, found)
+        if found.is_programming_error and not first.is_programming_error:  # it ended a task, and then the main thread
+            self.errors[found.site] = found
+        self.raised.append((self.now, found))
         finding = f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})"
         self.findings.append(DETAILS_SEPARATOR.join((finding, *found.details)))
         return found.site if program or isinstance(error, ReportedError) else f"{found.type} at {locate_error(error)}"

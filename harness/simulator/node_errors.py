@@ -1,4 +1,4 @@
-"""The record of an exception in a node, client or service."""
+"""Describes an exception in a node, client or service."""
 
 from __future__ import annotations
 
@@ -9,9 +9,8 @@ from pathlib import Path
 from traceback import walk_tb
 from typing import Any, Final
 
-import msgspec
-
 from ...histories.errors import occasion_of
+from ...histories.node_error import NodeError
 from ...usercode.blame import is_programming_error, locate, message_of
 
 MESSAGE_MAX: Final = 300
@@ -22,8 +21,6 @@ INPUT_MAX: Final = 200
 
 DETAILS_SEPARATOR: Final = "\n | "
 """What precedes each of an error's `details` in a finding."""
-
-CRASH_ADVICE: Final = "Fix the code, or raise an exception of your own class if the node should crash there"
 
 HANDLERS_HINT: Final = (
     "a node needs on_start(out), on_message(sender, message, out) and on_timer(name, out), "
@@ -76,37 +73,6 @@ SAVED_LOCATIONS: Final[Mapping[str, str]] = {
 
 The digests of saved runs depend on these texts. Update a key if its function is renamed, but never change a value.
 """
-
-
-class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
-    """An exception in the code of a node, client or service.
-
-    Attributes:
-        node: Its address.
-        type, message: The class name and the message of the exception.
-        location: The user's line, as `file.py:17`. The folder is omitted because it differs between machines.
-        occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
-        is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
-        details: For a program, the lines that show the event and its standard error.
-    """
-
-    node: str
-    type: str
-    message: str
-    location: str
-    occasion: str = ""
-    is_programming_error: bool = False
-    details: tuple[str, ...] = ()
-
-    @property
-    def site(self) -> str:
-        """The type and location, which identify the exception across runs."""
-        return f"{self.type} at {self.location}"
-
-    def explain(self, where: str) -> str:
-        """Return the error message for a programming error. `where` identifies the run, as in `seed 3`."""
-        raised = f"{self.location}: {self.node} raised {self.type}{self.message and ': '}{self.message}"
-        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), CRASH_ADVICE)))
 
 
 class ReportedError(Exception):

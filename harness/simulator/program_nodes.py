@@ -10,6 +10,7 @@ from typing import Any, Final
 import msgspec
 
 from ...histories.errors import MalformedHistory
+from ...histories.node_error import NodeError
 from ...histories.values import freeze
 from ...impl.node import Context, Message, NodeId, Outbox, Reply
 from ..plan import Plan
@@ -17,7 +18,7 @@ from ..programs.bridge.arguments import Parameters
 from ..programs.bridge.connection import Connection, ProgramError, show_json
 from ..programs.bridge.packets import Packet, StoredJson, packet_class
 from .checks import CLIENT_ADDRESS
-from .node_errors import MESSAGE_MAX, NodeError, ReportedError
+from .node_errors import MESSAGE_MAX, ReportedError
 
 SEEDS: Final = 2**31
 

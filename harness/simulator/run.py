@@ -19,6 +19,7 @@ import numpy as np
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import Header, HistoryBuilder
+from ...histories.node_error import NodeError
 from ...histories.trace import NO_FIELDS, SERVICE_KINDS, TRANSPORT, Note, Trace
 from ...histories.values import Map, freeze, thaw
 from ...usercode.time_limits import Stop
@@ -37,7 +38,6 @@ from .faults import ACTIONS
 from .front import Front
 from .kernel import Kernel
 from .nemesis import Nemesis
-from .node_errors import NodeError
 from .probe import Probe
 from .service import ServiceIncarnation
 from .triggers import Observer
@@ -232,7 +232,8 @@ class Simulator(PlanRunner[Plan, Run]):
     def _result(self, plan: Plan, effective: Plan, kernel: Kernel, simulation: Simulation) -> Run:
         header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))
         exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
-        evidence = Evidence(kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids), exceptions)
+        history, trace = kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids)
+        evidence = Evidence(history, trace, exceptions, tuple(kernel.raised), tuple(kernel.diagnostics))
         servers = frozenset((*plan.node_ids, *kernel.variant.services))
         return Run(
             plan=plan,

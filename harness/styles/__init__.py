@@ -22,7 +22,7 @@ from ..swarm import Outline, generate_plan, kinds_within
 from ..system import System
 from . import schedules
 from .background import QUIET_STYLES, draw_background
-from .calibration import Calibration, calibrate
+from .calibration import Calibration, calibrate, calibration_key
 from .draft import Draft
 
 __all__ = ["ROTATION", "STYLES", "draw_plan", "style_of"]
@@ -99,7 +99,7 @@ def draw_plan(
         STYLES[style](draft)
         return draft.finish()
 
-    key = repr((variant, beyond_budget, options))
+    key = calibration_key(variant=variant, beyond_budget=beyond_budget, **options)
     calibration = calibration or calibrate(
         system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense")
     )

@@ -6,6 +6,7 @@ never by time, so the result is the same on every machine.
 
 from __future__ import annotations
 
+import dataclasses
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -52,11 +53,13 @@ class Calibration:
         unit_ns: Its typical timeout.
         counts: How often each event, such as "send:vote", occurred on all nodes in all runs.
         node_runs: The number of nodes, summed over these runs.
+        failing: The plan of the first run that showed a mistake in the user's code, or None.
     """
 
     unit_ns: int = UNIT_NS
     counts: Mapping[str, int] = field(default_factory=dict)
     node_runs: int = 1
+    failing: Plan | None = None
 
     def events(self, *names: str) -> dict[str, int]:
         """Return the counts of the events with these names, such as "send"."""
@@ -84,6 +87,19 @@ def known_calibrations(system: System) -> dict[str, Calibration]:
     return _CALIBRATIONS[id(system)]
 
 
+def calibration_key(
+    *,
+    variant: str,
+    workload: str,
+    profile: str,
+    nodes: int | None,
+    beyond_budget: bool,
+    settings: Mapping[str, Any] | None,
+) -> str:
+    """Return the text that identifies the options of the plans."""
+    return repr((variant, workload, profile, nodes, beyond_budget, settings))
+
+
 def calibrate(
     system: System, key: str, *, default: Callable[[], Plan], dense: Callable[[int, Calibration], Plan | None]
 ) -> Calibration:
@@ -100,19 +116,21 @@ def calibrate(
     """
     known = known_calibrations(system)
     if key not in known:
-        unit_ns = _measure_unit(system, default())
-        known[key] = count_events(lambda plan, observers: _run(system, plan, **observers), unit_ns, dense)
+        failing: list[Plan] = []
+        run = partial(_run, system, failing)
+        unit_ns = _measure_unit(system, default(), run)
+        counted = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
+        known[key] = dataclasses.replace(counted, failing=next(iter(failing), None))
     return known[key]
 
 
-def _measure_unit(system: System, plan: Plan) -> int:
+def _measure_unit(system: System, plan: Plan, run: Callable[..., None]) -> int:
     """Return the length of the longest timer that expired in the fault phase, or else of the shortest that was set."""
     if isinstance(system.variant(plan.variant).workloads[plan.workload], PlanningWorkload):
         return UNIT_NS
     delays_ns: dict[str, list[int]] = defaultdict(list)
     expired: Counter[str] = Counter()
-    _run(
-        system,
+    run(
         plan,
         set_timer=lambda kind, arguments: delays_ns[kind].append(arguments[1]),
         timer=lambda kind, _: expired.update([kind]),
@@ -147,10 +165,14 @@ def count_events(
     return Calibration(unit_ns, dict(sorted(counts.items())), max(1, node_runs))
 
 
-def _run(system: System, plan: Plan, **observers: Any) -> None:
-    """Run the fault phase of a plan."""
+def _run(system: System, failing: list[Plan], plan: Plan, **observers: Any) -> None:
+    """Run the fault phase of a plan, and add the plan to `failing` if it shows a mistake in the user's code."""
     check_generated(plan)
-    Simulator(system, events_max=EVENTS_MAX, observers=observers).run(replace(fault_phase(plan), fences="virtual"))
+    run = Simulator(system, events_max=EVENTS_MAX, observers=observers).run(
+        replace(fault_phase(plan), fences="virtual")
+    )
+    if any(error.is_failure for error in run.errors):
+        failing.append(plan)
 
 
 def fault_phase(plan: Plan) -> Plan:

@@ -313,10 +313,17 @@ def test_a_field_that_no_run_compared_is_named(call: Call, command: str) -> None
     assert "no run compared the field total" in call(command, expected='{"count": count, "total": count}').out
 
 
-def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call) -> None:
-    command = call("run", handler="len(1)").err.partition("To repeat the run: upheld ")[2].split()
-    assert "TypeError" in upheld(*command).err
+@in_run_and_exhaust
+def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call, command: str) -> None:
+    replay = call(command, handler="len(1)").err.partition("To repeat the run: upheld ")[2].split()
+    assert "TypeError" in upheld(*replay).err
     assert upheld("show", "latest").status == 0
+
+
+@in_run_and_exhaust
+def test_a_subclass_of_assertion_error_is_no_deliberate_crash(call: Call, command: str) -> None:
+    result = call(command, handler='raise type("Violated", (AssertionError,), {"__module__": __name__})')
+    assert (result.status, "raised Violated" in result.err) == (2, True)
 
 
 def test_no_hint_to_show_a_run_that_was_not_saved(call: Call) -> None:

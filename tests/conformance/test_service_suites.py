@@ -12,11 +12,11 @@ from upheld.claims.replay import replay
 from upheld.claims.run_coverage import error_entries
 from upheld.claims.worlds import open_plan_registry
 from upheld.harness.services.host import close_servers
-from upheld.harness.simulator.node_errors import NodeError
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
 from upheld.harness.world import ReplayOptions
 from upheld.histories.errors import UsageError
+from upheld.histories.node_error import NodeError
 from upheld.testing.conforming import Conform
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]

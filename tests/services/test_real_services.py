@@ -62,6 +62,17 @@ def test_redis_reuses_a_cancelled_connection_until_4_5_5(case, run, install):
     assert run(case, "--runs", "50", path=install("redis-4.5.5", "redis==4.5.5"))[0] == "upheld"
 
 
+def test_the_blocking_pool_of_redis_does_not_recover_until_5_0_2(run, install):
+    verdict, plan, _ = run("redis_pool.py:BLOCKING_POOL", path=install("redis-5.0.1", "redis==5.0.1"))
+    assert verdict == "refuted"
+    assert set(plan.expect.anomaly.values()) == {"unavailable"}
+    assert len(plan.operations) <= 8
+    assert len(plan.faults) == 1
+    assert (
+        run("redis_pool.py:BLOCKING_POOL", "--runs", "30", path=install("redis-5.0.2", "redis==5.0.2"))[0] == "upheld"
+    )
+
+
 @pytest.mark.parametrize(
     "case",
     [

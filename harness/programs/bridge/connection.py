@@ -17,7 +17,7 @@ from typing import Annotated, Any, Final, Literal, TypeAlias
 
 import msgspec
 
-from ....histories.errors import UsageError
+from ....histories.errors import PlanError, UsageError
 from ...modules import ProgramOrigin
 from ..child import Launch
 from ..go.build import forget_builds
@@ -63,14 +63,8 @@ class ProgramError(Exception):
         return _details(self.event, self.stderr)
 
 
-class ProtocolError(UsageError):
-    """The program hangs, or wrote something other than a valid answer.
-
-    Attributes:
-        plan: The JSON of the plan that was running, or empty.
-    """
-
-    plan = b""
+class ProtocolError(PlanError):
+    """The program hangs, or wrote something other than a valid answer."""
 
 
 class _Answer(msgspec.Struct, forbid_unknown_fields=True):

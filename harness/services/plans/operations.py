@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import count
+from itertools import count, cycle
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from ....histories.event import Kind
 from ....histories.values import Map, freeze
 from ....impl.node import MS
-from ....specs.model import Call, Model, is_by_process
+from ....specs.model import Call, Model, acknowledgements, is_by_process
 from ....specs.workloads import Attempt, Client, Workload, workload_for
 from ....specs.workloads.cells import SHARED_KEYS, CellWorkload
 from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
@@ -25,6 +25,12 @@ FINAL_ATTEMPTS: Final = 3
 """How often each final read is made at least. An attempt may fail on a connection that a fault broke."""
 
 STEPS_AFTER_HEAL: Final = 2
+
+ARGUMENT_MAX: Final = 9
+"""The largest argument of a call without a model."""
+
+FINAL_WRITE_STEPS: Final = 40
+"""The number of steps of a workload from which the final writes are taken."""
 
 FINAL_READS_MAX: Final = 500
 """A limit for workloads that read until they see a certain result."""
@@ -43,7 +49,13 @@ class _Collector(Client):
 
 
 def draw_operations(
-    model: Model[Any], actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int]
+    model: Model[Any],
+    actions: frozenset[str],
+    stage: Stage,
+    rng: SeededRng,
+    moments: Sequence[int],
+    *,
+    has_final_writes: bool = False,
 ) -> list[PlannedOperation]:
     """Return the operations and final reads of a run. `stage.intensity` counts steps, each of one or a few calls.
 
@@ -62,8 +74,7 @@ def draw_operations(
 
     clients = [_Collector(number, stage.clients, rng, answer) for number in range(stage.clients)]
     nodes = [stage.nodes if rng.happens(2, 3) else (rng.choice(stage.nodes),) for _ in clients]
-    shared = [*rng.shuffled(moments)[: stage.intensity], *spread(rng, 2, stage.begin_ns, stage.heal_ns)]
-    starts = sorted((at_ns, each.number) for each in clients for at_ns in _draw_times(stage, shared, rng))
+    starts = _draw_starts(stage, rng, moments)
     hold_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
     planned: list[PlannedOperation] = []
     for at_ns, number in starts:
@@ -76,7 +87,52 @@ def draw_operations(
             _plan(number, at_ns, each.call, rng.choice(nodes[number])) for each in clients[number].attempts[first:]
         ]
     attempts = [attempt for client in clients for attempt in client.attempts]
-    return [*(each for each in planned if each.at_ns <= stage.quiet_ns), *_final_reads(workload, attempts, stage, rng)]
+    planned = [
+        *(each for each in planned if each.at_ns <= stage.quiet_ns),
+        *_final_reads(workload, attempts, stage, rng),
+    ]
+    return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
+
+
+def draw_calls(actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int]) -> list[PlannedOperation]:
+    """Return the operations of a service without a model. The final phase tries each action on each node."""
+
+    def draw(client: int, at_ns: int, action: str, node: str) -> PlannedOperation:
+        return PlannedOperation(client, at_ns, action, rng.choice(SHARED_KEYS), rng.between(1, ARGUMENT_MAX), node)
+
+    names = sorted(actions)
+    starts = _draw_starts(stage, rng, moments)
+    planned = [draw(client, at_ns, rng.choice(names), rng.choice(stage.nodes)) for at_ns, client in starts]
+    return planned + [draw(0, stage.final_ns, action, node) for action in names for node in _final_nodes(stage)]
+
+
+def plain_writes(workload: Workload) -> frozenset[str]:
+    """Return the actions that succeed in every state, and that no final read uses."""
+    writes = workload.write_actions & workload.actions & acknowledgements(workload.model).keys()
+    return frozenset() if isinstance(workload, LockWorkload) else frozenset(writes)
+
+
+def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[PlannedOperation]:
+    """Return a write for each node. They come well after the final reads, so that they hide no lost write."""
+    first, writes = len(writer.attempts), plain_writes(workload)
+    for _ in range(FINAL_WRITE_STEPS if writes else 0):
+        workload.step(writer)
+    calls = (each.call for each in writer.attempts[first:] if each.call.action in writes)
+    at_ns = stage.final_ns + stage.quiet_ns - stage.heal_ns
+    return [
+        _plan(writer.number, at_ns, call, node) for node, call in zip(_final_nodes(stage), cycle(calls), strict=False)
+    ]
+
+
+def _final_nodes(stage: Stage) -> Sequence[str]:
+    """Return the node of each attempt at a final operation."""
+    return stage.nodes * -(-FINAL_ATTEMPTS // len(stage.nodes))
+
+
+def _draw_starts(stage: Stage, rng: SeededRng, moments: Sequence[int]) -> list[tuple[int, int]]:
+    """Return the time and the client of each step, in order."""
+    shared = [*rng.shuffled(moments)[: stage.intensity], *spread(rng, 2, stage.begin_ns, stage.heal_ns)]
+    return sorted((at_ns, client) for client in range(stage.clients) for at_ns in _draw_times(stage, shared, rng))
 
 
 def _draw_times(stage: Stage, shared: Sequence[int], rng: SeededRng) -> Iterator[int]:
@@ -102,7 +158,7 @@ def _final_reads(
     workload: Workload, attempts: Sequence[Attempt], stage: Stage, rng: SeededRng
 ) -> Iterator[PlannedOperation]:
     """Yield each final read for every node. A container is drained as if all additions and no removals took effect."""
-    nodes = stage.nodes * -(-FINAL_ATTEMPTS // len(stage.nodes))
+    nodes = _final_nodes(stage)
     if isinstance(workload, LockWorkload):
         yield from (each for node in nodes for each in _lock_step(workload, 0, stage.final_ns, 0, node))
         return

@@ -16,14 +16,14 @@ from ....specs.model import Model, acknowledgements, model_name
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import QUANTILES, SeededRng, delays, stream
-from ...simulator.run import run_plan
+from ...simulator.run import Run, run_plan
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import Service, is_async, targets_among
+from ..definition import DEADLINE_FACTOR, Service, is_async, must_finish, targets_among
 from ..host import ServiceHost
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
-from .operations import draw_operations
+from .operations import draw_calls, draw_operations
 from .probing import Probe, ServiceTiming
 
 WORKLOAD: Final = "service"
@@ -42,6 +42,7 @@ class Planner:
     Attributes:
         system: The system that runs the service at `reference`.
         given_workload: The service's own workload, or None if it uses that of its model.
+        failing_probes: The plans that measured the timing, and showed a mistake in the service.
     """
 
     def __init__(
@@ -50,13 +51,14 @@ class Planner:
         *,
         name: str,
         reference: str,
-        model: Model[Any],
+        model: Model[Any] | None,
         actions: frozenset[str],
         is_strict: bool = False,
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
         self._measured: dict[bytes, ServiceTiming] = {}
         self.given_workload = service.workload
+        self.failing_probes: list[Plan] = []
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         self._host = host = ServiceHost(
             reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model, is_strict=is_strict
@@ -107,7 +109,7 @@ class Planner:
         final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
         final_timeout_ns = 4 * max(timeout_min_ns, scale_ns)
         last_ns = max(each.at_ns for each in operations)
-        return replace(
+        plan = replace(
             plan,
             operations=tuple(
                 replace(each, timeout_ns=final_timeout_ns) if each.at_ns >= phases.final_ns else each
@@ -119,6 +121,7 @@ class Planner:
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
             python=self._interpreter(),
         )
+        return _with_patience(plan, service) if service.must_finish else plan
 
     def _interpreter(self) -> Interpreter:
         return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)))
@@ -136,12 +139,17 @@ class Planner:
             settings=plan.settings,
             intensity=rng.logarithmic(20, 60) // clients,
         )
-        if self._service.workload is None:
-            operations = draw_operations(self._model, self._actions, stage, rng, moments)
+        service, model = self._service, self._model
+        if service.workload is not None:
+            operations = list(service.workload.operations(stage, rng))
+        elif model is None:
+            operations = draw_calls(self._actions, stage, rng, moments)
         else:
-            operations = list(self._service.workload.operations(stage, rng))
-        if unknown := {each.action for each in operations}.difference(self._model.actions):
-            raise no_such("action", min(unknown), sorted(self._model.actions), of=model_name(self._model))
+            operations = draw_operations(
+                model, self._actions, stage, rng, moments, has_final_writes=service.must_recover
+            )
+        if model is not None and (unknown := {each.action for each in operations}.difference(model.actions)):
+            raise no_such("action", min(unknown), sorted(model.actions), of=model_name(model))
         if all(each.at_ns < stage.final_ns for each in operations):
             raise UsageError("the workload has no final reads; add operations at `stage.final_ns`")
         operations.sort(key=attrgetter("at_ns"))
@@ -164,9 +172,15 @@ class Planner:
         phases, python = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND), Interpreter(hash_seed)
         return Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases, python=python)
 
+    def _run_probe(self, plan: Plan, **options: Any) -> Run:
+        run = run_plan(plan, self.system, **options)
+        if any(error.is_failure for error in run.errors):
+            self.failing_probes.append(plan)
+        return run
+
     def _probe(self, plan: Plan) -> Probe:
         """Return a probe whose samples have writes before reads, because a read may fail or block without data."""
-        counts, updates = Counter[str](), acknowledgements(self._model)
+        counts, updates = Counter[str](), {} if self._model is None else acknowledgements(self._model)
         samples: dict[tuple[int, bool, str], PlannedOperation] = {}
         for seed in range(SAMPLE_SEEDS):
             for each in self._draw_operations(plan, SeededRng(stream(seed, "samples")), clients=1):
@@ -177,7 +191,7 @@ class Planner:
         if self._service.workload is None:
             ordered = [replace(each, key=ordered[0].key) if each.key and ordered[0].key else each for each in ordered]
         return Probe(
-            run=partial(run_plan, system=self.system),
+            run=self._run_probe,
             plan=plan,
             samples=ordered,
             targets=targets_among(self._service, plan.node_ids),
@@ -189,6 +203,20 @@ def fault_settings(profile: str, seed: int) -> dict[str, bool]:
     """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
     resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
     return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
+
+
+def _with_patience(plan: Plan, service: Service) -> Plan:
+    """Let the calls that must finish wait until after their deadline, except those that are cancelled on purpose."""
+    phases = plan.phases
+    bound_ns = DEADLINE_FACTOR * (phases.quiet_ns - phases.heal_ns)
+    operations = tuple(
+        replace(each, timeout_ns=max(each.timeout_ns, max(0, phases.heal_ns - each.at_ns) + bound_ns + MS))
+        if must_finish(service, each.action) and (not each.timeout_ns or each.at_ns >= phases.heal_ns)
+        else each
+        for each in plan.operations
+    )
+    late = sum(each.at_ns >= phases.final_ns for each in operations)
+    return replace(plan, operations=operations, phases=replace(phases, end_ns=phases.end_ns + (late + 2) * bound_ns))
 
 
 def _in_bursts(operations: Sequence[PlannedOperation], begin_ns: int, heal_ns: int) -> list[PlannedOperation]:

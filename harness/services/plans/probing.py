@@ -15,13 +15,14 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from ....histories.errors import UsageError
+from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
 from ....histories.text import escape
 from ....impl.node import MS, SECOND
-from ...plan import Fault, Phases, Plan, PlannedOperation
+from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run
+from ..diagnostics import describe_unreachable, describe_waiting
 from ..transport import splits_writes
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
@@ -78,9 +79,9 @@ class Probe:
         """Return the timing of the service, or raise `UsageError` if it does not work without faults."""
         run = self.start_up()
         if error := first_programming_error(run.errors):
-            raise UsageError(error.explain("in a run without faults"))
+            raise _plan_error(error.explain("in a run without faults"), run)
         if self._failing_actions(run) or _down_nodes(run):
-            raise UsageError(self._explain(run))
+            raise _plan_error(self._explain(run), run)
         succeeded = _succeeded(run)
         by_action = [[each for each in succeeded if each.action == sample.action] for sample in self.samples]
         startup_ns = max(group[0].completed_ns or 0 for group in by_action)
@@ -146,15 +147,27 @@ class Probe:
 
     def _explain(self, run: Run) -> str:
         actions = self._failing_actions(run)
-        errors = Counter(str(each.error) for each in run.evidence.history.operations if each.action in actions)
+        failed = [each for each in run.evidence.history.operations if each.action in actions]
+        errors = Counter(str(each.error) for each in failed)
         problem = f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run)[0]} keeps crashing"
         lines = [
             f"{problem} without faults, even {run.plan.phases.final_ns / SECOND:g} s after the start",
             *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
+            *(describe_waiting(failed[-1], run.evidence) if failed else ()),
             *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
-            SPLIT_ADVICE if self._works_without_splits(run.plan) else USUAL_ADVICE,
+            SPLIT_ADVICE
+            if self._works_without_splits(run.plan)
+            else describe_unreachable(run.evidence) or USUAL_ADVICE,
         ]
         return "\n".join(map(escape, lines))
+
+
+def _plan_error(message: str, run: Run) -> PlanError:
+    """Return the error for a service that does not work. Its plan is saved if the run shows a mistake in the code."""
+    error = PlanError(message)
+    if any(each.is_failure for each in run.errors):
+        error.plan = write_plan(run.plan)
+    return error
 
 
 def _succeeded(run: Run) -> list[Operation]:

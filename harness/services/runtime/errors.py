@@ -15,6 +15,10 @@ from .link import LINK
 
 ADDRESS: Final = re.compile(r"\b0x[0-9a-f]{9,}\b")
 MESSAGE_MAX: Final = 300
+STANDARD_LIBRARY: Final = "the standard library"
+
+IS_REPORTED: Final = "_upheld_is_reported"
+"""The attribute that marks an exception, since it may pass several of the places that report one."""
 
 
 def scrub(text: str) -> str:
@@ -30,7 +34,7 @@ def message_of(error: BaseException) -> str:
         return ""
 
 
-def _locations(frames: Iterable[tuple[FrameType, int]]) -> list[str]:
+def locate_frames(frames: Iterable[tuple[FrameType, int]]) -> list[str]:
     named = ((str(frame.f_globals.get("__name__")), frame.f_code.co_filename, line) for frame, line in frames)
     return locate((file, line) for module, file, line in named if not is_standard(module))
 
@@ -44,11 +48,11 @@ def locate(lines: Iterable[tuple[str, int | str]]) -> list[str]:
         if not is_library_file(file):
             return [f"{Path(file).name}:{line}", *library]
         library = library or [f"{'/'.join(Path(file).parts[-2:])}:{line}"]
-    return library or ["the standard library"]
+    return library or [STANDARD_LIBRARY]
 
 
 def caller_location() -> str:
-    return _locations(walk_stack(sys._getframe()))[0]
+    return locate_frames(walk_stack(sys._getframe()))[0]
 
 
 def refusing(call: str, advice: str) -> Callable[..., NoReturn]:
@@ -62,24 +66,51 @@ def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:
 
 
 def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int]]) -> str:
-    return scrub(f"{', through '.join(_locations(frames))}: {call} cannot be simulated; {advice}")
+    return scrub(f"{', through '.join(locate_frames(frames))}: {call} cannot be simulated; {advice}")
 
 
 def describe(error: BaseException) -> tuple[str, str, str]:
     """Return the type, message and location of an exception."""
-    return type(error).__name__, message_of(error), _locations(reversed([*walk_tb(error.__traceback__)]))[0]
+    return type(error).__name__, message_of(error), locate_frames(reversed([*walk_tb(error.__traceback__)]))[0]
+
+
+def find_assertion(error: BaseException | None) -> AssertionError | None:
+    """Return the failed assertion that `error` is, or that it contains if it is a group."""
+    if isinstance(error, BaseExceptionGroup):
+        return next(filter(None, map(find_assertion, error.exceptions)), None)
+    return error if isinstance(error, AssertionError) and not isinstance(error, LINK.declared_assertions) else None
+
+
+def report_assertion(error: BaseException | None, occasion: str) -> bool:
+    """Record a failed assertion, once. Return whether `error` is one."""
+    if (assertion := find_assertion(error)) and not vars(assertion).get(IS_REPORTED):
+        vars(assertion)[IS_REPORTED] = True
+        LINK.on_exception(assertion)
+        LINK.emit("raised", *describe(assertion), occasion, {"violates": "assertion"})
+    return assertion is not None
 
 
 def report(error: BaseException, occasion: str) -> None:
     """Record an unhandled exception that the process survives."""
-    LINK.on_exception(error)
-    LINK.emit("raised", *describe(error), occasion)
+    if not report_assertion(error, occasion):
+        vars(error)[IS_REPORTED] = True
+        LINK.on_exception(error)
+        LINK.emit("raised", *describe(error), occasion, {})
+
+
+def report_handled() -> None:
+    """Record the exception that the program is handling, if any, because it logs an error."""
+    error, occasion = sys.exception(), "in code that caught and logged it"
+    if isinstance(error, Exception) and not report_assertion(error, occasion) and not vars(error).get(IS_REPORTED):
+        vars(error)[IS_REPORTED] = True
+        LINK.emit("raised", *describe(error), occasion, {"is_handled": True})
 
 
 def crash(error: BaseException, occasion: str) -> NoReturn:
     """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash."""
     if not isinstance(error, SystemExit):
         sys.__excepthook__(type(error), error, error.__traceback__)
-    LINK.on_exception(error)
+    if not report_assertion(error, occasion):
+        LINK.on_exception(error)
     is_pythons = isinstance(error, Exception) and is_standard(type(error).__module__)
     LINK.end("crashed", *describe(error), occasion, is_pythons and not isinstance(error, OSError | EOFError))

@@ -29,6 +29,8 @@ PARTS: Final = (
     "hashing",
     "breakpoints",
     "output",
+    "exception_hooks",
+    "blocked",
     "refusals",
     "libraries",
     "seccomp",

@@ -28,6 +28,8 @@ class Link:
         handlers: The function for each kind of event. It must not wait or run the user's code.
         at_boot: Called in a new machine, before the user's code is imported.
         on_exception: Called with each unhandled exception.
+        declared_assertions: The subclasses of `AssertionError` that a client lists as definite failures.
+        on_query: Answers the simulator's query, without any effect on the program.
     """
 
     def __init__(self) -> None:
@@ -42,6 +44,8 @@ class Link:
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []
         self.on_exception: Callable[[BaseException], object] = id
+        self.declared_assertions: tuple[type[BaseException], ...] = ()
+        self.on_query: Callable[[], object] = tuple
         self.effects: list[channel.Entry] = []
 
     def emit(self, *effect: Any) -> None:
@@ -54,9 +58,11 @@ class Link:
             raise NotOnMachine
         try:
             channel.send(self.descriptor, (self.effects, wake_ns))
-            self.now_ns, wall_ns, events = channel.receive(self.descriptor)
+            while (message := channel.receive(self.descriptor)) == channel.QUERY:
+                channel.send(self.descriptor, self.on_query())
         except (EOFError, OSError):
             _exit(0)
+        self.now_ns, wall_ns, events = message
         self.effects, self.wall_offset_ns = [], wall_ns - self.now_ns
         for kind, *arguments in events:
             self.handlers[kind](*arguments)

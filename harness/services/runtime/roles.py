@@ -15,7 +15,8 @@ from typing import Any, NoReturn
 
 from ..definition import is_async
 from ..machine import Machine, ServiceCall
-from .errors import crash, describe
+from .errors import crash, describe, report_assertion
+from .invariant import InvariantMonitor
 from .link import LINK
 from .scheduler import wait
 
@@ -54,10 +55,15 @@ def _new_loop() -> asyncio.AbstractEventLoop:
 
 def _run_node(service: Any, machine: Machine) -> NoReturn:
     """Start the node. If that returns, its threads and tasks continue, and the result stays referenced."""
-    result = service.start(machine)
+    invariant = getattr(service, "invariant", None)
+    monitor = InvariantMonitor(invariant, machine) if invariant else None
+    result, loop = service.start(machine), None
     if inspect.isawaitable(result):
         loop = _new_loop()
         result = loop.run_until_complete(result)
+    if monitor:
+        monitor.begin()
+    if loop:
         loop.run_forever()
     while True:
         wait(bool)
@@ -77,6 +83,7 @@ class _Client:
 
     def run(self, service: Any) -> NoReturn:
         self._service = service
+        LINK.declared_assertions = tuple(each for each in service.definite if issubclass(each, AssertionError))
         if is_async(service):
             self._loop = loop = _new_loop()
             loop.call_soon(self._start_next)
@@ -117,6 +124,7 @@ class _Client:
             result = service.perform(self._connections[0], call)
             result = await self._awaited(result) if inspect.isawaitable(result) else result
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001  # it is part of the history
+            report_assertion(error, f"while performing {call.action}")
             is_definite = not self._connections or isinstance(error, tuple(service.definite))
             LINK.emit("failed", number, is_definite, *describe(error))
             return

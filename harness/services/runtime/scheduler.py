@@ -44,6 +44,8 @@ PERIOD_NS: Final = 64_000_000
 WAITS_PER_COLLECTION: Final = 500
 """Garbage is collected after this many waits. The automatic collector depends on caches, so it would not repeat."""
 
+OBSERVER_IDENT: Final = 1 << 30
+
 _start_joinable: Final[Any] = getattr(_thread, "start_joinable_thread", None)
 _set_sentinel: Final[Any] = getattr(_thread, "_set_sentinel", None)
 
@@ -60,7 +62,7 @@ class Thread:
         self.is_ready: Callable[[], object] = _always
         self.deadline_ns: float = inf
         self.busy_rounds = 0
-        self.is_done = False
+        self.is_done = self.is_stalled = False
         self.interrupts: list[Callable[[], object]] = []
         self.turn = allocate_lock()
         self.turn.acquire()
@@ -71,6 +73,8 @@ class Scheduler:
 
     Attributes:
         current: The running thread.
+        on_idle: Called when all threads wait in calls of the program's own, if it is set.
+        has_refused_wait: Whether a call would have waited since the scheduler was last frozen.
     """
 
     def __init__(self) -> None:
@@ -82,6 +86,9 @@ class Scheduler:
         self._stall_rate, self._stall_max_s, self._period = 0.0, 0.0, 0
         self._now_ns = self._steps = self._waits = 0
         self._is_switching, self._is_frozen = True, False
+        self.on_idle: Callable[[], object] | None = None
+        self.has_refused_wait = False
+        self._observer = Thread(OBSERVER_IDENT, None)
 
     def boot(self) -> None:
         self._rng.seed(LINK.seed + 1)
@@ -108,10 +115,21 @@ class Scheduler:
         """Stop time and all other threads, for the debugger."""
         before = self._is_switching, self._is_frozen
         self._is_switching = self._is_frozen = True
+        self.has_refused_wait = False
         try:
             yield
         finally:
             self._is_switching, self._is_frozen = before
+
+    @contextmanager
+    def observing(self) -> Iterator[None]:
+        """Freeze the machine, and act as a thread that holds none of its recursive locks."""
+        before, self.current = self.current, self._observer
+        try:
+            with self.frozen():
+                yield
+        finally:
+            self.current = before
 
     def step(self) -> int:
         """Count a step of the current thread, at which others may run first. Return the monotonic time after it."""
@@ -131,7 +149,7 @@ class Scheduler:
         """Take a step for a file or database. A node that stalls at all does so here, where handlers share data."""
         self.step()
         if self._stall_rate and len(self._threads) > 1 and not (self._is_switching or _imp.lock_held()):
-            self._suspend(bool, STORAGE_STALL_MAX_S * self._rng.random() ** 2)
+            self._stall(STORAGE_STALL_MAX_S * self._rng.random() ** 2)
 
     def _maybe_yield(self) -> None:
         if _imp.lock_held():  # it is a real lock
@@ -139,11 +157,19 @@ class Scheduler:
         is_spinning = self.current.busy_rounds > SPIN_ROUNDS
         if self._steps > (SPIN_STEPS if is_spinning else BUSY_STEPS):
             self.current.busy_rounds += 1
-            self._suspend(bool, SPIN_DELAY_S if is_spinning else 0)
+            self._stall(SPIN_DELAY_S if is_spinning else 0)
         elif (draw := self._rng.random()) < self._stall_rate and len(self._threads) > 1:
-            self._suspend(bool, self._stall_max_s * self._rng.random())
+            self._stall(self._stall_max_s * self._rng.random())
         elif draw < self._preemption_rate:
             self._suspend(_always, None)
+
+    def _stall(self, duration_s: float) -> None:
+        thread = self.current
+        thread.is_stalled = True
+        try:
+            self._suspend(bool, duration_s)
+        finally:
+            thread.is_stalled = False
 
     def wait(self, is_ready: Callable[[], object], timeout_s: float | None = None) -> bool:
         """Take a step, then block until `is_ready()` or the timeout. Return whether it is ready.
@@ -156,6 +182,7 @@ class Scheduler:
         if timeout_s is not None and timeout_s <= 0:
             return False
         if self._is_frozen:
+            self.has_refused_wait = True
             raise RuntimeError("this call would wait, but the simulation is stopped in the debugger")
         self._waits += 1
         if self._waits % WAITS_PER_COLLECTION == 0:
@@ -189,6 +216,8 @@ class Scheduler:
     def _choose(self) -> Thread:
         self._is_switching, threads = True, self._threads
         while not (ready := [each for each in threads if each.deadline_ns <= LINK.now_ns or each.is_ready()]):
+            if self.on_idle and not any(each.is_stalled for each in threads):
+                self.on_idle()
             wake_ns = min([each.deadline_ns for each in threads])
             LINK.exchange(None if wake_ns == inf else int(wake_ns))
             self._now_ns, self._steps = max(self._now_ns, LINK.now_ns), 0

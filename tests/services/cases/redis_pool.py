@@ -1,10 +1,14 @@
+# ruff: noqa: ASYNC240  # simulated files do not block
 """A pool of redis.asyncio whose commands get cancelled, in the client (SERVICE) or in a web server (BEHIND_AIOHTTP).
 
 redis 4.5.1 returns the connection of a cancelled command to the pool, and the next command reads the wrong reply.
+The BlockingConnectionPool of redis 5.0.1 waits for its own lock after a failed connection attempt (BLOCKING_POOL).
 The node n1 stands in for Redis.
 """
 
 import asyncio
+from dataclasses import replace
+from pathlib import Path
 
 import aiohttp
 import redis.asyncio
@@ -14,8 +18,6 @@ from upheld import Service
 
 
 async def start_database(machine):
-    values = {}
-
     async def read_word(reader):
         length = int((await reader.readuntil())[1:])
         return (await reader.readexactly(length + 2))[:-2]
@@ -26,10 +28,11 @@ async def start_database(machine):
                 count = int((await reader.readuntil())[1:])
                 match [await read_word(reader) for _ in range(count)]:
                     case b"SET", key, value:
-                        values[key] = b"$%d\r\n%s\r\n" % (len(value), value)
+                        Path(key.decode()).write_bytes(b"$%d\r\n%s\r\n" % (len(value), value))
                         writer.write(b"+OK\r\n")
                     case b"GET", key:
-                        writer.write(values.get(key, b"$-1\r\n"))
+                        file = Path(key.decode())
+                        writer.write(file.read_bytes() if file.exists() else b"$-1\r\n")
                     case _:
                         writer.write(b"-ERR unknown command\r\n")
         except (EOFError, OSError):
@@ -38,7 +41,10 @@ async def start_database(machine):
     return await asyncio.start_server(serve, machine.ip, 6379)
 
 
-def open_pool(_):
+def open_pool(machine):
+    if machine.settings.get("blocking"):
+        pool = redis.asyncio.BlockingConnectionPool(host="n1", decode_responses=True, max_connections=2, timeout=1)
+        return redis.asyncio.Redis(connection_pool=pool)
     return redis.asyncio.Redis(host="n1", decode_responses=True)
 
 
@@ -78,3 +84,4 @@ async def post(session, call):
 
 SERVICE = Service(start_database, perform, open_pool, nodes=1, never_crash=["n1"])
 BEHIND_AIOHTTP = Service(start_database_or_web, post, open_session, nodes=2, targets=["n2"], never_crash=["n1"])
+BLOCKING_POOL = replace(SERVICE, settings={"blocking": True}, faults="crash", never_crash=(), must_recover=True)

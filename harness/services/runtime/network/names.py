@@ -111,7 +111,12 @@ def _getaddrinfo(host: Any, port: Any, family: int = 0, type: int = 0, proto: in
     if family not in {0, AF_INET} or (host is None and port is None):
         raise _unknown()
     name = (ANY if flags & AI_PASSIVE else LOOPBACK) if host is None else _text(host)
-    address = _parse_numeric(name) if flags & AI_NUMERICHOST or not name else resolve(name)
+    try:
+        address = _parse_numeric(name) if flags & AI_NUMERICHOST or not name else resolve(name)
+    except gaierror:
+        if name and not flags & (AI_NUMERICHOST | AI_PASSIVE):
+            LINK.emit("attempted", name, False)  # an effect is a tuple
+        raise
     return [
         (AF_INET, kind, protocol, name if flags & AI_CANONNAME else "", (address, _port_of(port)))
         for kind, protocol in PROTOCOLS.items()

@@ -12,6 +12,7 @@ from select import POLLERR, POLLHUP, POLLIN, POLLOUT
 from typing import Any, Final, Literal
 
 from ...machine import address_of
+from ..errors import scrub
 from ..link import LINK
 from .descriptors import ALL_EVENTS, POLLRDHUP, os_error
 from .endpoints import Address, Endpoint
@@ -129,11 +130,17 @@ class Stream(Endpoint):
     def connect(self, target: Address) -> None:
         if self.state != "new" or self.is_listening:
             raise os_error(EALREADY if self.state == "connecting" else EISCONN)
-        self.local, self.remote = self.route(target)
+        try:
+            self.local, self.remote = self.route(target)
+        except OSError:
+            self._report_attempt(target, is_reached=False)
+            raise
         self.state, (host, port) = "connecting", self.remote
         self.update()
         if self.is_unix or is_local(host):
-            if listener := _find_listener(self.remote):
+            listener = _find_listener(self.remote)
+            self._report_attempt(target, is_reached=listener is not None)
+            if listener:
                 listener._callers.append(self)
                 listener._admit()
             else:
@@ -142,7 +149,12 @@ class Stream(Endpoint):
             LINK.emit("connect", number := LINK.seed + next(_numbers), hosts()[host], self.local[1], port)
             self._attach(number)
         else:
+            self._report_attempt(target, is_reached=False)
             self.on_error(EHOSTUNREACH)
+
+    def _report_attempt(self, target: Address, *, is_reached: bool) -> None:
+        """Report a connection that goes to no other machine. It may be meant for a real server."""
+        LINK.emit("attempted", scrub(target[1] if self.is_unix else f"{target[0]}:{target[1]}"), is_reached)
 
     def finish_connect(self) -> None:
         """Raise the error of a failed attempt, after which the socket can connect again."""

@@ -1,0 +1,64 @@
+"""The record of an exception in a node, client or service."""
+
+from __future__ import annotations
+
+import builtins
+from typing import Final, Literal
+
+import msgspec
+
+CRASH_ADVICE: Final = "Fix the code, or raise an exception of your own class if the node should crash there"
+
+MISTAKE: Final = "mistake"
+"""The code of the coverage entry for an exception that `is_mistake`."""
+
+CAUSED_BY_FAULTS: Final = (OSError, EOFError, ValueError, ExceptionGroup)
+"""The built-in exceptions that a broken connection or a truncated message or file causes in correct code."""
+
+
+class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An exception in the code of a node, client or service.
+
+    Attributes:
+        node: Its address.
+        type, message: The class name and the message of the exception.
+        location: The user's line, as `file.py:17`. The folder is omitted because it differs between machines.
+        occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
+        is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
+        details: For a program, the lines that show the event and its standard error.
+        violates: In a service, what it shows to be false, or "".
+        is_handled: Whether a service caught and logged it.
+    """
+
+    node: str
+    type: str
+    message: str
+    location: str
+    occasion: str = ""
+    is_programming_error: bool = False
+    details: tuple[str, ...] = ()
+    violates: Literal["", "assertion", "invariant"] = ""
+    is_handled: bool = False
+
+    @property
+    def site(self) -> str:
+        """The type and location, which identify the exception across runs."""
+        return f"{self.type} at {self.location}"
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether it shows that the code is wrong, whatever the faults were."""
+        return self.is_programming_error or bool(self.violates)
+
+    @property
+    def is_mistake(self) -> bool:
+        """Whether it is a violation, or an unhandled built-in exception other than those that faults cause."""
+        raised = getattr(builtins, self.type, None)
+        if isinstance(raised, type) and issubclass(raised, Exception) and not issubclass(raised, CAUSED_BY_FAULTS):
+            return not self.is_handled
+        return bool(self.violates)
+
+    def explain(self, where: str) -> str:
+        """Return the error message for a programming error. `where` identifies the run, as in `seed 3`."""
+        raised = f"{self.location}: {self.node} raised {self.type}{self.message and ': '}{self.message}"
+        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), CRASH_ADVICE)))

@@ -1,0 +1,137 @@
+"""A shop whose stock becomes negative, and a server that hangs after a crash, each with its correct version."""
+
+import asyncio
+import json
+import logging
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from pathlib import Path
+
+from upheld import Service
+
+LOCK = threading.RLock()
+
+
+class Broken(AssertionError):
+    pass
+
+
+def serve(handle):
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind(("", 53))
+        while True:
+            data, sender = server.recvfrom(1000)
+            server.sendto(json.dumps(handle(*json.loads(data)[:3])).encode(), sender)
+
+
+def perform(_, call):
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        client.sendto(json.dumps(call).encode(), (call.node, 53))
+        return json.loads(client.recv(1000))  # the blocked line
+
+
+def start_shop(machine):
+    state = machine.state
+    state.update(stock=30, sold=0)
+
+    def handle(_action, _key, amount):
+        with LOCK:
+            if state["stock"] >= (amount if machine.settings.get("checks") else 1):
+                state["stock"] -= amount
+                time.sleep(0.001)
+                state["sold"] += amount
+
+    serve(handle)
+
+
+def is_consistent(machine):
+    with LOCK:
+        return machine.state["stock"] >= 0 and machine.state["stock"] + machine.state["sold"] == 30
+
+
+OVERSELLS = Service(start_shop, perform, actions="buy", invariant=is_consistent, nodes=1, faults=(), time_scale=1)
+SHOP = replace(OVERSELLS, settings={"checks": True})
+NEVER_CHECKED = replace(SHOP, invariant=lambda _: time.sleep(1))
+
+
+def fail(kind=AssertionError):
+    raise kind("out of stock")
+
+
+async def fail_in_task():
+    fail()
+
+
+async def keep_task(machine):
+    machine.state["task"] = asyncio.create_task(fail_in_task())
+    await asyncio.sleep(0.01)
+
+
+def catch(kind, handler):
+    try:
+        fail(kind)
+    except Exception:  # noqa: BLE001
+        handler("failed")
+
+
+PLACES = {
+    "thread": lambda _: threading.Thread(target=fail, args=[Broken]).start(),
+    "task": lambda machine: asyncio.run(keep_task(machine)),
+    "executor": lambda _: ThreadPoolExecutor().submit(fail),
+    "logged": lambda _: catch(AssertionError, logging.error),
+    "handled": lambda _: catch(AssertionError, len),
+    "other": lambda _: catch(KeyError, logging.error),
+    "main": lambda _: asyncio.run(fail_in_task()),
+}
+
+
+def start_and_fail(machine):
+    PLACES.get(machine.settings["place"], id)(machine)
+    serve(lambda *_: None)
+
+
+def perform_and_fail(machine, call):
+    if machine.settings["place"] == "client":
+        fail()
+    if machine.settings["place"] == "declared":
+        fail(Broken)
+    return perform(machine, call)
+
+
+ASSERTING = replace(OVERSELLS, start=start_and_fail, perform=perform_and_fail, invariant=bool, definite=Broken)
+FAILS_AT_START = replace(ASSERTING, settings={"place": "main"})
+
+
+def start_register(machine):
+    """Keep a register in a file. After a restart, hang or reject writes if the settings say so."""
+    problem = machine.settings.get("problem") if Path("started").exists() else None
+    Path("started").touch()
+    if problem == "hang":
+        threading.Event().wait()  # the hanging line
+
+    def handle(action, _key, value):
+        if action == "write":
+            Path("value").write_text(json.dumps(value))
+        return json.loads(Path("value").read_text()) if Path("value").exists() else None
+
+    serve(lambda action, *rest: "refused" if (action, problem) == ("write", "read-only") else handle(action, *rest))
+
+
+def perform_or_raise(machine, call):
+    socket.setdefaulttimeout(machine.settings.get("timeout"))
+    if (result := perform(machine, call)) == "refused":
+        raise PermissionError
+    return result
+
+
+RECOVERS = Service(
+    start_register, perform_or_raise, model="register", nodes=1, faults="crash", time_scale=1, must_recover=True
+)
+HANGS = replace(RECOVERS, settings={"problem": "hang"})
+READ_ONLY = replace(RECOVERS, settings={"problem": "read-only"})
+NO_TIMEOUT = replace(RECOVERS, must_finish=True)
+TIMES_OUT = replace(NO_TIMEOUT, settings={"timeout": 1})
+REAL_SERVER = replace(RECOVERS, start=lambda _: socket.create_connection(("localhost", 6379)))

@@ -1,0 +1,111 @@
+"""Failed assertions, invariants, hangs and failed recoveries of a service."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from upheld import Plan, Refuted, Undecided, Upheld, generate_plan, run_plan
+from upheld.claims.registry import load
+from upheld.claims.services.exceptions import check_no_mistakes, find_violation
+from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.plan import Interpreter, Phases, PlannedOperation
+from upheld.harness.services.host import ServiceHost
+from upheld.harness.system import Budget, System, Variant
+
+pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
+
+FILE = Path(__file__).resolve().parent / "programs" / "violations.py"
+HOST = ServiceHost(reference=f"{FILE}:ASSERTING", warm_up=id)
+VARIANT = Variant(nodes=HOST.node, client=HOST.client, workloads={}, host=HOST, keeps_clients=True)
+SYSTEM = System(name="service", variants={"reference": VARIANT}, budget=Budget())
+
+
+def line_of(comment):
+    return f"violations.py:{1 + FILE.read_text().partition(f'# {comment}')[0].count(chr(10))}"
+
+
+def decide(name, profile, seed):
+    loaded = load(f"{FILE}:{name}")
+    prop = Property(claim="claim", checker=loaded.claims[0].by.checker)
+    group = RunGroup(system=loaded.system, properties=(prop,), variant="reference", workload="service", profile=profile)
+    return group.decide(prop, group.run(generate_plan(loaded.system, workload="service", profile=profile, seed=seed)))[
+        1
+    ]
+
+
+@pytest.mark.parametrize(
+    ("place", "is_violation", "types"),
+    [
+        ("thread", True, ["Broken"]),
+        ("task", True, ["AssertionError"]),
+        ("executor", True, ["AssertionError"]),
+        ("logged", True, ["AssertionError"]),
+        ("client", True, ["AssertionError"]),
+        ("declared", False, []),
+        ("handled", False, []),
+        ("other", False, ["KeyError"]),
+    ],
+)
+def test_an_assertion_counts_unless_the_program_expects_it(place, is_violation, types):
+    plan = Plan(
+        system="service",
+        nodes=1,
+        settings={"place": place},
+        python=Interpreter(0),
+        operations=(PlannedOperation(0, 10**8, "buy"),),
+        phases=Phases(*[10**9] * 4),
+    )
+    evidence = run_plan(plan, SYSTEM).evidence
+    assert [error.type for _, error in evidence.raised] == types
+    assert (find_violation(evidence) is not None) == is_violation
+    assert isinstance(check_no_mistakes(evidence), Refuted if is_violation else Upheld)
+
+
+def test_an_assertion_in_the_main_thread_is_an_error_and_its_run_is_saved(upheld):
+    result = upheld("run", f"{FILE}:FAILS_AT_START", "--engine", "inline")
+    assert result.status == 2
+    replayed = upheld("replay", result.err.split()[-1])
+    assert replayed.status == 2
+    assert "out of stock" in replayed.err
+
+
+def test_an_invariant_needs_no_model_and_its_violation_is_shrunk(upheld):
+    result = upheld("run", f"{FILE}:OVERSELLS", "--engine", "inline")
+    assert result.status == 1
+    assert "The invariant is violated on n1" in result.out
+    assert len(json.loads(Path("runs/latest/plan.json").read_text())["operations"]) <= 8
+    assert upheld("replay", "latest").status == 1
+
+
+def test_an_invariant_is_not_checked_while_its_lock_is_held():
+    assert isinstance(decide("SHOP", "calm", 0), Upheld)
+    verdict = decide("NEVER_CHECKED", "calm", 0)
+    assert isinstance(verdict, Undecided)
+    assert "never checked" in verdict.reason
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "text"),
+    [
+        ("HANGS", "unavailable", f"n1 waits at {line_of('the hanging line')}"),
+        ("READ_ONLY", "unavailable", "PermissionError"),
+        ("NO_TIMEOUT", "hang", f"waits at {line_of('the blocked line')}"),
+    ],
+)
+def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
+    verdicts = (decide(name, "crash", seed) for seed in range(5))
+    anomaly = next(each.anomaly for each in verdicts if isinstance(each, Refuted))
+    assert anomaly.kind == kind
+    assert text in "\n".join(anomaly.explanation)
+
+
+@pytest.mark.parametrize("name", ["RECOVERS", "TIMES_OUT"])
+def test_a_service_that_recovers_is_upheld(name):
+    assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
+
+
+def test_a_real_server_is_unreachable(upheld):
+    result = upheld("run", f"{FILE}:REAL_SERVER", "--engine", "inline")
+    assert result.status == 2
+    assert "Nothing listens at 127.0.0.1:6379. The network is simulated" in " ".join(result.err.split())
