@@ -66,7 +66,7 @@ def check_calls_finish(service: Service, evidence: Evidence) -> Refuted | None:
                 f"The faults ended at {format_time(deadline.since_ns)}, but a call of {each.action} from "
                 f"{format_time(each.invoked_ns or 0)} had not finished by {format_time(own.at_ns)}:"
             )
-            return own.refuted("hang", _explain_operation(headline, each, evidence), operations=[each])
+            return own.refuted("unfinished-call", _explain_operation(headline, each, evidence), operations=[each])
     return None
 
 

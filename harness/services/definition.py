@@ -37,8 +37,18 @@ class Service:
     of an operation. Half of the operations cluster around the starts and ends of faults and a few shared moments. In a
     third of the runs, they come in bursts, so that the handlers of a server overlap.
 
-    If `perform` raises an exception, the client continues with the same connection. If `connect` raises one, the
-    operation fails, and the client connects again for its next one.
+    The time scale is measured from how long the service takes to answer after a start or restart. The recovery deadline
+    is 10 of them after the faults end. If the final reads fail before it, the run is repeated with them at the deadline.
+
+    A run has two to four clients, each on its own machine. If `perform` raises an exception that is not `definite`, the
+    outcome is unknown, and the client continues with the same connection. If `connect` raises one, the operation fails,
+    and the client connects again for its next one. An async client that times out is cancelled and keeps its connection.
+    A sync client is killed, which closes its connections, and starts again. In half of the runs, async clients are also
+    cancelled in mid-request, which finds pools that reuse a connection with an unread reply.
+
+    The key of a call is None for a single object, such as a counter or a lock. `cas` and `acquire` return whether they
+    succeeded. `txn` gets the steps of a transaction, and returns them with the values that it read. Errors that suggest a
+    garbled reply, such as `ValueError`, are listed first below the verdict.
 
     Attributes:
         start: Starts a node, also after a crash. It may block, or return and leave threads or tasks running.
@@ -47,29 +57,32 @@ class Service:
         model: A model, or the name of a built-in one. Default: `kv`. A service with an `invariant` and its own `actions`
             or `workload` has no default, and its results are then not checked. Without a model and a workload, each call
             has the key "x" or "y" and an argument from 1 to 9, which `perform` may ignore.
-        invariant: Takes a node's `Machine`, and is violated if it returns False or raises an exception. It is called
+        invariant: Takes a node's `Machine`, and is violated if it raises or returns a false value other than None. It is called
             whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
             connection or datagram. It must be sync and must change nothing. If it would wait, as for a lock that a
             thread holds, that call is skipped.
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
-        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline.
-        consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable.
+        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline. A call has
+            failed to recover after five attempts on each node. Without a model, any one action must succeed.
+        consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable. An isolation
+            level needs the model `list-append` or `rw-register`.
         actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.
         initial: The initial value, if it is not the model's default. The model `bank` needs its balances.
         workload: Generates the operations and final reads, in place of the model's workload. It is an object such as
             `GetsAndPuts()`, whose `operations(stage, rng)` include reads at `stage.final_ns`.
         nodes: The number of nodes, which are named n1, n2, ...
         targets: The nodes that clients contact. Default: all.
-        faults: The kinds or profiles of faults to inject.
+        faults: The kinds or profiles of faults to inject. To add to the default, write `[*DEFAULT_FAULTS, "power-loss"]`.
         never_crash: The nodes that no fault crashes, such as an in-memory stand-in for a database.
-        crashed_max: How many of the other nodes may be down at once: "all", or a "minority".
+        crashed_max: How many of the other nodes may be down at once: "all", or a "minority" (less than half).
         definite: The exceptions of `perform` which mean that the operation had no effect. A failed assertion
             refutes the service, unless `AssertionError` or its subclass is listed here.
         cancel: Whether an async client is cancelled after a timeout and lives on. Otherwise it is killed.
         time_scale: The longest timeout that faults should outlast, in seconds. Default: measured.
         settings: JSON values for `Machine.settings`.
-        hash_seed: The PYTHONHASHSEED of all machines.
+        hash_seed: The PYTHONHASHSEED of all machines. A saved plan records it, and the versions of Python and of the imported
+            libraries. A replay warns if a version differs.
         runs: The default number of runs.
 
     Raises:

@@ -29,7 +29,7 @@ class Machine:
       and 924 s for data. Half of the runs split writes between machines, and a third join what arrives within 3 ms.
     - UDP has loss, reordering, truncation, connected sockets, broadcast and multicast. Loopback, `socketpair`,
       `eventfd`, `select`, `poll` and `epoll` (also edge-triggered and one-shot) work. `n1` is 10.0.0.1, and `c0` is
-      10.0.1.1.
+      10.0.1.1. Other names and addresses fail as on an isolated network.
     - `fsync`, `fdatasync`, `os.sync`, `O_SYNC`, `O_DSYNC`, `mmap.flush` and `sqlite3` sync files, and the whole machine
       waits for a sync. `flock` and SQLite's busy timeout wait in virtual time. Listings are sorted, and file times and
       inode numbers are simulated.
@@ -42,13 +42,33 @@ class Machine:
     - Standard input is empty, and output is recorded. The environment is inherited without proxy settings, and
       `os.cpu_count()` is 4.
     - An installed package is imported again in each process if its import draws a random number, starts a thread, or
-      reads the host name or an environment variable that you set.
+      reads the host name or an environment variable that you set. Machines share no module state, and nothing is
+      replaced in the process that runs the test.
+    - A crash runs no `finally` block, `atexit` function or buffer flush. After a power loss, a file has the contents of
+      its last completed sync, or is empty, and names are as of the machine's last completed sync of any file. `torn` keeps
+      all or none of the later changes to names. A real kernel writes unsynced changes within about 30 s, whereas this one
+      never does. With its defaults, SQLite does not sync the removal of its journal, so its last commit can be rolled back.
+    - If Python creates a file and a C extension syncs it, only SQLite, GDBM, Berkeley DB and LMDB are recognized. Do not
+      use `power-loss` with other such files.
+
+    These are not simulated:
+
+    - Preemption between any two instructions, or at the reads and writes of an open file.
+    - Nagle's algorithm, congestion control, TIME_WAIT and a positive linger time.
+    - Clocks, sleeps, random numbers and file access in C extensions, and the figures of `psutil` and `statvfs`.
+    - `id()`, the path of `folder`, and the order of sets of classes or of bare `object()` instances. On Python 3.11, the
+      hash of `None` varies too. A run that depends on these is reported as not deterministic.
+
+    Raw sockets, out-of-band and ancillary data, CPU timers, stop signals, `os.timerfd_create`, `os.statx` and
+    `_thread.start_joinable_thread` are refused. Creating a TLS context works. A library that only tries to import uvloop or
+    aiodns does not find them. Sockets and processes in C are caught by a seccomp filter, and where there is none, the verdict
+    says so. This guards against accidents, and is no sandbox for untrusted code.
 
     Attributes:
         name: Its host name: `n1`, `n2`, ... for a node, and `c0`, `c1`, ... for a client.
         nodes: The host names of all nodes.
         folder: Its working directory. That of a node survives a crash.
-        settings: The parameters of the run.
+        settings: The service's `settings`, and other parameters of the run.
         state: A place for anything that should last as long as the process.
     """
 

@@ -37,7 +37,7 @@ SYSTEM = System(name="own", variants={{"reference": VARIANT}}, budget=Budget(fau
 CLAIMS = (Claim(id="own.holds", statement="It holds.", by=Trials(checker, system="own", workload="pings", faults="crash")),)
 """
 IN_CALIBRATION = {  # the only seed has the default style, whose fault phase is longer than that of a calibration
-    "extra": '*[PlannedOperation(0, 2, "fail")] * (stage.heal_ns < 10**9)',
+    "extra": '*[PlannedOperation(0, 2, "fail")] * (stage.heal_ns < 2 * 10**9)',
     "check": "pass",
 }
 IN_EXTENSION = {

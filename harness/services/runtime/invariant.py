@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from ..machine import Machine
-from .errors import describe
+from .errors import describe, scrub
 from .link import LINK
 from .scheduler import SCHEDULER
 
@@ -49,11 +49,10 @@ class InvariantMonitor:
     def _find_violation(self) -> tuple[str, str, str] | None:
         """Return the type, message and location of the violation, or None if the invariant holds."""
         try:
-            result = self._invariant(self._machine)
+            if (result := self._invariant(self._machine)) is None or result:
+                return None
         except Exception as error:  # noqa: BLE001  # any exception is a violation
             return describe(error)
-        if result is not False:
-            return None
         code = getattr(self._invariant, "__code__", None)
         location = f"{Path(code.co_filename).name}:{code.co_firstlineno}" if code else "the invariant"
-        return "AssertionError", "the invariant returned False", location
+        return "AssertionError", scrub(f"the invariant returned {result!r:.60}"), location

@@ -90,7 +90,7 @@ def test_an_invariant_is_not_checked_while_its_lock_is_held():
     [
         ("HANGS", "unavailable", f"n1 waits at {line_of('the hanging line')}"),
         ("READ_ONLY", "unavailable", "PermissionError"),
-        ("NO_TIMEOUT", "hang", f"waits at {line_of('the blocked line')}"),
+        ("NO_TIMEOUT", "unfinished-call", f"waits at {line_of('the blocked line')}"),
     ],
 )
 def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
