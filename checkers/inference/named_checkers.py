@@ -68,6 +68,6 @@ def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> Kn
             f"pass --actions {unknown[0]}=ACTION, or {unknown[0]}=ignore if it changes nothing"
         )
         return KnownWorkload(name, problem=problem)
-    if guessed.problem and not guessed.name:  # the form of some operation is unclear
+    if guessed.problem and guessed.name != "register":  # only the doubt whether reads are of a register is settled
         return KnownWorkload(name, problem=guessed.problem)
     return KnownWorkload(name, checker=INVARIANTS[named.invariant](), is_transactional=guessed.is_transactional)

@@ -98,6 +98,8 @@ def loss_violations(
 ) -> Iterator[LogViolation]:
     """Yield the committed values that are lost, and the other acknowledged values that were never polled."""
     final_polls = _FinalPolls(history, txns)
+    polled_sends = (sent for each in txns for sent in each.sent if logs[sent.key].poll_of(sent) is not None)
+    latest = {sent.key: sent for sent in polled_sends} if history.header.has_real_time else {}
     for transaction in txns:
         if (proof := proof_of_commit(transaction, logs)) is None:
             continue
@@ -107,9 +109,13 @@ def loss_violations(
             is_polled = identity(sent.value) in log.polled
             is_below = sent.offset is not None and log.highest is not None and sent.offset < log.highest.offset
             higher = log.highest if is_below else polled_later.get(sent.key)
+            witnesses = [sent.by, proof]
+            if higher is None and sent.offset is None and sent.key in latest and proof.precedes(latest[sent.key].by):
+                higher = log.poll_of(latest[sent.key])  # it was sent after this commit, so its offset is higher
+                witnesses.append(latest[sent.key].by)
             if not is_polled and higher is not None:
                 headline = f"{_describe(sent)} and never polled, although the higher offset {higher.offset} was:"
-                yield LogViolation("lost-write", headline, (sent.by, proof, higher.by))
+                yield LogViolation("lost-write", headline, (*witnesses, higher.by))
             elif (loss := final_polls.find_loss(sent, proof)) is not None:
                 yield loss
             elif not is_polled and transaction.operation.outcome is Kind.OK:

@@ -239,11 +239,11 @@ def logs_of(txns: Sequence[LogTransaction]) -> dict[str, TopicLog]:
 
 
 def proof_of_commit(transaction: LogTransaction, logs: Mapping[str, TopicLog]) -> Operation | None:
-    """Return the transaction if it is acknowledged, or else a poll that observed one of its sends, or else None."""
+    """Return the transaction if it is acknowledged, or else the first poll that observed one of its sends, or else None."""
     if transaction.operation.outcome is Kind.OK:
         return transaction.operation
     polls = (logs[sent.key].poll_of(sent) for sent in transaction.sent)
-    return next((polled.by for polled in polls if polled is not None), None)
+    return min((polled.by for polled in polls if polled is not None), key=lambda each: each.began, default=None)
 
 
 def assigned_logs(operation: Operation) -> list[str]:

@@ -137,6 +137,7 @@ def test_a_correct_kafka_is_upheld(size: Callable[[int], int]) -> None:
     ("bug", "kind"),
     [("truncation", "lost-write"), ("torn", "lost-write"), ("open reads", "cyclic-read"), ("no rollback", "poll-skip")],
 )
+@pytest.mark.slow
 def test_a_broken_kafka_is_refuted_with_a_counterexample_that_stands_alone(bug: str, kind: str) -> None:
     history = next(each for seed in range(200) if Logs().shows(each := Kafka(seed, bug).run(), kind))
     verdict = assess(history).verdict

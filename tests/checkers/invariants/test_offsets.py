@@ -103,6 +103,8 @@ SENT = "0 a@0; 0 b@1; 0 c@2;"
         ("the offset of an aborted send is a gap", "0 a@0; 0 fail! b@1; 0 c@2; 1 <0a,2c", "upheld"),
         ("the offset of a pending send proves nothing", "0 info! a@0; 2 b@0; 1 <0b", "upheld"),
         ("half of a pending transaction is skipped", "0 info! a@0 b@1; 2 c@2; 1 <0a; 3 <2c", "lost-write"),
+        ("half of one is skipped by a later send", "0 info a@? b@?; 1 <0a; 2 c@2; 1 <2c", "lost-write"),
+        ("half of one may follow another send", "0 info a@? b@?; 2 c@1; 1 <0a,1c", "upheld"),
         ("a pending transaction has a taken offset", "0 info! a@0 b@1; 2 c@1; 1 <0a", "inconsistent-offsets"),
         ("another send explains a pending value", "0 info a@? b@?; 2 b@0; 1 <0b", "upheld"),
         ("polls show that sends went back", "0 a@?; 0 b@?; 1 <0b,1a", "nonmonotonic-send"),
@@ -267,6 +269,9 @@ def kinds_of(told: list[tuple[int, str, list[str]]]) -> set[str]:
         if value in polled or kind == "fail":
             continue
         above = any(mine == number and sent in first_polls for mine, _, sent, _ in sends[at + 1 :])
+        proofs = [each[0] for each in polls if each[3] in first_polls and senders[each[3]] == [number]]
+        committed_at = number if not kind else min(proofs, default=len(told))
+        above |= offset == "?" and any(senders[each][0] > committed_at for each in first_polls)
         if above or (offset != "?" and int(offset) < highest):
             found.add("lost-write")
         elif not kind:
