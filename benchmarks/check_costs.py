@@ -1,8 +1,10 @@
 """Measure the CPU time and peak memory of `upheld check` as a whole command, at two sizes ten times apart.
 
-    python benchmarks/check_costs.py [--operations 300000] [--repeat 3] [PART ...]
+    python benchmarks/check_costs.py [--operations 300000] [--repeat 3] [--against PYTHON] [PART ...]
 
-small         A history of 20 operations. Nearly all of its time is start-up.
+small         A history of 20 operations. Nearly all of its time is start-up. With --against, the ratio to the upheld
+              of another Python environment, which should have the same other packages and compiled bytecode.
+json          An isolation check with and without --json, at the smaller size and a third of the larger one.
 refuted       A refuted history against the upheld one that differs in a single result, early or late.
 causal        --consistency causal, with fixed processes and with a new process after each timeout, as in Jepsen.
 follow        --follow on a pipe, for objects whose state grows with the history.
@@ -17,6 +19,7 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import random
 import subprocess
 import sys
 import tempfile
@@ -67,11 +70,12 @@ class Cost(NamedTuple):
 
 
 class Bench(NamedTuple):
-    """The folder for the input files, the two numbers of operations, and the number of runs of each command."""
+    """The folder for the input files, the two numbers of operations, the runs of each command, and another Python."""
 
     folder: Path
     sizes: tuple[int, int]
     repeat: int
+    against: str | None
 
     def generate(self, operations: int, *options: str) -> Path:
         """Return a file with a generated history that has no header and no peeks, so that its model is inferred."""
@@ -142,9 +146,54 @@ def growth(name: str, bench: Bench, costs: Sequence[Cost]) -> str:
 
 
 def measure_small(bench: Bench) -> Iterator[str]:
-    """Yield the cost of a small upheld file and of a small refuted one."""
-    yield f"{'upheld':26}{bench.check(bench.generate(20), status=0)}"
-    yield f"{'refuted':26}{bench.check(bench.generate(20, '--anomaly', 'stale-read'), status=1)}"
+    """Yield the cost of small upheld and refuted files. Runs of two installations alternate, to share the noise."""
+    pythons = [sys.executable, *filter(None, [bench.against])]
+    for verdict, status, options in (("upheld", 0, ()), ("refuted", 1, ("--anomaly", "stale-read"))):
+        source = bench.generate(20, *options)
+        for suffix in ("jsonl", "edn", "csv"):
+            path = bench.folder / f"small.{suffix}"
+            subprocess.run([*UPHELD, "convert", source, path], check=True, capture_output=True)
+            commands = [(python, "-P", *UPHELD[1:], "check", str(path)) for python in pythons]
+            rounds = [[measure(each, path, status=status, repeat=1) for each in commands] for _ in range(bench.repeat)]
+            own, *others = map(min, zip(*rounds, strict=True))
+            comparison = "".join(f"  other{each}  {own.seconds / each.seconds:6.2f}x time" for each in others)
+            yield f"{verdict:13}{suffix:13}{own.seconds:7.3f} s{own.megabytes:6.0f} MB{comparison}"
+
+
+def snapshot_events(transactions: int) -> Iterator[dict[str, Any]]:
+    """Yield the events of a store with snapshot isolation, in which the first committer wins, on 100 registers."""
+    rng, store, running, started = random.Random(1), dict[int, int](), dict[int, Any](), 0
+    while started < transactions or running:
+        client = rng.randrange(CLIENTS)
+        if client in running:
+            request, result, snapshot, writes = running.pop(client)
+            commits = all(store.get(key) == snapshot.get(key) for key in writes)
+            store.update(writes if commits else {})
+            kind, value = ("ok", result) if commits else ("fail", request)
+            yield {"process": client, "type": kind, "f": "txn", "value": value}
+        elif started < transactions:
+            started, keys = started + 1, rng.sample(range(100), rng.randint(1, 4))
+            writes = {key: started for key in keys if rng.random() < 0.5}
+            request = [["w", key, started] if key in writes else ["r", key, None] for key in keys]
+            result = [[action, key, value or store.get(key)] for action, key, value in request]
+            running[client] = request, result, dict(store), writes
+            yield {"process": client, "type": "invoke", "f": "txn", "value": request}
+
+
+def measure_json(bench: Bench) -> Iterator[str]:
+    """Yield the cost of `--json` for a history that has snapshot isolation, and for one that also has a wrong read."""
+    path = bench.folder / "snapshots.jsonl"
+    for size in (bench.sizes[0], bench.sizes[1] // 3):
+        with path.open("w") as file:
+            file.writelines(json.dumps(event) + "\n" for event in snapshot_events(size))
+        for verdict, status in (("upheld", 0), ("refuted", 1)):
+            if status:
+                with path.open("a") as file:  # a fractured read
+                    for steps in ([["w", 100, 1], ["w", 101, 1]], [["r", 100, 1], ["r", 101, None]]):
+                        file.write(format_operation(CLIENTS, ("txn", None, steps, steps)))
+            options = ("--consistency", "snapshot-isolation")
+            plain, cost = (bench.check(path, *options, *more, status=status) for more in ((), ("--json",)))
+            yield f"{verdict:13}{size:13,}  plain{plain}  --json{cost}  {cost.ratio_to(plain)}"
 
 
 def measure_refuted(bench: Bench) -> Iterator[str]:
@@ -191,6 +240,7 @@ def measure_unrecognized(bench: Bench) -> Iterator[str]:
 
 PARTS = {
     "small": measure_small,
+    "json": measure_json,
     "refuted": measure_refuted,
     "causal": measure_causal,
     "follow": measure_follow,
@@ -203,12 +253,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--operations", type=int, default=300_000, help="the larger size")
     parser.add_argument("--repeat", type=int, default=3, help="the number of runs of each command")
+    parser.add_argument("--against", metavar="PYTHON", help="the Python of another installation, for `small`")
     parser.add_argument("parts", nargs="*", default=PARTS, metavar="PART", help=", ".join(PARTS))
     options = parser.parse_args()
     if unknown := [part for part in options.parts if part not in PARTS]:
         parser.error(f"there is no part {unknown[0]!r}; choose from {', '.join(PARTS)}")
     with tempfile.TemporaryDirectory() as folder:
-        bench = Bench(Path(folder), (options.operations // 10, options.operations), options.repeat)
+        bench = Bench(Path(folder), (options.operations // 10, options.operations), options.repeat, options.against)
         for part in options.parts:
             for line in PARTS[part](bench):
                 print(f"{part:14}{line}", flush=True)

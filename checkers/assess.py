@@ -268,12 +268,15 @@ class _Assessor:
                 notes = (*workload_verdict.notes, *self.inferred.notes)
                 self.assessment.own = replace(workload_verdict, notes=tuple(dict.fromkeys(notes)))
                 return
-        if self.is_about_isolation and question.frontier:
+        is_brief = self.is_about_isolation and question.frontier and question.is_frontier_brief
+        if self.is_about_isolation and question.frontier and not is_brief:
             self.models.decide(LEVELS)
         if LINEARIZABLE in question.ids:
             self._quick_pass()
         already_decided = {LINEARIZABLE} & self.models.conclusions().keys()
         self.models.decide(name for name in question.ids if name not in already_decided)
+        if is_brief:
+            self.models.survey_levels()
         if question.consistency is None and self.assessment.includes_frontier and not self.assessment.is_in_doubt:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other

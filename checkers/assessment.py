@@ -42,6 +42,7 @@ class Question:
         outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial
             state) or `anything` (also clients that were not recorded).
         frontier: Whether to also find the weakest violated and the strongest satisfied consistency models.
+        is_frontier_brief: Whether the isolation levels that only `frontier` needs get a small share of the steps.
         weakest: Whether to name one weak consistency model that a refuted history also violates. This is much cheaper
             than `frontier`.
         actions: The standard name of each recorded action, where it is not detected: `{"addFirst": "push-front"}`.
@@ -63,6 +64,7 @@ class Question:
     assumed_initial: bool = False
     outside: Outside = "nothing"
     frontier: bool = False
+    is_frontier_brief: bool = False
     weakest: bool = False
     actions: Mapping[str, str] = field(default_factory=dict, hash=False)
     accept: Collection[str] = ()

@@ -144,6 +144,12 @@ class ConsistencyCheck:
             self._run(checker, [name for name in ids if name not in conclusions and name not in self.found])
         self._search(self.applicable(), for_sake_of=self.applicable())
 
+    def survey_levels(self) -> None:
+        """Try the isolation levels that are still open, at about the cost of those that were decided."""
+        if self.isolation is not None:
+            self.isolation.survey()
+            self.found.update({**self.isolation.verdicts(LEVELS), **self.found})
+
     def is_unfinished(self, name: str) -> bool:
         """Return whether a model has no verdict yet, or an undecided one that a search may still replace."""
         awaits_search = name in SEARCHED and name not in self._searched

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
 
-from .options import parse_size
+from ..histories.sizes import parse_size
 from .output import Output, one_of
 from .parameters import Option
 from .shared_options import SharedOptions, Use

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 from ..histories.errors import MalformedHistory, UpheldError, UsageError
+from ..histories.sizes import parse_size
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .interpreting import Interpreting
@@ -20,7 +21,6 @@ from .options import (
     ExcerptOption,
     ModelOption,
     StoreOption,
-    parse_size,
 )
 from .output import Output
 from .parameters import FilesArgument, Option
@@ -95,6 +95,7 @@ def check(
         assumed_initial=reading.assumes_initial,
         outside="anything" if excerpt else reading.outside,
         frontier=details or (output.json and (consistency is not None or model is None)),
+        is_frontier_brief=consistency is not None and not details,
         weakest=output.json or not output.quiet,
         **interpreting.fields(),
     )

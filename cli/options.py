@@ -61,7 +61,6 @@ ExcerptOption = Annotated[
 ]
 
 STORE: Final = Path("runs")
-_SIZES: Final = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 
 
 def parse_time_range(text: str | None, option: str) -> tuple[int | None, int | None]:
@@ -78,14 +77,6 @@ def parse_time_range(text: str | None, option: str) -> tuple[int | None, int | N
 def parse_nanoseconds(text: str | None, option: str) -> int | None:
     """Parse a duration such as `5ms` or `1.5s` into nanoseconds, or raise `UsageError`."""
     return None if text is None else round(parse_duration(text, option, unit="ns", requires_unit=True))
-
-
-def parse_size(text: str, option: str) -> int:
-    """Parse a memory size such as `800M` or `4G` into bytes, or raise `UsageError`."""
-    match = re.fullmatch(r"([1-9]\d*)([MGT])", text)
-    if match is None:
-        raise UsageError(f"{option}: {text!r} is not a memory size; use a value such as 800M or 4G")
-    return int(match[1]) * _SIZES[match[2]]
 
 
 def json_value(text: str) -> Value:

@@ -33,6 +33,9 @@ if TYPE_CHECKING:
 
 CHECKER: Final = "isolation"
 
+SURVEY_DIVISOR: Final = 50
+"""The step limit of one requested level, divided by this, is the least that all other levels get together."""
+
 _NEEDS_TRANSACTIONS: Final = (
     'not applicable: isolation levels need transactions, such as [["r","x",null],["append","y",1]]; '
     "for single operations, pass --consistency linearizable, sequential or causal"
@@ -41,6 +44,7 @@ _NO_REAL_TIME: Final = (
     "the history has no real-time order; it needs invocations, and one clock or --clock-error. "
     "To check without real time, pass --consistency strong-session-serializable"
 )
+_NOT_REQUESTED: Final = "it was not requested, and a short search did not decide it; add --details to search longer"
 _NO_WRITE_CYCLES: Final = (
     "registers do not show write cycles (G0), so only a value that nobody wrote could refute this; use lists"
 )
@@ -113,8 +117,30 @@ class IsolationCheck:
                 each not in known or known[each].word == "refuted" for each in ids if each in stronger(name)
             )
             if name not in known and level not in self._attempts and (may_uphold or may_explain):
-                self._attempts[level] = self._attempt(level)
+                self._attempts[level] = self._attempt(level, self._step_limit)
                 known = self._conclusions()
+
+    def survey(self) -> None:
+        """After `run`, try the remaining levels within a budget that is proportional to the work so far.
+
+        Each level may use half of what is left of the budget, so that a hard one does not starve the others. From
+        now on, refutations are not explained.
+        """
+        if self._inapplicable is not None:
+            return
+        search, known, self.explains = self._search, self._conclusions(), False
+        allowance = default_step_limit(search.likely.table, uses_core=self._uses_core) // SURVEY_DIVISOR
+        steps_end = search.steps + search.steps // 2 + allowance
+        for name, level in LEVELS.items():
+            if name in known or level in self._attempts:
+                continue
+            attempt = Attempt(search.likely.table, LevelResult())
+            if (steps := min((steps_end - search.steps) // 2, self._step_limit)) > 0:
+                attempt = self._attempt(level, steps)
+            if attempt.result.witness is None and not attempt.result.core and not attempt.result.reason:
+                attempt = attempt._replace(result=attempt.result._replace(reason=_NOT_REQUESTED))
+            self._attempts[level] = attempt
+            known = self._conclusions()
 
     def verdicts(self, ids: Collection[str]) -> dict[str, Verdict]:
         """Return the verdicts on these levels so far, or those that imply them: the weakest refuted and strongest upheld.
@@ -174,11 +200,11 @@ class IsolationCheck:
             {name: "refuted" if each.core else "upheld" for name, each in results.items() if each.core or each.witness}
         )
 
-    def _attempt(self, level: Level) -> Attempt:
+    def _attempt(self, level: Level, steps_max: int) -> Attempt:
         table = self._search.likely.table
         if level.has_real_time and not self.history.header.has_real_time:
             return Attempt(table, LevelResult(reason=_NO_REAL_TIME))
-        attempt = self._search.solve(level, self._step_limit)
+        attempt = self._search.solve(level, steps_max)
         if attempt.result.core and (reason := self._outside_explanation(attempt, level)):
             return Attempt(table, LevelResult(reason=reason))
         return attempt

@@ -42,21 +42,25 @@ class Attempt(NamedTuple):
 
 
 class SourceSearch:
-    """Decides levels of an encoded history, over all sources that its reads may have."""
+    """Decides levels of an encoded history, over all sources that its reads may have.
+
+    Attributes:
+        steps: The steps of all levels so far, including those for preparing each search.
+    """
 
     def __init__(self, encoding: Encoding, *, uses_core: bool) -> None:
         self.encoding, self.uses_core = encoding, uses_core
         self.likely = Solver(encoding.table_with({}), uses_core)
-        self._attempts_left = self._steps_left = 0
+        self.steps = self._attempts_left = self._steps_left = 0
 
     def solve(self, level: Level, steps_max: int) -> Attempt:
-        first = Attempt(self.likely.table, self.likely.solve(level, steps_max))
+        first = Attempt(self.likely.table, self._solve(self.likely, level, steps_max))
         candidates = self.encoding.candidates if level.allows_dirty_reads else self._committed_candidates
         if first.result.witness or not candidates:
             return first
         reads = self._steps_of([*candidates])
         relaxed = Solver(self.likely.table.skipping(reads), self.uses_core)
-        if (result := relaxed.solve(level, steps_max)).core:
+        if (result := self._solve(relaxed, level, steps_max)).core:
             return Attempt(relaxed.table, result)
         if self.uses_core and result.witness and (proposed := self._by_order(relaxed, level, candidates, steps_max)):
             return proposed
@@ -68,6 +72,13 @@ class SourceSearch:
         if last.result.core:
             return first._replace(has_alternatives=True)
         return last if last.result.witness else Attempt(first.table, LevelResult(reason=self._describe(candidates)))
+
+    def _solve(
+        self, solver: Solver, level: Level, steps_max: int, repeated: Sequence[RepeatedValue] = ()
+    ) -> LevelResult:
+        result = solver.solve(level, steps_max, repeated)
+        self.steps += result.steps + len(solver.table.kind)
+        return result
 
     def _by_order(
         self, relaxed: Solver, level: Level, candidates: Mapping[int, Sequence[int]], steps_max: int
@@ -85,7 +96,8 @@ class SourceSearch:
             )
             if table.kind[reads[0]] == READ:
                 values.append((value, entries, writes))
-        if not values or (order := relaxed.solve(level, steps_max, [value for value, _, _ in values]).witness) is None:
+        repeated = [value for value, _, _ in values]
+        if not values or (order := self._solve(relaxed, level, steps_max, repeated).witness) is None:
             return None
         chosen: dict[int, int] = {}
         for value, entries, writes in values:
@@ -101,7 +113,7 @@ class SourceSearch:
             )
         table = self.encoding.table_with(chosen)
         is_valid = find_witness_error(order, table, level) is None
-        result = LevelResult(order) if is_valid else Solver(table, self.uses_core).solve(level, steps_max)
+        result = LevelResult(order) if is_valid else self._solve(Solver(table, self.uses_core), level, steps_max)
         return Attempt(table, result, chosen=chosen) if result.witness else None
 
     def _search(
@@ -110,10 +122,12 @@ class SourceSearch:
         """Decide the level for these sources. The core of a refutation has every reader whose chosen source matters."""
         table = self.encoding.table_with(chosen)
         self._attempts_left -= 1
-        self._steps_left -= STEPS_PER_ENTRY * (len(table.kind) + len(table.sources))
+        preparation = STEPS_PER_ENTRY * (len(table.kind) + len(table.sources))
+        self._steps_left -= preparation
         if self._attempts_left < 0 or self._steps_left < 0:
             return Attempt(table, LevelResult())
-        result = Solver(table, self.uses_core).solve(level, self._steps_left)
+        self.steps += preparation
+        result = self._solve(Solver(table, self.uses_core), level, self._steps_left)
         self._steps_left -= result.steps
         choices = [
             (reader, entry) for reader in result.core for entry in by_reader.get(reader, ()) if entry not in chosen

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -33,3 +34,23 @@ def test_dot_does_not_overwrite_a_history(upheld, skew):
     before = Path(skew).read_bytes()
     assert upheld("check", "--dot", skew, skew).status == 2
     assert Path(skew).read_bytes() == before
+
+
+def test_json_gives_levels_that_were_not_requested_only_a_short_search(upheld, monkeypatch) -> None:
+    def frontier(*options: str) -> dict:
+        result = upheld("check", "skew.txt", "--consistency", "snapshot-isolation", "--json", *options)
+        assert result.status == 0
+        return json.loads(result.out)["histories"][0]["frontier"]
+
+    Path("skew.txt").write_text(
+        '0 invoke txn [["r","x",null],["w","y",1]]\n1 invoke txn [["r","y",null],["w","x",2]]\n'
+        '0 ok txn [["r","x",null],["w","y",1]]\n1 ok txn [["r","y",null],["w","x",2]]\n'
+    )
+    complete = frontier("--details")
+    assert complete["refuted"]
+    assert frontier() == complete
+    monkeypatch.setattr("upheld.checkers.isolation.decision.SURVEY_DIVISOR", 10**12)
+    brief = frontier()
+    assert brief["upheld"] == complete["upheld"] == ["isolation.snapshot.strong"]
+    assert any("add --details" in reason for reason in brief["undecided"].values())
+    assert frontier("--details") == complete
