@@ -21,13 +21,14 @@ from ...histories.history import ABSENT, CODES, History
 from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
 from ...histories.loading.spool import Spool
 from ...specs.model import Model, get_with_initial, model_name
+from ...specs.objects.element_set import ElementSet
 from ..assess import assess
 from ..assessment import Assessment, Question
 from ..coverage import with_coverage
 from ..linearizability.observed import unread_notes
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from .shapes import shapes_of
-from .tail import StateTooLarge
+from .tail import SetTail, StateTooLarge, Tail
 from .tails import Tails
 
 WINDOW: Final = 8192
@@ -193,11 +194,12 @@ class Follower:
         is_affordable = not self._has_large_state and self._reread_lines <= REREADS_MAX * self._lines
         if is_final and is_affordable and self._lines >= self._window and _is_plain(history, assessment):
             model: Any = assessment.about.model
-            has_initial = get_with_initial(model) is not None and not isinstance(history.header.initial, Missing)
             self._coverage = self.last.coverage
             self._shapes.update(shapes_of(history, history.coverage, _acknowledged(model)))
             with suppress(UpheldError):  # the events need the interpretation that only `assess` applies
-                self._extend(Tails(model.starting(history.header.initial) if has_initial else model), history)
+                with_initial, initial = get_with_initial(model), history.header.initial
+                model = model if with_initial is None or isinstance(initial, Missing) else with_initial(initial)
+                self._extend(Tails(model, SetTail if SetTail.applies(model, history) else Tail), history)
 
 
 def _has_operation_rows(history: History) -> bool:
@@ -214,9 +216,11 @@ def _acknowledged(model: Model[Any]) -> Collection[str]:
     return getattr(model, "acknowledgements", ())
 
 
-def _with_more(coverage: Coverage, events: Iterable[Event], of_reader: Coverage) -> Coverage:
+def _with_more(coverage: Coverage, events: Collection[Event], of_reader: Coverage) -> Coverage:
     """Return the coverage with counts that include more events, and the reader's entries about them."""
     counts = Counter(("field", name) for event in events if event.extra for name, _ in extra_fields(event.extra))
+    answered = (each for each in events if each.kind is Kind.OK and isinstance(each.value, str | bool))
+    counts.update(("value", f"{each.action}.result") for each in answered)
     counts.update({(entry.kind, entry.name): entry.count for entry in of_reader})
     return coverage.with_entries(
         structs.replace(entry, count=entry.count + counts[entry.kind, entry.name]) for entry in coverage if entry.count
@@ -226,9 +230,9 @@ def _with_more(coverage: Coverage, events: Iterable[Event], of_reader: Coverage)
 def _is_plain(history: History, assessment: Assessment) -> bool:
     """Return whether the history is linearizable so far, and needed no normalization."""
     is_linearizable = isinstance(assessment.verdict, Upheld) or is_vacuous(assessment.verdict)
-    checked = assessment.about.history
-    is_as_recorded = checked.columns is history.columns or _without_unused_values(checked) == _without_unused_values(
-        history
+    checked, model = assessment.about.history, assessment.about.model
+    is_as_recorded = checked.columns is history.columns or (
+        _without_unused_values(checked, model) == _without_unused_values(history, model)
     )
     return (
         is_linearizable
@@ -241,10 +245,19 @@ def _is_plain(history: History, assessment: Assessment) -> bool:
     )
 
 
-def _without_unused_values(history: History) -> History:
-    """Return the history without the values of its fail and info events, which the tails ignore."""
+def _without_unused_values(history: History, model: Model[Any] | None) -> History:
+    """Return the history without the values that the tails ignore.
+
+    These are the values of fail and info events, and the words that acknowledge the updates of a set. A new word has a
+    new shape, so it is interpreted.
+    """
     columns = history.columns
     is_used = np.isin(columns.kind, (CODES[Kind.INVOKE], CODES[Kind.OK]))
+    if type(model) is ElementSet and not model.reports_changes:
+        is_ack = columns.has_action(model.acknowledgements) & (columns.kind == CODES[Kind.OK])
+        codes = np.unique(columns.value[is_ack & (columns.value != ABSENT)]).tolist()
+        words = [code for code in codes if isinstance(columns.values[code], str | bool)]
+        is_used &= ~(is_ack & np.isin(columns.value, words))
     return history.replace(columns=structs.replace(columns, value=np.where(is_used, columns.value, ABSENT)))
 
 

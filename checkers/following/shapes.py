@@ -7,7 +7,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator
 from ...histories.coverage import Coverage
 from ...histories.event import Event, Kind, Missing, may_be_client
 from ...histories.fields import extra_fields
-from ...histories.values import Map, Value
+from ...histories.values import Map, Value, same
 
 
 def shapes_of(events: Iterable[Event], coverage: Coverage, acknowledged: Collection[str]) -> Iterator[Hashable]:
@@ -31,7 +31,7 @@ def shapes_of(events: Iterable[Event], coverage: Coverage, acknowledged: Collect
         elif (
             event.action in acknowledged
             and isinstance(event.value, str | bool)
-            and event.value != arguments.get(event.process, event.value)  # not an echo of the argument
+            and not same(event.value, arguments.get(event.process, event.value))  # not an echo of the argument
         ):
             yield event.action, event.kind, event.value
 

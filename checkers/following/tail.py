@@ -13,8 +13,10 @@ from typing import Any, Final
 from ...histories.columnar.matching import READS
 from ...histories.event import MISSING, Event, Kind, Missing
 from ...histories.history import History, HistoryBuilder
-from ...histories.values import Value, identity
+from ...histories.values import Value, identity, to_json
+from ...specs.initial_state import with_initial_state
 from ...specs.model import ActsAs, Model, acts_as, get_touches, is_by_process, is_cell, is_shipped
+from ...specs.objects.element_set import ElementSet
 from ...specs.objects.queue import Queue
 from ..linearizability.observed import count_informative_results
 from ..linearizability.portfolio import STRATEGIES, Options, Run
@@ -103,11 +105,18 @@ class Tail:
         history, by_event = _history(self.operations, by_process=is_by_process(self._model))
         order = self._order(history, steps_max)
         if order is not None and len(self.operations) > keep:
-            since = min(each.began for each in self.operations[-keep:])
-            old = [*takewhile(lambda at: by_event[at].outcome is not None and by_event[at].ended < since, order)]
+            (old,) = self._committable([order], by_event, keep)
             by_invocation = {each.invocation: each for each in history.operations}
             self._commit({by_event[at]: signature_of(history, self._model, by_invocation[at]) for at in old})
         return order is not None
+
+    def _committable(
+        self, orders: Iterable[Sequence[int]], by_event: Mapping[int, TailOperation], keep: int
+    ) -> Iterator[list[int]]:
+        """Yield the prefix of each order that completed before the last `keep` operations were invoked."""
+        since = min(each.began for each in self.operations[-keep:])
+        for order in orders:
+            yield [*takewhile(lambda at: by_event[at].outcome is not None and by_event[at].ended < since, order)]
 
     def _order(self, history: History, steps_max: int | None) -> Sequence[int] | None:
         """Return the invocation indices in linearization order, or None if no linearization is found."""
@@ -162,6 +171,59 @@ class Tail:
         for position, element in enumerate(elements, -len(elements)):
             event = Event(process=0, kind=Kind.INVOKE, action=action, key=key, value=element)
             yield TailOperation(event, 2 * position, 2 * position + 1, Kind.OK)
+
+
+class SetTail(Tail):
+    """The tail of a set that starts empty and is never read as a whole, so that its elements are independent.
+
+    A check involves only the elements that the tail names, so its cost does not depend on the size of the set.
+    """
+
+    def __init__(self, model: Model[Any]) -> None:
+        super().__init__(model)
+        self._members: set[str] = set()
+
+    @staticmethod
+    def applies(model: Model[Any], history: History) -> bool:
+        return type(model) is ElementSet and not model.initial() and not history.columns.has_action({"read"}).any()
+
+    def check_and_commit(self, keep: int, steps_max: int | None) -> bool:
+        """Return whether a linearization is found. If so, commit all but about `keep` operations."""
+        self.operations = [each for each in self.operations if not _is_irrelevant(each)]
+        if not self.operations:
+            return True
+        history, by_event = _history([*self._adds_of_members(), *self.operations], by_process=False)
+        run = Run(history, with_initial_state(self._model, history), Options(), steps_max).execute(STRATEGIES)
+        orders = [
+            part.invocation[[*result.order]].tolist()
+            for part, result in zip(run.case.subhistories, run.results, strict=True)
+            if result.order is not None
+        ]
+        if len(orders) < len(run.case.subhistories):
+            return False
+        self.is_informative = self.is_informative or any(count_informative_results(run.case))
+        committed = [by_event[at] for old in self._committable(orders, by_event, keep) for at in old]
+        for each in committed:
+            if each.invocation.action == "add":
+                self._members.add(_element_of(each))
+            elif each.invocation.action == "remove":
+                self._members.discard(_element_of(each))
+        done = set(committed)
+        self.operations = [each for each in self.operations if each not in done]
+        return True
+
+    def _adds_of_members(self) -> Iterator[TailOperation]:
+        """Yield an add that precedes the tail, for each element that the tail names and the set holds."""
+        named = {_element_of(each): each.invocation for each in self.operations}
+        for element, call in named.items():
+            if element in self._members:
+                event = Event(process=0, kind=Kind.INVOKE, action="add", key=call.key, value=call.value)
+                yield TailOperation(event, -2, -1, Kind.OK, result=True)
+
+
+def _element_of(operation: TailOperation) -> str:
+    value = operation.invocation.value
+    return to_json(None if isinstance(value, Missing) else value)
 
 
 def _size(state: object) -> int:

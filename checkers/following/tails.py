@@ -26,9 +26,9 @@ class Tails:
         retained: The number of operations that the latest check left uncommitted. The next check may repeat them.
     """
 
-    def __init__(self, model: Model[Any]) -> None:
+    def __init__(self, model: Model[Any], tail_type: type[Tail] = Tail) -> None:
         self.model, self._events, self.operations = model, 0, 0
-        self.retained = 0
+        self.retained, self._tail_type = 0, tail_type
         self._outcomes = Counter[tuple[str, Kind]]()
         self._tails: dict[Hashable, Tail] = {}
         self._open: dict[Process, tuple[Tail, TailOperation]] = {}
@@ -51,7 +51,7 @@ class Tails:
             return
         argument = None if isinstance(event.value, Missing) else event.value
         name = identity(shard_of(self.model, Call(event.action, event.key, argument, event.process)))
-        tail = self._tails.get(name) or self._tails.setdefault(name, Tail(self.model))
+        tail = self._tails.get(name) or self._tails.setdefault(name, self._tail_type(self.model))
         tail.operations.append(TailOperation(event, self._events))
         self._open[event.process] = tail, tail.operations[-1]
         self.operations += 1

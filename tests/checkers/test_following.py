@@ -17,7 +17,7 @@ from upheld.checkers.following import tail
 from upheld.checkers.verdict import verdict_name
 from upheld.histories.coverage import CoverageEntry
 from upheld.histories.errors import MalformedHistory
-from upheld.histories.event import Kind
+from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.specs.generation import GenerationOptions, generate
 
@@ -136,3 +136,61 @@ def test_an_unchecked_field_that_arrives_late_prevents_upheld(accept, expected, 
         verdict = follower.verdict()
     assert verdict_name(verdict) == expected
     assert [entry.count for entry in verdict.coverage if entry.name == "if_match"] == [2]
+
+
+def set_history(seed: int, *, reports_changes: bool, wrong_at: int | None) -> History:
+    """Return overlapping calls on a growing set, each of which takes effect at its invocation or its completion."""
+    rng, members, running, events = Random(seed), set(), {}, []
+
+    def apply(action: str, element: int) -> bool:
+        was_member = element in members
+        {"add": members.add, "remove": members.discard, "contains": bool}[action](element)
+        return was_member if action == "contains" else not reports_changes or was_member != (action == "add")
+
+    for number in range(600):
+        if (process := rng.randrange(4)) not in running:
+            call = rng.choice(["add", "add", "remove", "contains"]), rng.randrange(2 + number // 8)
+            running[process] = call, apply(*call) if rng.random() < 0.5 else None
+            events.append(Event(process=process, kind=Kind.INVOKE, action=call[0], value=call[1]))
+            continue
+        call, result = running.pop(process)
+        result = apply(*call) if result is None else result
+        if wrong_at is not None and number >= wrong_at and (reports_changes or call[0] == "contains"):
+            result, wrong_at = not result, None
+        events.append(Event(process=process, kind=Kind.OK, action=call[0], value=result))
+    return History.of_events(events)
+
+
+@pytest.mark.parametrize("reports_changes", [False, True])
+@pytest.mark.slow
+def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, size) -> None:
+    verdicts = set()
+    for seed in range(max(size(4 * HISTORIES), 6)):
+        history = set_history(seed, reports_changes=reports_changes, wrong_at=450 + seed if seed % 2 else None)
+        with Follower("set", window=60) as follower:
+            any(map(follower.add, history))
+            verdicts.add(verdict := verdict_name(follower.verdict()))
+        assert verdict == verdict_name(check_linearizability(history, "set")), seed
+    assert verdicts == {"upheld", "refuted"}
+
+
+@pytest.mark.parametrize(
+    ("last", "expected"),
+    [
+        pytest.param(("contains", 3, True), "upheld", id="old element is present"),
+        pytest.param(("contains", 3, False), "refuted", id="old element is lost"),
+        pytest.param(("read", None, [*range(401)]), "refuted", id="first whole read has an extra element"),
+        pytest.param(("remove", 0, False), "refuted", id="first reported change is wrong"),
+    ],
+)
+def test_a_growing_set_is_followed_without_rereading(last, expected) -> None:
+    with Follower("set", window=100) as follower:
+        follower.add_lines(operation_lines("remove", 1, result=True) + operation_lines("contains", 1, result=False))
+        for number in range(400):
+            follower.add_lines(operation_lines("add", number, result=True))
+            follower.add_lines(operation_lines("contains", number // 2, result=True))
+        verdict = follower.verdict()
+        assert (verdict.method, follower.operations_in_memory < 50) == ("online checking", True)
+        assert [each.count for each in verdict.coverage if each.name == "add.result"] == [400]
+        follower.add_lines(operation_lines(*last))
+        assert verdict_name(follower.verdict()) == expected
