@@ -69,6 +69,9 @@ class ClusterOptions:
     ] = None
     data: Annotated[str | None, Option(metavar="PATH", help="Folder of an attached server, for file faults.")] = None
     log: Annotated[str | None, Option(metavar="PATH", help="Log file of an attached server.")] = None
+    memory: Annotated[
+        str | None, Option(metavar="SIZE", help="Memory limit of each server with its children. Default: 4G.")
+    ] = None
 
 
 @takes_shared_options(

@@ -87,6 +87,8 @@ class ServerCluster:
         for node in nodes:
             while problem := self._why_not_ready(node.server, max(1.0, deadline - time.monotonic()), asks=ready):
                 for other in nodes:
+                    if not other.is_running() and other.has_reached_limit:
+                        raise _start_failure(other, f"{other.memory_problem} (raise `memory` to allow more)")
                     if not other.is_running() and other.exits:
                         raise _start_failure(other, f"exited unexpectedly with status {other.exits[-1].status}")
                 if time.monotonic() > deadline:

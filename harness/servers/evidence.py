@@ -117,10 +117,12 @@ def _crossing(injected: InjectedFault, during: Sequence[Operation], flow: DataFl
 
 
 def node_entries(run: LiveRun) -> Iterator[CoverageEntry]:
-    """Yield an entry for the servers that exited by themselves, and one for those that did not come back."""
+    """Yield an entry for the servers that used too much memory, that exited, and that did not come back."""
     nodes = list(run.targets.nodes.values())
     for node in nodes:
         node.is_running()
+    if killed := [node for node in nodes if node.has_reached_limit]:
+        yield _node_entry("memory", killed, killed[0].memory_problem, "if that much is normal, raise `memory`")
     if exited := [node for node in nodes if any(not each.excused_by for each in node.exits)]:
         yield _node_entry("exits", exited, "exited unexpectedly", "see the end of the log below")
     closed = [run.targets.nodes[name] for name in run.closed_nodes]

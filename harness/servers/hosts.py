@@ -21,6 +21,8 @@ COMMAND_TIMEOUT_S: Final = 60.0
 class Processes(Protocol):
     """One execution of a server's command; see `ProcessTree`."""
 
+    has_reached_limit: bool
+
     @property
     def status(self) -> int | None: ...
 

@@ -77,6 +77,9 @@ class LiveNode:
 
     Attributes:
         server, host, command, user, grace_s: How to start it (see `ProcessSpec`).
+        memory_max: Its memory limit in bytes, or None.
+        has_reached_limit: Whether it was killed at that limit. It then stays down, because a restart could lose data
+            that none of the requested faults would have lost.
         clock: Its clock, if that can be set.
         lose_unsynced: Discards its unsynced writes, if the disk supports that.
         given_files: The files that were in its folder before it first started, as `./name`.
@@ -90,6 +93,8 @@ class LiveNode:
     user: str
     grace_s: float
     command: Sequence[str] = ()
+    memory_max: int | None = None
+    has_reached_limit: bool = False
     clock: FakeClock | None = None
     lose_unsynced: Callable[[], None] | None = None
     given_files: frozenset[str] = frozenset()
@@ -102,16 +107,22 @@ class LiveNode:
     def is_running(self) -> bool:
         """Return whether the server has processes, and record an unexpected exit."""
         if self.processes is not None and not self._stops and (status := self.processes.status) is not None:
-            self.exits.append(Exit(status, log_tail(self.server.log), self.may_exit_after))
             self.processes.end()
             self.wait()
+            if not self.has_reached_limit:
+                self.exits.append(Exit(status, log_tail(self.server.log), self.may_exit_after))
         return self.processes is not None
 
+    @property
+    def memory_problem(self) -> str:
+        """What happened if `has_reached_limit` is set."""
+        return f"reached the memory limit of {(self.memory_max or 0) >> 20:,} MiB"
+
     def start(self) -> None:
-        """Start the server, unless it is running, has no command, or a fault keeps it down."""
-        if self._stops or not self.command or self.is_running():
+        """Start the server, unless it is running, has no command, or has to stay down."""
+        if self._stops or not self.command or self.is_running() or self.has_reached_limit:
             return
-        spec = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user)
+        spec = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user, memory_max=self.memory_max)
         if self.clock:
             spec = replace(spec, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
         self.processes = self.host.launch(spec)
@@ -128,6 +139,7 @@ class LiveNode:
         """Wait until the server has stopped."""
         if self.processes is not None:
             self.processes.wait()
+            self.has_reached_limit |= self.processes.has_reached_limit
             self.processes = None
 
     def release(self) -> None:

@@ -97,6 +97,8 @@ def server_notes(run: LiveRun) -> Iterator[str]:
     if run.reader.unread_nodes:
         yield f"final reads did not succeed on {', '.join(run.reader.unread_nodes)}"
     for name, node in run.targets.nodes.items():
+        if node.has_reached_limit:
+            yield _with_log(f"{name} {node.memory_problem}, was killed and stayed down", log_tail(node.server.log))
         if node.exits:
             first, count = node.exits[0], len(node.exits)
             cause = f"after {first.excused_by}, which is allowed," if first.excused_by else "unexpectedly"

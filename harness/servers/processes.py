@@ -42,6 +42,7 @@ class ProcessSpec:
         environment: Variables to add to this process's environment.
         user: The user to run as, or "" for the current user.
         afterwards: A cleanup command, which runs even if upheld has died. `{pid}` is replaced with the main process ID.
+        memory_max: The bytes of memory above which all its processes are killed, or None for no limit.
     """
 
     command: Sequence[str]
@@ -50,10 +51,14 @@ class ProcessSpec:
     environment: Mapping[str, str] = field(default_factory=dict)
     user: str = ""
     afterwards: Sequence[str] = ()
+    memory_max: int | None = None
 
 
 class ProcessTree:
     """One execution of a command. Its output is appended to the log.
+
+    Attributes:
+        has_reached_limit: Whether it was killed at its memory limit. This is known after `wait`.
 
     Raises:
         UsageError: The command cannot be started.
@@ -73,12 +78,12 @@ class ProcessTree:
         assert self._supervisor.stdin is not None
         assert self._supervisor.stdout is not None
         self._input, self._root = self._supervisor.stdin, psutil.Process(self._supervisor.pid)
+        self._replies, self.has_reached_limit = self._supervisor.stdout, False
         problem = "interrupted"
         try:
-            with self._supervisor.stdout as replies:
-                self._input.write(json.dumps(request).encode() + b"\n")
-                self._input.flush()
-                problem = os.fsdecode(replies.readline()).strip()
+            self._input.write(json.dumps(request).encode() + b"\n")
+            self._input.flush()
+            problem = os.fsdecode(self._replies.readline()).strip()
         finally:
             if problem:
                 self.end()
@@ -141,6 +146,10 @@ class ProcessTree:
         except subprocess.TimeoutExpired:
             left = ", ".join(str(process.pid) for process in self.processes())
             raise UsageError(f"{self._name} did not exit even after SIGKILL; inspect the processes {left}") from None
+        if not self._replies.closed:
+            with self._replies:
+                os.set_blocking(self._replies.fileno(), False)  # a fork of upheld may keep the pipe open
+                self.has_reached_limit = self._replies.readline() == b"memory\n"
 
 
 def log_tail(log: Path) -> list[str]:

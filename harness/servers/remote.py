@@ -159,6 +159,8 @@ class RemoteHost(Host):
 
     def launch(self, spec: ProcessSpec) -> Processes:
         self.ask(" ".join(["start", *map(_quote, spec.command)]))
+        if spec.memory_max is not None:
+            self.ask(f"watch_memory {spec.memory_max >> 10} >/dev/null 2>&1 3>&- & watcher=$!")
         return _RemoteProcesses(self, DAEMON_DELAY_S if self.attachment else 0)
 
     def administer(self, script: str) -> str:
@@ -215,6 +217,7 @@ class _RemoteProcesses:
 
     def __init__(self, host: RemoteHost, delay_s: float) -> None:
         self._host, self._due = host, time.monotonic() + delay_s
+        self.has_reached_limit = False
 
     @property
     def status(self) -> int | None:
@@ -234,7 +237,7 @@ class _RemoteProcesses:
         self._host.ask("end KILL" if kill else "end TERM")
 
     def wait(self) -> None:
-        self._host.ask("await", "kill")
+        self.has_reached_limit |= "memory" in self._host.ask("await", "kill").splitlines()
 
 
 def _quote(word: str) -> str:

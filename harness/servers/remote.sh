@@ -11,7 +11,7 @@
 PATH="$PATH:/usr/sbin:/sbin"
 NL='
 '
-server= paused= stopping= is_down= restart= folder= follower=
+server= paused= stopping= is_down= restart= folder= follower= watcher=
 exec 3>&2
 
 # Prints the IDs of the server's live processes and their descendants.
@@ -48,6 +48,20 @@ start() {
     fi
 }
 
+# Kills the server once its processes have more than $1 KiB of anonymous resident memory. It runs in the background
+# until SIGTERM, and then succeeds only if it has killed the server.
+watch_memory() {
+    while sleep 0.5 && kill -0 $$; do
+        own=$(pids)
+        used=$(for pid in $own; do cat "/proc/$pid/status"; done | awk '/^RssAnon:/ { sum += $2 } END { printf "%d", sum }')
+        if [ "${used:-0}" -gt "$1" ]; then
+            trap 'exit 0' TERM
+            kill -KILL $own
+        fi
+    done
+    return 1
+}
+
 # Prints nothing while the server or its start command runs, and otherwise its exit status.
 status() {
     [ -z "$(pids)" ] || return 0
@@ -81,6 +95,7 @@ end() {
 }
 
 # Waits for the processes to exit, and kills them after the grace period. Fails if some outlast even that.
+# Prints "memory" if they were killed at their memory limit.
 await() {
     tries=0
     while left=$(pids) && [ -n "$left" ]; do
@@ -89,7 +104,8 @@ await() {
         sleep 0.1
         tries=$((tries + 1))
     done
-    stopping=
+    [ -z "$watcher" ] || { kill "$watcher" && wait "$watcher" && echo memory; } 2>/dev/null
+    stopping= watcher=
 }
 
 clean_up() {

@@ -11,9 +11,11 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from ...histories.errors import UsageError
 from ...histories.open_operation import describe_exception
+from ...histories.sizes import parse_size
 from ...impl.node import SECOND
 from ..platform_support import Feature, require_platform
 from .calls import UserCalls
@@ -28,6 +30,8 @@ from .plans import nanoseconds
 from .remote import SSH, Attachment, RemoteHost
 
 __all__ = ["cluster"]
+
+DEFAULT_MEMORY: Final = "4G"
 
 
 @contextmanager
@@ -53,6 +57,7 @@ def cluster(
     attach: str = "",
     data: str = "",
     log: str = "",
+    memory: str | None = None,
 ) -> Iterator[ServerCluster]:
     """Start a cluster of real servers for the duration of a `with` block.
 
@@ -86,6 +91,7 @@ def cluster(
             only used to start it again after a fault, and it is left running.
         data: The folder of an attached server on its host. File faults require this.
         log: The log file of an attached server on its host.
+        memory: The memory limit of each server that upheld starts, such as `500M`. Default: `4G`.
 
     Raises:
         UsageError: A server cannot be started, exits, or does not become ready, or this system is not Linux.
@@ -94,6 +100,11 @@ def cluster(
         It is a list of arguments, or a string that is split like a shell command. An argument that names a file in the
         current directory is made absolute. `{{port}}` is the literal text `{port}`; JSON and `${name}` need no escaping.
         Daemons that it starts belong to the node. A container does not, so reach that through `hosts` and `via`.
+
+    The memory limit:
+        It applies to the sum of the anonymous resident memory of a server's processes, which is measured a few times
+        per second. Reserved addresses, mapped files and shared memory do not count, and a page that forked processes
+        share counts for each. A server that exceeds the limit is killed, and stays down for the rest of the run.
 
     Your functions:
         The client, `ready`, `leader`, `setup` and fault functions may all be async, and share one event loop. If
@@ -125,6 +136,8 @@ def cluster(
     _reject_unused(not hosts, "without `hosts`", via=via is not None, attach=attach)
     _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy")
     _reject_unused(not attach, "without `attach`", data=data, log=log)
+    _reject_unused(bool(attach), "with `attach`", memory=memory)
+    memory_max = None if attach else parse_size(DEFAULT_MEMORY if memory is None else str(memory), "memory")
     startup, grace = nanoseconds("startup", startup) / SECOND, nanoseconds("grace", grace) / SECOND
     user = user if sys.platform == "linux" and os.geteuid() == 0 else ""
     root = _new_folder(folder, is_shared=bool(user))
@@ -147,7 +160,7 @@ def cluster(
                 fill=partial(links.fill, name),
                 run=place.run,
             )
-            node = members[name] = LiveNode(server, place, user, grace)
+            node = members[name] = LiveNode(server, place, user, grace, memory_max=memory_max)
             server.folder.mkdir()
             if clocks and not hosts and libfaketime():
                 node.clock = FakeClock(root / f"{name}.clock")

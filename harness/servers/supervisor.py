@@ -3,7 +3,8 @@
 It runs in its own session, so a signal that kills upheld does not reach it. It is a subreaper, so daemons cannot
 escape. It reads its request from standard input as one line of JSON. After that, `k` means SIGKILL, and any other byte
 or end of input means SIGTERM first. It replies with one line, which is empty or says why the command cannot be started.
-It exits with the command's status when no process is left.
+If the processes reach their memory limit, it writes one more line and kills them. It exits with the command's
+status when no process is left.
 """
 
 from __future__ import annotations
@@ -25,6 +26,8 @@ import psutil
 PR_SET_PDEATHSIG: Final = 1
 PR_SET_CHILD_SUBREAPER: Final = 36
 
+POLL_INTERVAL_S: Final = 0.25
+
 
 def main() -> int:
     """Start the command, and wait until it or upheld exits."""
@@ -41,9 +44,13 @@ def main() -> int:
     reaper = threading.Thread(target=_reap, args=(child, wake_writer))
     reaper.start()
     ready: list[int] = []
-    while not ready and os.getppid() == request["parent"]:  # a fork of upheld may keep the input open
-        ready = select.select([0, wake_reader], [], [], 0.5)[0]
-    if 0 not in ready or os.read(0, 1) != b"k":
+    is_over_limit = False
+    while not ready and not is_over_limit and os.getppid() == request["parent"]:  # a fork may keep the input open
+        ready = select.select([0, wake_reader], [], [], POLL_INTERVAL_S)[0]
+        is_over_limit = request["memory_max"] is not None and _memory_in_use() > request["memory_max"]
+    if is_over_limit:
+        _reply("memory")
+    elif 0 not in ready or os.read(0, 1) != b"k":
         _signal_all(signal.SIGTERM, signal.SIGCONT)
         reaper.join(request["grace_s"])
     while reaper.is_alive():
@@ -84,6 +91,16 @@ def _reap(child: subprocess.Popen[bytes], wake_writer: int) -> None:
             if pid == child.pid:
                 child.returncode = os.waitstatus_to_exitcode(status)
     os.write(wake_writer, b".")
+
+
+def _memory_in_use() -> int:
+    """Return the anonymous resident bytes of all descendants. Reserved addresses and mapped files do not count."""
+    total = 0
+    for process in psutil.Process().children(recursive=True):
+        with suppress(psutil.Error):
+            memory = process.memory_info()
+            total += memory.rss - memory.shared
+    return total
 
 
 def _signal_all(*numbers: int) -> None:

@@ -98,6 +98,7 @@ def check_run(
         **verdict.evidence,
         "faults": dict(fired),
         "left_out": dict(left_out),
+        "out_of_memory": [name for name, node in run.targets.nodes.items() if node.has_reached_limit],
         "injected": [{**asdict(each), "fault": format_fault(each.fault)} for each in run.faults],
     }
     # The client function says what a missing value is, so there is no other reading of a null result.

@@ -60,6 +60,7 @@ class ClusterConfig:
     attach: str | None = None
     data: str | None = None
     log: str | None = None
+    memory: str | None = None
 
     @property
     def sources(self) -> list[str]:
@@ -168,6 +169,7 @@ def run_on_new_cluster(
         attach=config.attach or "",
         data=config.data or "",
         log=config.log or "",
+        memory=config.memory,
     )
     servers, verdict = None, None
     # The time limit applies only to the inner block, so that it cannot interrupt the stopping of the servers.
