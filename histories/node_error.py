@@ -47,8 +47,8 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def is_failure(self) -> bool:
-        """Whether it shows that the code is wrong, whatever the faults were."""
-        return self.is_programming_error or bool(self.violates)
+        """Whether it shows that the code is wrong, whatever the faults were. A program cannot crash on purpose."""
+        return self.is_programming_error or bool(self.violates or self.details)
 
     @property
     def is_mistake(self) -> bool:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -11,12 +12,18 @@ from ...checkers.invariants.log_records import transactions
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind
+from ...histories.text import escape
 from ...histories.values import identity, to_json
 from ..fault_names import split_faults
 from ..faults.nodes import CRASHES
 from ..plan import Plan
 from ..simulator.run import Run
 from .plans import LOCAL_LINK, NEMESES, read_settings
+
+FAILED_ASSERTION: Final = re.compile(
+    rb"^(?:(?:Exception in thread .* java\.lang\.)?AssertionError\b|assertion (?:`.*` )?failed).*", re.MULTILINE
+)
+"""Matches the line that Python, Node.js, Java and Rust print for a failed assertion."""
 
 NOT_EXPLORED: Final = {
     "races": "races between the threads of a node were not explored; --time real can show them",
@@ -44,6 +51,18 @@ def with_gaps(verdict: Verdict, run: Run, *, has_threads: bool) -> Verdict:
     if not read_settings(run.plan).is_search:  # see `with_search_gaps`
         verdict = _with_untried(verdict, _untried(run))
     return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
+
+
+def with_logged_assertions(verdict: Verdict, logs: Mapping[str, bytes], accept: Collection[str]) -> Verdict:
+    """Return the verdict with an unchecked entry if a node logged a failed assertion that it survived, as in a thread."""
+    for node, log in sorted(logs.items()):
+        if found := FAILED_ASSERTION.search(log):
+            reason = f"{node} logged {escape(found[0].decode(errors='replace').strip()):.200}"
+            entry = CoverageEntry(
+                kind="run", name="assertions", treatment="unchecked", reason=reason, remedy="see the node's log"
+            )
+            return add_entries(verdict, [entry], accept=accept)
+    return verdict
 
 
 def with_search_gaps(

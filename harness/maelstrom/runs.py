@@ -26,7 +26,7 @@ from ..plan import Plan, Program
 from ..simulator.run import Run, Simulator
 from ..simulator.triggers import Observer
 from ..transactions import asking_for_levels, with_levels, with_transaction_counts
-from .coverage import with_gaps
+from .coverage import with_gaps, with_logged_assertions
 from .figures import measure_run
 from .plans import MaelstromSettings, read_settings
 from .stalls import find_stall
@@ -133,6 +133,7 @@ def run_program(
         )
     if not isinstance(verdict, Refuted) and not run.findings and (stall := find_stall(run)) is not None:
         verdict = stall
+    verdict = with_logged_assertions(verdict, host.logs, settings.accept)
     verdict = with_gaps(verdict, run, has_threads=host.has_threads)
     return ProgramRun(run, verdict, host.logs, host.starts, host.started_ns)
 

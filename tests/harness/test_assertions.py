@@ -1,5 +1,6 @@
 """An assertion that fails outside the runs of a campaign, or in the function of a real client, is never a pass."""
 
+import sys
 from itertools import count
 from pathlib import Path
 
@@ -36,8 +37,8 @@ VARIANT = Variant(nodes=Server, client=Client, workloads={{"pings": Usage(operat
 SYSTEM = System(name="own", variants={{"reference": VARIANT}}, budget=Budget(faults=frozenset(["crash"])), sizes=(3,))
 CLAIMS = (Claim(id="own.holds", statement="It holds.", by=Trials(checker, system="own", workload="pings", faults="crash")),)
 """
-IN_CALIBRATION = {  # the only seed has the default style, whose fault phase is longer than that of a calibration
-    "extra": '*[PlannedOperation(0, 2, "fail")] * (stage.heal_ns < 2 * 10**9)',
+IN_CALIBRATION = {  # the fault phase of seed 1 is shorter than that of the first calibration run
+    "extra": '*[PlannedOperation(0, 2, "fail")] * (stage.heal_ns > 2 * 10**9)',
     "check": "pass",
 }
 IN_EXTENSION = {
@@ -53,7 +54,7 @@ IN_EXTENSION = {
 @pytest.mark.parametrize("parts", [IN_CALIBRATION, IN_EXTENSION], ids=["calibration", "extension"])
 def test_an_assertion_in_an_auxiliary_run_ends_the_command(upheld, parts):
     Path("own.py").write_text(SOURCE.format(**parts))
-    result = upheld("run", "own.py", "--runs", "1", "--engine", "inline")
+    result = upheld("run", "own.py", "--runs", "1", "--seed", "1", "--engine", "inline")
     assert (result.status, "AssertionError: rare" in result.err) == (2, True)
     assert "AssertionError: rare" in upheld("replay", "latest").err
 
@@ -70,3 +71,29 @@ def test_an_assertion_in_a_client_function_is_no_pass_unless_declared(definite, 
     verdict = exercise(invoke, "kv", actions=["get", "put"], clients=1, definite=definite, accept=["contention"])
     assert isinstance(verdict, expected)
     assert "1 of the calls raised AssertionError" in verdict.notes
+
+
+NODE = """
+import json, sys, threading
+
+def check(count):
+    assert count != 3, "rare"
+
+for count, line in enumerate(sys.stdin):
+    request = json.loads(line)
+    (thread := threading.Thread(target=check, args=[count])).start()
+    thread.join()
+    body = {**request["body"], "type": request["body"]["type"] + "_ok", "in_reply_to": request["body"]["msg_id"]}
+    body = {name: body[name] for name in ("type", "in_reply_to", "echo") if name in body}
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs a program in virtual time")
+def test_an_assertion_that_a_program_survives_is_no_pass(upheld):
+    Path("node.py").write_text(NODE)
+    result = upheld(
+        "maelstrom", "-w", "echo", "--bin", f"{sys.executable} node.py", "--node-count", "1", "--time-limit", "2"
+    )
+    assert (result.status, "AssertionError: rare" in result.out) == (3, True)
