@@ -211,7 +211,7 @@ class Session:
         elif isinstance(attempt.result, Coroutine | Generator):
             attempt.result.close()
             raise UsageError(f"--invariant: {name} must be a plain function, or async for an object that uses asyncio")
-        elif attempt.result is not None and not attempt.result:
+        elif _is_false(attempt.result):
             self.broken_invariant = f"{name} returns {attempt.result!r}"
         return not self.broken_invariant
 
@@ -310,6 +310,13 @@ class Session:
                 record.value = _to_value(result, record.outcome)
             except Exception as problem:
                 raise UsageError(f"cannot read the result of {action}: {format_error(problem)}") from problem
+
+
+def _is_false(result: object) -> bool:
+    try:
+        return result is not None and not result
+    except Exception as error:
+        raise UsageError(f"--invariant: the result is neither true nor false: {format_error(error)}") from error
 
 
 def creation_argument(operations: Sequence[ThreadOperation]) -> Any:

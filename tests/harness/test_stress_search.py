@@ -170,3 +170,19 @@ def test_with_a_model_an_exception_is_allowed_where_a_sequential_run_raises_it()
 def test_waiting_for_a_held_lock_is_no_hang(factory):
     verdict = stress(factory, "mutex", runs=40).verdict
     assert isinstance(verdict, Upheld), verdict
+
+
+def test_more_runs_begin_with_the_same_ones():
+    def first_runs(runs):
+        sampler = Sampler(
+            draw=lambda rng, _, operations: (rng.below(1_000), operations),
+            threads=3,
+            operations=4,
+            runs=runs,
+            seed=0,
+            cancel=True,
+            preemptions=None,
+        )
+        return [(each.program, each.strategy) for each in islice(sampler, 100)]
+
+    assert first_runs(20) == first_runs(100) == first_runs(10_000)

@@ -18,11 +18,14 @@ from .strategies import Profile, draw_script
 
 SCHEDULES_PER_PROGRAM: Final = 3
 PREEMPTIONS: Final = 2
-WIDTH_MIN: Final = 50
-"""One more preemption is explored if it adds at most this many schedules, or an eighth of the runs."""
+WIDTH_MIN: Final = 125
+"""One more preemption is explored if it adds at most this many schedules, or half of the exhaustive runs so far."""
 
 SMALL_RUNS: Final = 60
-"""The number of first runs whose programs have at most two operations per thread, so that easy failures are cheap."""
+"""The number of first runs whose programs have at most two operations per thread, so that easy failures are cheap.
+
+Only every fourth of these programs has cancellations.
+"""
 
 REPEATED_PROGRAMS_MAX: Final = 200
 """The number of draws without a new program after which all small programs count as explored."""
@@ -38,7 +41,7 @@ class Trial(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class Sampler:
-    """Generates the runs of a test.
+    """Generates the runs of a test. Without `preemptions`, a test with more runs begins with the same ones.
 
     Attributes:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
@@ -66,38 +69,41 @@ class Sampler:
         if self.preemptions is not None:
             yield from self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
             return
-        exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, max(WIDTH_MIN, self.runs // 8))
+        exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, WIDTH_MIN)
         for number in count():
             if not self.delegate(number):
                 yield from self.random_program(number)
             yield from islice(exhaustive, 1)
 
     def random(self, purpose: str) -> Iterator[Trial]:
-        """Yield random runs. The first ones cancel nothing, so that a failure that needs no cancellation comes first."""
+        """Yield random runs. The first ones rarely cancel, so that a failure that needs no cancellation comes first."""
         return chain.from_iterable(self.random_program(number, purpose) for number in count())
 
     def random_program(self, number: int, purpose: str = "stress") -> Iterator[Trial]:
         """Yield the runs of one random program. Each must have been run before the next is requested."""
         first_run = number * SCHEDULES_PER_PROGRAM
         rng, profile = SeededRng(stream(self.seed, purpose, str(first_run))), Profile()
-        is_early = first_run < min(SMALL_RUNS, self.runs // 4)
+        is_early = first_run < SMALL_RUNS
         operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
         program = self.draw(rng, self.threads, operations)
         stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
         for _ in range(SCHEDULES_PER_PROGRAM):
-            name, script = draw_script(rng, profile, cancels=self.cancel and not is_early and rng.happens(2, 3))
+            cancels = self.cancel and (number % 4 == 3 if is_early else rng.happens(2, 3))
+            name, script = draw_script(rng, profile, cancels=cancels)
             if self.max_stall_s:
                 script = draw_stalls(script, stall_rng, self.hints, self.max_stall_s)
             yield Trial(program, script, name)
 
-    def _exhaustive(self, threads: int, operations: int, bound: int, width_max: int) -> Iterator[Trial]:
+    def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0
+        made = 0
         while repeats < REPEATED_PROGRAMS_MAX:
             program = self.draw(rng, threads, operations)
             repeats = repeats + 1 if program in seen else 0
             if repeats:
                 continue
             seen.add(program)
+            width_max = max(width_min, made // 2)
             exploration = Exploration(bound, lambda _, move: self.cancel or move.event != "cancel", width_max)
             counted = -1
             for script in chain(exploration, [None]):
@@ -105,6 +111,7 @@ class Sampler:
                     self.explored.subtract([counted] if counted >= 0 else [])
                     self.explored[counted := exploration.completed] += 1
                 if script is not None:
+                    made += 1
                     yield Trial(program, script, "exhaustive")
                     if self.max_stall_s and exploration.can_stall and exploration.completed == 0:
                         stalled = repeat_stalls(script_of(exploration.switches), [self.max_stall_s])
