@@ -98,7 +98,8 @@ def stress(
         methods: Without a model, the methods to call. Default: the public ones.
         exclude: Without a model, the methods to leave out.
         arguments: Without a model, a Hypothesis strategy or a list of values for `parameter` or `method.parameter`.
-        ignore_results: Without a model, the methods whose return values are not compared, or `all`.
+        ignore_results: Without a model, the methods whose return values are not compared, or `all`, after which
+            only exceptions, hangs and the invariant count.
         invariant: A function of the object, or its location. It fails if it raises or returns a false value other than
             None. It is called on the new object, after each call before the threads start, after the threads, and at
             the end, but not while a call is blocked. It must not change the object, and may be async with tasks.
@@ -168,6 +169,24 @@ def stress(
         `remove_listener` share at most three listeners, so that one call can remove what another added. A saved plan
         refers to classes and functions by module and name.
 
+        Every call gets new copies of its arguments, except for functions and classes, so an instance that is compared
+        by identity does not work as a key. A failure with an argument that cannot be pickled, such as a lambda, a local
+        class or a lock, cannot be saved; run the test again with the same seed to reproduce it.
+
+    Schedules:
+        Three runs in four draw a strategy. `uniform` switches anywhere with one probability, `locks` just before and
+        after a lock is acquired or released, and `attributes` at items and at attributes that some call assigns. `pct`
+        uses random priorities that change at up to three steps, and `pause` keeps a thread at one place for as long as
+        others can run. The fourth run continues an `exhaustive` search of a program with two concurrent calls, up to
+        two preemptions, or fewer if the calls are long. With tasks, each start on a busy loop, delay, cancellation or
+        early timer counts as a preemption.
+
+        The seed also decides who runs when a thread starts, waits or ends. A thread yields by itself only if it spins,
+        that is, if it takes three times as many steps as the longest call takes alone. Inside the standard library,
+        threads are switched only in the classes of the object and of its direct attributes, other than locks and
+        queues, and in the containers that its code calls, such as weak dictionaries, `ChainMap`, `Counter` and the
+        mixins of `collections.abc`.
+
     Clocks:
         The monotonic clock starts at two years. Without a model, the date starts in 2033, and some runs let up to 12
         days pass before the threads start, so that they meet expired entries. If the object reads a clock and no run
@@ -180,7 +199,16 @@ def stress(
         it needs a call to measure the stall, as one does that polls until a deadline. Durations are of all scales, or
         fractions of the constants in your methods and of attributes with names such as `ttl`.
 
+        An entry that a module made at import may have expired before the test begins, so make short-lived ones in the
+        factory. A clock that native code has saved stays real, such as `default_factory=datetime.now` in msgspec or
+        pydantic; write `default_factory=lambda: datetime.now()` there. So do `os.times()`, `uuid1()` and SQLite's
+        `'now'`.
+
     Worker processes:
+        A test that takes more than about six seconds hands its random runs to workers. The main process makes the
+        exhaustive runs and repeats each run that shows something new, so the result does not depend on `jobs`, and the
+        speedup is at most 4.
+
         Workers do not see the patches of a test. The command uses one job with `--model` or `--allow`, because
         processes could share a file or a server. The test stays in one process, and says so, if another process cannot
         load the factory or gets different statistics for the first program, if the object waits in real time, if it
