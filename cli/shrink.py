@@ -30,8 +30,11 @@ def shrink(
 ) -> Status:
     """Continue to shrink a saved failure.
 
-    The result is saved as a new run, also after Ctrl-C or at the time limit. The output and the exit status are those
-    of `upheld replay` for that run.
+    It takes runs of `run`, `verify` and `conform`, and of `maelstrom` in virtual time. For simulated nodes, it ends with
+    up to 400 runs with other seeds, fewer nodes and less idle time, and keeps the one with the fewest events.
+
+    The result is saved as `shrunk-DIGEST`, also after Ctrl-C or at the time limit. The output and the exit status are
+    those of `upheld replay` for that run.
 
     A plan can name code to import or run, which is listed on standard error. Shrink only plans that you trust.
     """
