@@ -8,6 +8,22 @@ order, which it rarely produces. The other styles draw small, short runs, in thr
 3. The style adds its faults, using the time scale and the kinds of event from `calibration`.
 
 The result is an ordinary plan. It depends only on the system, the options and the seed.
+
+A short run has about three nodes, often one key, impatient clients, and a fault phase of 10 to 20 timeouts. Some add
+membership changes, late or duplicate messages, or one other kind of fault. A rare value of a setting in `ranges` is as
+likely as its usual value. If the budget has `permanent_crashes`, the largest tolerated minority usually stays down.
+`Variant.short_recovery_ns` shortens the recovery phase.
+
+Without crashes, `late-messages` takes the place of `between-syncs`. With ordered links, `late-messages` and
+`replayed-messages` have the faults of `dense`. `slow-input` and `replayed-messages` add clients that repeat the final
+reads. In a user's workload, they use only the actions that it sends to the same node during the fault phase.
+
+Calibration runs the system without mutants before the first seed. Suites and services have their own time scale, and a
+saved plan replays without calibration. If calibration ends its process or exceeds `--run-timeout`, the seeds that need
+it count as killed.
+
+Only the default style is used with `--guide`, and in runs that serve only *sometimes* claims. Real servers and `upheld
+maelstrom --nemesis` have their own plans.
 """
 
 from __future__ import annotations
