@@ -73,7 +73,7 @@ class ServiceChecker:
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""
-        writes = self.workload and (self.workload.write_actions or self.workload.actions)
+        writes = None if self.workload is None else self.workload.write_actions or self.workload.actions
         early = _split_at(evidence.history, "heal")[0]
         has_failed = any(each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
         count = sum(each.outcome is Kind.OK and (writes is None or each.action in writes) for each in early)

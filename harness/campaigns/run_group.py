@@ -266,7 +266,8 @@ class RunGroup:
         if self.mutants:
             return None
         workload = self.system.variant(self.variant).workloads.get(self.workload)
-        for plan in getattr(workload, "failing_probes", ()):  # of a service
+        probes: Sequence[Plan] = getattr(workload, "failing_probes", ())  # of a service
+        for plan in probes:
             if plan.nodes == drawn.nodes and {each.fault for each in plan.faults} <= {*self.kinds}:
                 return replace(plan, workload=drawn.workload, profile=drawn.profile, python=drawn.python)
         key = calibration_key(

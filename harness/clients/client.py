@@ -130,8 +130,8 @@ def exercise(
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
     notes = [f"not checked: {entry}" for entry in set_aside if entry.treatment == "accepted"]
-    notes += [f"{count:,} of the calls raised {name}" for name, count in sorted(raised.items())]
-    return with_keyword_hints(replace(verdict, notes=(*verdict.notes, *notes)), model, initial)
+    counts = [f"{count:,} of the calls raised {name}" for name, count in sorted(raised.items())]
+    return with_keyword_hints(replace(verdict, notes=(*counts, *verdict.notes, *notes)), model, initial)
 
 
 def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:

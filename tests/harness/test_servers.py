@@ -186,6 +186,21 @@ def test_an_action_that_only_raises_programming_errors_is_not_upheld():
 
 
 @pytest.mark.slow
+def test_an_assertion_in_the_client_function_is_not_upheld():
+    failures = [AssertionError("rare")]
+
+    def fail_once(call, server):
+        if call.action == "get" and failures:
+            raise failures.pop()
+        return ask(call, server)
+
+    with cluster(KV, nodes=1) as servers:
+        verdict = servers.exercise(fail_once, "kv", **BRIEFLY)
+    assert isinstance(verdict, Undecided)
+    assert "assertions" in [entry.name for entry in verdict.coverage.unchecked]
+
+
+@pytest.mark.slow
 def test_unread_writes_can_be_accepted():
     def until_the_end(call, server):
         if '"final"' in (servers.folder / "history.jsonl").read_text():

@@ -70,6 +70,11 @@ def test_an_assertion_in_the_main_thread_is_an_error_and_its_run_is_saved(upheld
     assert "out of stock" in replayed.err
 
 
+def test_an_assertion_while_the_timing_is_measured_refutes(upheld):
+    result = upheld("run", f"{FILE}:FAILS_IN_PROBE", "--engine", "inline")
+    assert (result.status, "An assertion failed on c0" in result.out) == (1, True)
+
+
 def test_an_invariant_needs_no_model_and_its_violation_is_shrunk(upheld):
     result = upheld("run", f"{FILE}:OVERSELLS", "--engine", "inline")
     assert result.status == 1

@@ -7,6 +7,7 @@ import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -102,6 +103,22 @@ def perform_and_fail(machine, call):
 
 
 ASSERTING = replace(OVERSELLS, start=start_and_fail, perform=perform_and_fail, invariant=bool, definite=Broken)
+
+
+def fail_if_alone(machine, call):
+    """Fail in the run that measures the timing, which is the only one with a single client."""
+    if not is_known("c1"):
+        threading.Thread(target=fail).start()
+        time.sleep(0.001)
+    return perform(machine, call)
+
+
+def is_known(host):
+    with suppress(OSError):
+        return socket.gethostbyname(host)
+
+
+FAILS_IN_PROBE = replace(SHOP, perform=fail_if_alone, runs=2)
 FAILS_AT_START = replace(ASSERTING, settings={"place": "main"})
 
 
