@@ -47,6 +47,10 @@ UNDECIDED_MAX: Final = 3
 DETERMINISM_PROGRAMS: Final = 10
 """The number of programs that are first run alone, twice each."""
 
+SERVER_CLOCK_NOTE: Final = (
+    "the clock of a real server was not controlled, so its keys, locks and leases did not expire in virtual time"
+)
+
 
 def stress(
     factory: Any,
@@ -304,6 +308,8 @@ def stress(
         delegate = Delegation(lookahead, coverage, runs, partial(prepare, plan, source), new_sampler)
         sampler = replace(new_sampler(coverage), delegate=delegate)
         result = search(prepared, sampler, coverage, store, control, keep_going=keep_going)
+        if {"network", "all"}.intersection(as_names(allow)):
+            result = _with_note(result, SERVER_CLOCK_NOTE)
         if owns_control and control.store_error:  # raising it would hide the failure
             result, control.store_error = _with_note(result, control.store_error), ""
         return replace(result, calls=prepared.programs.calls)

@@ -45,6 +45,7 @@ class Runner:
         version: The version of the scheduling rules.
         check_side_effects: Raises if a run has attempted a side effect that is not allowed.
         invariant: The user's function that checks an object while no call is in progress, or None.
+        uses_network: See `Scheduler`.
         durations: The numbers in the object that may be durations, in seconds.
     """
 
@@ -57,6 +58,7 @@ class Runner:
     invariant: Invariant | None = None
     baseline: Baseline = field(default_factory=Baseline)
     classes: EqualityClasses = field(default_factory=EqualityClasses)
+    uses_network: bool = False
     durations: Sequence[float] = ()
 
     def __post_init__(self) -> None:
@@ -70,6 +72,7 @@ class Runner:
         progress = Progress(self.baseline, spin_steps or self.baseline.spin_steps)
         clock = Clock(*self._first_readings[self.clock_start], is_frozen=self.is_clock_frozen)
         scheduler = Scheduler(self.points, clock, progress, RunLog(), version=self.version)
+        scheduler.uses_network = self.uses_network
         with collector_paused():
             try:
                 yield (session := Session(caller, scheduler, Snapshots(self.classes)))
@@ -285,6 +288,7 @@ class Session:
             record.completed, record.end_us, record.is_entered = log.tick(), clock.now_us, log.points > points_before
             log.trace(actor, "completes", operation=record.index)
             self.scheduler.progress.complete(is_alone=self._is_alone)
+            self.scheduler.reply_wait_s = 0
             clock.end_operation(actor)
             return self._problem is None and not self.is_fatal(record)
 

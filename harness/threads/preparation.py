@@ -86,6 +86,7 @@ def take_control(
             clock_start=template.clock_start,
             version=template.scheduler,
             check_side_effects=guard.check,
+            uses_network=bool(template.model or {"network", "all"}.intersection(template.allow)),
             invariant=function,
         )
 

@@ -48,8 +48,8 @@ class Waiter(Protocol):
         """Record an exception that no operation received. `source` is `thread`, `task` or `callback`."""
         ...
 
-    def poll_external(self) -> None:
-        """Note that the thread has waited for a file descriptor in real time."""
+    def poll_external(self, duration_s: float, *, has_timeout: bool) -> None:
+        """Note that the thread waits for a file descriptor in real time, and whether a timer could end that wait."""
         ...
 
     def await_exit(self, identity: int | None, timeout_s: float | None) -> bool:

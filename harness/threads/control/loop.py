@@ -13,6 +13,9 @@ from .locks import WAITERS, VisibleLock, Waiter
 POLL_S: Final = 0.01
 """The real time for which the loop waits for file descriptors before it lets other threads run."""
 
+SLEEP_CALLBACK: Final = "_set_result_unless_cancelled"
+"""The name of the timer callback that ends `asyncio.sleep`."""
+
 
 class _Selector(selectors.SelectSelector):
     """Waits for a lock that `call_soon_threadsafe` releases.
@@ -21,8 +24,9 @@ class _Selector(selectors.SelectSelector):
         before_select: Called with the timeout of each iteration. Returns whether the loop should wait.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, has_timeout: Callable[[], bool]) -> None:
         super().__init__()
+        self._has_timeout = has_timeout
         self.wakeup = VisibleLock()
         self.wakeup.reset(is_taken=True)
         self.before_select: Callable[[float | None], bool] = lambda _: True
@@ -33,7 +37,7 @@ class _Selector(selectors.SelectSelector):
         if self.get_map() or waiter is None:
             timeout = POLL_S if timeout is None else min(timeout, POLL_S)
             if waiter is not None and timeout:
-                waiter.poll_external()
+                waiter.poll_external(timeout, has_timeout=self._has_timeout())
             if events := super().select(timeout):
                 return events
         if waiter is not None and timeout != 0 and self.wakeup.locked():
@@ -46,7 +50,7 @@ class ControlledLoop(asyncio.SelectorEventLoop):
     """An event loop for a controlled thread. Its executors use controlled threads, like any other thread pool."""
 
     def __init__(self, creator: Waiter) -> None:
-        self._creator, self.selector = creator, _Selector()
+        self._creator, self.selector = creator, _Selector(self._has_timeout)
         super().__init__(self.selector)
         self._clock_resolution = 1e-5  # larger than the rounding error of `time`
         self.set_debug(False)
@@ -59,6 +63,11 @@ class ControlledLoop(asyncio.SelectorEventLoop):
     def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> asyncio.TimerHandle:  # type: ignore[override]  # the stub is generic
         self._creator.clock.is_used = True
         return super().call_at(when, callback, *arguments, context=context)
+
+    def _has_timeout(self) -> bool:
+        """Return whether a timer is set for something other than a sleep."""
+        callbacks = (getattr(each, "_callback", None) for each in vars(self)["_scheduled"] if not each.cancelled())
+        return any(getattr(each, "__name__", "") != SLEEP_CALLBACK for each in callbacks)
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         error = context.get("exception")

@@ -31,6 +31,9 @@ POLL_S: Final = 0.02
 HANG_POLLS: Final = 100
 """The number of polls without progress in any thread after which the object counts as hanging."""
 
+REPLY_WAIT_S: Final = 5
+"""The longest real time that passes for the reply of a real server, before the clock jumps again."""
+
 BACKGROUND_SLEEP_MAX_US: Final = 101_000
 """With a frozen clock, the longest sleep of the object's own threads that may end while other threads can run."""
 
@@ -45,6 +48,9 @@ class Scheduler:
     Attributes:
         script: Makes the choices, or None for the default schedule.
         gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
+        uses_network: Whether a thread that waits outside the scheduler's control may be waiting for a real server.
+            The clock then follows real time, so that no timeout overtakes the reply.
+        reply_wait_s: The time for which it has done so since an operation last completed.
         has_timed_out: Whether a client's wait timed out during the last call of `run`.
         is_closed: Whether the run is over, so that remaining threads must exit.
     """
@@ -53,6 +59,7 @@ class Scheduler:
         self.points, self.clock, self.progress, self.log = points, clock, progress, log
         self.script: Script | None = None
         self.gil_points_only = self.has_timed_out = self.is_closed = False
+        self.uses_network, self.reply_wait_s = False, 0.0
         self.is_version_1 = version == 1
         self._threads: list[Thread] = []
         self._clients: Sequence[Thread] = ()
@@ -209,9 +216,20 @@ class Scheduler:
             self._pause()
         thread.await_turn()
 
-    def poll_external(self) -> None:
+    def poll_external(self, duration_s: float, *, has_timeout: bool) -> None:
         self.log.external_block = "in an event loop that waits for a socket or pipe"
-        self.progress.step(None, POLL_STEPS)
+        if has_timeout and self._follows_real_time():
+            self.reply_wait_s += duration_s
+            self.progress.restart()  # a stalled run would jump to the timeout
+        else:
+            self.progress.step(None, POLL_STEPS)
+
+    def _follows_real_time(self) -> bool:
+        return self.uses_network and self._passes_time and self.reply_wait_s < REPLY_WAIT_S
+
+    def _awaits_reply(self) -> bool:
+        """Return whether the clock must not jump, because a thread may be waiting for a real server."""
+        return self._follows_real_time() and any(each.is_blocked_externally for each in self._threads)
 
     def _rejoin(self, thread: Thread) -> None:
         """Resume a thread that was blocked outside the scheduler: now if no thread is running, or else at its turn."""
@@ -237,13 +255,15 @@ class Scheduler:
         """Return whether a thread sleeps, and the clock can jump to its deadline without causing a timeout."""
         if (deadline := thread.deadline_us) is None or thread.lock is not None or not self._passes_time:
             return False
+        if self._awaits_reply():
+            return False
         if thread.number < 0 and self.clock.is_frozen and deadline > self.clock.now_us + BACKGROUND_SLEEP_MAX_US:
             return False
         return not any(each.lock and each.deadline_us and each.deadline_us <= deadline for each in self._clients)
 
     def _can_stall(self, thread: Thread) -> bool:
         """Return whether the thread is a client of an object that has a clock or a timer, and no work of its own now."""
-        return self.clock.is_used and thread.number >= 0 and not self.has_background_work()
+        return self.clock.is_used and thread.number >= 0 and not (self.has_background_work() or self._awaits_reply())
 
     def _ends_timed_wait(self, stall_s: float) -> bool:
         """Return whether a stall would cause a timeout, which no sequential run has.
@@ -296,7 +316,8 @@ class Scheduler:
                 return queued
         threads = self._round_robin(after)
         ready = next((thread for thread in threads if self.can_run(thread)), None)
-        timed = [thread for thread in threads if thread.deadline_us is not None and self._passes_time]
+        may_jump = self._passes_time and not self._awaits_reply()
+        timed = [thread for thread in threads if thread.deadline_us is not None and may_jump]
         earliest = min(timed, key=lambda thread: thread.deadline_us or 0, default=None)
         if ready is not None and self.progress.is_stalled and not self.is_version_1:
             # Threads that spin must not keep time from passing.
@@ -359,6 +380,11 @@ class Scheduler:
             blocked.is_blocked_externally = True
             self.log.external_block = format_place(self.points.innermost(sys._current_frames().get(blocked.identity)))  # noqa: SLF001  # as above
             self._dispatch(blocked)
+        elif self._awaits_reply() and any(each.deadline_us is not None for each in self._threads):
+            self.reply_wait_s += POLL_S
+            self.clock.advance(POLL_S)
+            self.progress.restart()
+            self._dispatch(None)
         elif is_hanging:
             self._pause()
         elif any(map(self.can_run, self._round_robin(None))):

@@ -42,7 +42,7 @@ class Switcher(Protocol):
 
     def adopt(self, function: Callable[[], object]) -> Thread: ...
 
-    def poll_external(self) -> None: ...
+    def poll_external(self, duration_s: float, *, has_timeout: bool) -> None: ...
 
 
 class Thread:
@@ -139,8 +139,8 @@ class Thread:
         if self.is_watched and not self._scheduler.is_closed:
             self._scheduler.log.assertions.append(error)
 
-    def poll_external(self) -> None:
-        self._scheduler.poll_external()
+    def poll_external(self, duration_s: float, *, has_timeout: bool) -> None:
+        self._scheduler.poll_external(duration_s, has_timeout=has_timeout)
 
     # --- scheduling
 
