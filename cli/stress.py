@@ -81,7 +81,7 @@ def stress(
     ] = None,
     max_stall: Annotated[
         str | None,
-        Option(metavar="DURATION", help="Longest pause of a preempted thread. Default: 12 days; 0 with --model."),
+        Option(metavar="DURATION", help="Most time that passes while threads are preempted, such as 30s."),
     ] = None,
     no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
     cancel_safe: Annotated[

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 import sysconfig
+from itertools import pairwise
 from pathlib import Path
 from typing import Final, Literal, TypeAlias
 
@@ -47,6 +48,11 @@ def owner(file: str) -> Owner:
 
 def _is_installed(file: str) -> bool:
     return not _INSTALLED.isdisjoint(file.split(os.sep))  # noqa: PTH206  # this runs for each frame of a stack
+
+
+def library_name(file: str) -> str:
+    """Return the installed package that has a file, or ""."""
+    return next((name for folder, name in pairwise(Path(file).parts) if folder in _INSTALLED), "")
 
 
 def is_user_file(file: str) -> bool:

@@ -34,7 +34,7 @@ from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
 from .properties import property_fields
-from .search.durations import DURATION_MAX_S, draw_duration
+from .search.durations import draw_duration
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
@@ -116,7 +116,7 @@ def stress(
             methods with names such as `get` and `acquire`.
         preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
         max_stall: The most time that passes in one run while threads are preempted, in seconds or as text such as `2m`.
-            Default: 12 days, or 0 with a model.
+            Default: no limit, but with a model, time then passes only for sleeps.
         accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
         announce: Without a model, receives the names of the methods before any of them is called.
         time_limit: The wall time for the whole test, in seconds or as text such as `2m`.
@@ -228,8 +228,8 @@ def stress(
     for name, number in {"threads": threads, "operations": operations, "jobs": jobs}.items():
         if number is not None and number < 1:
             raise UsageError(f"{name} must be at least 1, got {number}")
-    default_stall_s = DURATION_MAX_S if model is None else 0
-    max_stall_s = default_stall_s if max_stall is None else min(parse_duration(max_stall, "max_stall"), SLEEP_MAX_S)
+    max_stall_s = None if max_stall is None else min(parse_duration(max_stall, "max_stall"), SLEEP_MAX_S)
+    stalls = model is None if max_stall_s is None else max_stall_s > 0
     owns_control = control is None
     with ExitStack() as stack:
         limit_s = None if time_limit is None else parse_duration(time_limit, "time_limit")
@@ -242,6 +242,7 @@ def stress(
                 **property_fields(invariant, preconditions, must_finish),
                 scheduler=2,
                 all_clocks=True,
+                max_stall_s=max_stall_s,
             )
             prepare: Callable[..., AbstractContextManager[Prepared]]
             if model is None:
@@ -300,7 +301,7 @@ def stress(
             seed=seed,
             cancel=cancel,
             preemptions=preemptions,
-            max_stall_s=0 if prepared.testbed.caller.is_async or is_machine(target) else max_stall_s,
+            stalls=stalls and not (prepared.testbed.caller.is_async or is_machine(target)),
         )
         # A worker that imported the main script would run this test again.
         source = plan.factory if plan.factory and getattr(target, "__module__", "") != "__main__" else target

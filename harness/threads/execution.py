@@ -9,6 +9,7 @@ from collections.abc import Callable, Coroutine, Generator, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import partial
+from math import inf
 from typing import Any, Final, TypeAlias
 
 from ...histories.errors import MalformedHistory, UsageError
@@ -104,6 +105,7 @@ class Runner:
             scheduler, session.is_fatal = session.scheduler, is_fatal
             scheduler.gil_points_only, scheduler.script = gil_points_only, script if self.version == 1 else None
             scheduler.clock.hides_stalls = hides_stalls
+            scheduler.stall_left_s = inf if plan.max_stall_s is None else plan.max_stall_s
             session.create(argument)
             scheduler.log.steps = [] if traces else None
             holds = partial(session.check_invariant, self.invariant)
@@ -287,7 +289,7 @@ class Session:
                 self._problem = problem
             record.completed, record.end_us, record.is_entered = log.tick(), clock.now_us, log.points > points_before
             log.trace(actor, "completes", operation=record.index)
-            self.scheduler.progress.complete(is_alone=self._is_alone)
+            self.scheduler.progress.complete(is_alone=self._is_alone, has_own_thread=not self._caller.is_async)
             self.scheduler.reply_wait_s = 0
             clock.end_operation(actor)
             return self._problem is None and not self.is_fatal(record)

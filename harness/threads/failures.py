@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from itertools import chain, islice, pairwise
+from itertools import islice, pairwise
 from operator import attrgetter
 from typing import Final
 
@@ -15,18 +15,21 @@ from ..stopped_runs import GRACE_S
 from . import properties
 from .cancellation import failure_note
 from .clock_starts import REAL_TIME_NOTE
-from .control.choices import script_of
+from .control.choices import Choice, Move, Script, script_of
 from .plan import StressPlan
 from .reporting.interleaving import with_interleaving
-from .search.exhaustive import Exploration
+from .search.exhaustive import Exploration, explore_places
 from .search.sampling import Sampler
-from .search.shrink import STEPS_MAX, shrink
+from .search.shrink import RUNS_MIN, STEPS_MAX, shrink
 from .search.stalls import repeat_stalls
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
 
 GIL_RUNS_MAX: Final = 100
-"""The number of extra runs that look for a failure possible under the GIL, after finding one that is not."""
+"""The number of runs in each search for a failure possible under the GIL, after finding one that is not."""
+
+NEAR_STEPS: Final = 8
+"""The distance by which the first of these searches moves a preemption."""
 
 REPLAYS: Final = 3
 """The number of attempts to reproduce a shrunk failure."""
@@ -35,10 +38,7 @@ DETERMINISM_REPETITIONS: Final = 20
 """The number of times that the calls of a failure must give the same results when run alone."""
 
 FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
-LONGER_SCHEDULE_NOTE: Final = (
-    "CPython does not switch threads there while it has the GIL, but a longer schedule also fails under the GIL"
-)
-"""Notes for a schedule that cannot occur under the GIL."""
+"""The note for a failure whose schedule cannot occur under the GIL, if no other was found."""
 
 STALL_NOTE: Final = (
     "{:,.10g} s pass while a thread is preempted, as in a pause of its process; to rule that out, lower --max-stall"
@@ -66,22 +66,33 @@ def minimize_and_confirm(testbed: Testbed, failure: CheckedRun, sampler: Sampler
 def minimize(
     testbed: Testbed, failure: CheckedRun, sampler: Sampler, keep: Callable[[CheckedRun], None] = lambda _: None
 ) -> CheckedRun:
-    """Shrink the failure. Prefer one that can occur under the GIL, unless it is clearly longer."""
+    """Shrink the failure. Prefer one that can occur under the GIL."""
     shrunk = _without_concurrency(testbed, shrink(testbed, failure, keep), keep)
     if shrunk.is_possible_with_gil:
         return shrunk
-    runs = min(GIL_RUNS_MAX, 1 + STEPS_MAX // 2 // (1 + failure.run.log.points))  # at most as long as shrinking
-    exploration = Exploration(shrunk.preemptions, lambda _, move: move.event != "cancel", GIL_RUNS_MAX)
-    trials = chain(
-        ((shrunk.plan, repeat_stalls(script, shrunk.stalls_s)) for script in islice(exploration, runs)),
-        ((testbed.plan(each.program), each.script) for each in islice(sampler.random("gil"), runs)),
+    others = (testbed.run(plan, script, gil_points_only=True) for plan, script in _gil_trials(testbed, shrunk, sampler))
+    under_gil = next((other for other in others if isinstance(other.verdict, Refuted)), None)
+    return shrunk.with_note(FREE_THREADED_NOTE) if under_gil is None else shrink(testbed, under_gil)
+
+
+def _gil_trials(testbed: Testbed, failure: CheckedRun, sampler: Sampler) -> Iterator[tuple[StressPlan, Script]]:
+    """Yield schedules of the same calls, first with preemptions near those of the failure, and then other programs."""
+
+    def is_near(choice: Choice, move: Move) -> bool:
+        steps = (each.step for each in failure.plan.switches if each.operation == choice.operation)
+        return not choice.is_preemption(move.event) or any(abs(step - choice.step) <= NEAR_STEPS for step in steps)
+
+    runs = min(GIL_RUNS_MAX, RUNS_MIN + STEPS_MAX // 2 // (1 + failure.run.log.points))
+    explorations = (
+        Exploration(
+            failure.preemptions, lambda choice, move: move.event != "cancel" and is_near(choice, move), STEPS_MAX
+        ),
+        explore_places(STEPS_MAX, application_only=True),
+        Exploration(failure.preemptions, lambda _, move: move.event != "cancel", GIL_RUNS_MAX),
     )
-    others = (testbed.run(plan, script, gil_points_only=True) for plan, script in trials)
-    under_gil = next((shrink(testbed, other) for other in others if isinstance(other.verdict, Refuted)), None)
-    if under_gil is None:
-        return shrunk.with_note(FREE_THREADED_NOTE)
-    size, under_gil_size = (len(each.plan.operations) + each.preemptions for each in (shrunk, under_gil))
-    return under_gil if under_gil_size <= size + 1 else shrunk.with_note(LONGER_SCHEDULE_NOTE)
+    for exploration in explorations:
+        yield from ((failure.plan, repeat_stalls(script, failure.stalls_s)) for script in islice(exploration, runs))
+    yield from ((testbed.plan(each.program), each.script) for each in islice(sampler.random("gil"), runs))
 
 
 def _without_concurrency(testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], None]) -> CheckedRun:

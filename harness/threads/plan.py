@@ -82,6 +82,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         allow: The kinds of side effect that the user allowed.
         all_clocks: Whether every clock is virtual. Plans of earlier releases left some real, such as `datetime.now`.
         clock_start: The time at which the run starts; see `clock_starts`.
+        max_stall_s: The most time that may pass while a thread could run, or None for no limit.
         invariant: The location of the user's invariant, `UNSAVED` if it has none, or "" if there is no invariant.
         preconditions: The assertions that may fail, each as the name of a function or as part of its text.
         must_finish: The actions whose calls must not stay blocked, or `all`.
@@ -105,6 +106,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     allow: tuple[str, ...] = ()
     all_clocks: bool = False
     clock_start: ClockStart = "future"
+    max_stall_s: Annotated[float, msgspec.Meta(ge=0)] | None = None
     invariant: str = ""
     preconditions: tuple[str, ...] = ()
     must_finish: tuple[str, ...] = ()

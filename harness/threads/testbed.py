@@ -15,6 +15,7 @@ from ...histories.values import Value
 from ...usercode.blame import is_allocation_failure
 from .caller import Caller, Program
 from .control.choices import Script, script_of
+from .control.points import is_application_code
 from .control.progress import COMPUTING_STEPS_MAX, STEPS_MAX
 from .excused import Excused
 from .execution import Runner
@@ -52,6 +53,11 @@ class CheckedRun(NamedTuple):
     def preemptions(self) -> int:
         log = self.run.log
         return sum(choice.is_preemption(switch.event) for choice, switch in zip(log.choices, log.switches, strict=True))
+
+    @property
+    def library_preemptions(self) -> int:
+        """The number of preemptions outside the user's own files."""
+        return sum(not is_application_code(choice.place[0]) for choice in self.run.log.choices if choice.place)
 
     @property
     def stalls_s(self) -> list[float]:

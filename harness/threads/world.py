@@ -145,6 +145,7 @@ def _search_command(plan: StressPlan) -> str:
         "--ignore-result": plan.ignore_results,
         "--cancel-safe": plan.cancel_safe,
         "--allow": plan.allow,
+        "--max-stall": [] if plan.max_stall_s is None else [str(plan.max_stall_s)],
         "--invariant": [plan.invariant],
         "--precondition": plan.preconditions,
         "--must-finish": plan.must_finish,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import sys
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ..plan import Switch
 from .choices import Choice
-from .points import Place
+from .points import Place, application_place
 
 
 class TraceStep(NamedTuple):
@@ -19,12 +20,14 @@ class TraceStep(NamedTuple):
             it stops there; `invokes`, `completes` or `cancelled` for an operation.
         place: The location in the user's code, or None.
         operation: The index of the operation in the plan, for the last three kinds.
+        caller: The innermost location in the user's own files, which differs from `place` inside a library.
     """
 
     actor: str
     kind: str
     place: Place | None = None
     operation: int | None = None
+    caller: Place | None = None
 
 
 class Stall(NamedTuple):
@@ -72,4 +75,5 @@ class RunLog:
     def trace(self, actor: str, kind: str, place: Place | None = None, operation: int | None = None) -> None:
         self.points += kind == "point"
         if self.steps is not None:
-            self.steps.append(TraceStep(actor, kind, place, operation))
+            caller = application_place(sys._getframe())  # noqa: SLF001  # the current frame
+            self.steps.append(TraceStep(actor, kind, place, operation, caller))

@@ -190,6 +190,13 @@ def is_application_code(code: CodeType) -> bool:
     return _is_application_file(code.co_filename)
 
 
+def application_place(frame: FrameType | None) -> Place | None:
+    """Return the innermost location of a stack in the user's own files, or None."""
+    while frame is not None and not is_application_code(frame.f_code):
+        frame = frame.f_back
+    return None if frame is None else (frame.f_code, frame.f_lasti)
+
+
 @cache
 def _is_application_file(file: str) -> bool:
     return owner(file) == "user" and not file.startswith("<")

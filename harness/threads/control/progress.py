@@ -60,19 +60,21 @@ class Progress:
 
     def __init__(self, baseline: Baseline, spin_steps: int) -> None:
         self._baseline, self.spin_steps = baseline, spin_steps
-        self._stall_steps = STALL_TURNS * spin_steps
+        self._stall_steps, self._thread = STALL_TURNS * spin_steps, 0
         self.restart()
 
     def restart(self) -> None:
-        self._steps = self._turn_start = self._end = 0
+        self._steps = self._turn_start = self._switched_at = self._end = 0
         self.is_stalled = self.has_yielded = self.is_computing = False
         self._turn_places: set[Place | None] = set()
         self._places: set[Place | None] = set()
 
-    def complete(self, *, is_alone: bool) -> None:
-        """Note that an operation has completed."""
+    def complete(self, *, is_alone: bool, has_own_thread: bool) -> None:
+        """Note that an operation has completed. Its steps since another thread last ran were work, and not spinning."""
         if is_alone and not self.has_yielded:
             self._baseline.longest = max(self._baseline.longest, self._steps)
+        elif has_own_thread and not self._end and self._steps - self._switched_at > self.spin_steps:
+            self._baseline.longest = max(self._baseline.longest, self._steps - self._switched_at)
         self.restart()
 
     def step(self, place: Place | None, count: int = 1) -> None:
@@ -82,7 +84,9 @@ class Progress:
             self._places.add(place)
             self._turn_places.add(place)
 
-    def start_turn(self) -> None:
+    def start_turn(self, thread: int) -> None:
+        if thread != self._thread:
+            self._thread, self._switched_at = thread, self._steps
         self._turn_start, self._turn_places = self._steps, set()
 
     def is_spinning(self) -> bool:

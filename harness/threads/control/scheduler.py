@@ -14,6 +14,7 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable, Sequence
+from math import inf
 from typing import Final
 
 from ....platforms.thread_states import SAMPLES_MIN
@@ -48,6 +49,7 @@ class Scheduler:
     Attributes:
         script: Makes the choices, or None for the default schedule.
         gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
+        stall_left_s: The time that may still pass while a thread could run.
         uses_network: Whether a thread that waits outside the scheduler's control may be waiting for a real server.
             The clock then follows real time, so that no timeout overtakes the reply.
         reply_wait_s: The time for which it has done so since an operation last completed.
@@ -60,6 +62,7 @@ class Scheduler:
         self.script: Script | None = None
         self.gil_points_only = self.has_timed_out = self.is_closed = False
         self.uses_network, self.reply_wait_s = False, 0.0
+        self.stall_left_s = inf
         self.is_version_1 = version == 1
         self._threads: list[Thread] = []
         self._clients: Sequence[Thread] = ()
@@ -181,8 +184,8 @@ class Scheduler:
         move = self.script(choice)
         if move is None or (plain := Move(move.to, move.event)) not in choice.moves:
             return None
-        if move.stall_s and (not choice.can_stall or self._ends_timed_wait(move.stall_s)):
-            move = plain
+        stall_s = min(move.stall_s, self.stall_left_s) if choice.can_stall else 0
+        move = Move(move.to, stall_s=stall_s) if stall_s > 0 and not self._ends_timed_wait(stall_s) else plain
         self.log.switches.append(Switch(choice.operation, choice.step, move.to, event=move.event, stall_s=move.stall_s))
         self.log.choices.append(choice)
         return move
@@ -200,6 +203,7 @@ class Scheduler:
             self.progress.step(None, TIMEOUT_STEPS)
         self.leave(thread)
         thread.lock = thread.deadline_us = None
+        thread.is_first_sleep = False
 
     def leave(self, thread: Thread) -> None:
         """Run the next thread, because `thread` waits, spins or has finished."""
@@ -255,7 +259,7 @@ class Scheduler:
         """Return whether a thread sleeps, and the clock can jump to its deadline without causing a timeout."""
         if (deadline := thread.deadline_us) is None or thread.lock is not None or not self._passes_time:
             return False
-        if self._awaits_reply():
+        if self._awaits_reply() or deadline > self.clock.now_us + self.stall_left_s * 1e6:
             return False
         if thread.number < 0 and self.clock.is_frozen and deadline > self.clock.now_us + BACKGROUND_SLEEP_MAX_US:
             return False
@@ -283,17 +287,20 @@ class Scheduler:
         """Let time pass, and return the next thread. The object's timers that are now due run before `successor`."""
         self.log.stalls.append(Stall(self.log.tick(), self.clock.now_us, duration_s))
         self.clock.stall(duration_s)
+        self.stall_left_s -= duration_s
         first, *self._queued = *filter(self.can_run, self._object_threads), successor
         return first
 
     def _give_turn(self, thread: Thread) -> None:
         if thread.deadline_us is not None:
             if not self.can_run(thread):
+                if any(map(self.can_run, self._round_robin(None))):
+                    self.stall_left_s -= (thread.deadline_us - self.clock.now_us) / 1e6
                 self.clock.now_us = thread.deadline_us + (self.clock.now_us if self.is_version_1 else 0)
             self.has_timed_out |= thread.number >= 0 and thread.lock is not None and thread.lock.locked()
         self._moves += 1
         self._running = thread
-        self.progress.start_turn()
+        self.progress.start_turn(thread.number)
         thread.wake()
 
     def _dispatch(self, after: Thread | None) -> None:
@@ -326,7 +333,8 @@ class Scheduler:
         return ready or earliest
 
     def _choose_next(self, after: Thread | None, default: Thread) -> Thread:
-        others = {Move(each.number): each for each in self._candidates(after) if each not in {after, default}}
+        passed_over = {default} if after is not None and after.is_first_sleep else {after, default}
+        others = {Move(each.number): each for each in self._candidates(after) if each not in passed_over}
         if after is not None:
             after.step += 1
             kind = "wait" if after.is_done or (after.lock is not None and after.deadline_us is None) else "yield"

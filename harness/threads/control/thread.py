@@ -60,6 +60,8 @@ class Thread:
         deadline_us: The time at which its wait or sleep ends, or None.
         is_done: Whether it has finished its body.
         is_blocked_externally: Whether it is blocked outside the scheduler's control.
+        is_first_sleep: Whether it sleeps, and has not slept at this place in its operation before. It may then continue
+            before a preempted thread does. In a loop, it may be waiting for that thread.
         is_at_lock: Whether it has acquired or released a lock since its last switch point.
     """
 
@@ -71,6 +73,8 @@ class Thread:
         self.deadline_us: int | None = None
         self.is_done = True
         self.has_exited = self.is_blocked_externally = self.is_watched = self.is_at_lock = False
+        self.is_first_sleep = False
+        self._sleeps: set[tuple[int, Place | None]] = set()
         self._body: Callable[[Thread], None] = lambda _: None
         self._join_locks: list[VisibleLock] = []
         self._exit_steps_left = self._exits = 0
@@ -110,6 +114,9 @@ class Thread:
     def sleep(self, duration_s: float) -> None:
         if duration_s < 0:
             raise ValueError("sleep length must be non-negative")
+        sleep = self.operation, self.place(sys._getframe())  # noqa: SLF001  # the current frame
+        self.is_first_sleep = self.number >= 0 and sleep not in self._sleeps
+        self._sleeps.add(sleep)
         self._scheduler.wait(self, None, duration_s)
 
     def start_another(self, function: Callable[[], object], begin: Begin) -> Any:

@@ -2,13 +2,14 @@
 
 Only lines with a switch point are recorded. They are ranked by how likely they are to explain the failure, and the best
 are shown. The scheduler does not know which objects a line uses, so the names of attributes stand in for them.
+The user's own lines come first. Those of a library are folded, unless a thread stops or fails in them.
 """
 
 from __future__ import annotations
 
 import dis
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import IntEnum
 from functools import cache
 from typing import Final
@@ -17,9 +18,10 @@ from msgspec.structs import replace
 
 from ....checkers.verdict import Refuted
 from ....usercode.local_functions import CONSTANT_LOADS
+from ....usercode.ownership import library_name
 from ..caller import describe_call
 from ..control.log import TraceStep
-from ..control.points import Place, read_source
+from ..control.points import Place, is_application_code, read_source
 from ..plan import Switch
 from ..recording import CallRecord, format_error
 from ..testbed import CheckedRun, Testbed, with_explanation
@@ -95,30 +97,42 @@ class Interleaving:
         self._names: defaultdict[Row, set[str]] = defaultdict(set)
         self._writes: set[Row] = set()
         self._failures: set[Row] = set()
+        self._libraries: dict[str, str] = {}
+        self._library_stops: set[Row] = set()
+        self._has_library_preemption = checked.library_preemptions > 0
         errors = [error for _, error in checked.run.log.errors]
         errors += [call.error for call in checked.run.calls if call.error is not None and not call.operation.first]
         places = filter(None, map(testbed.runner.points.raised, errors))
         self._raising = {self._line("", place[0].co_filename, place).place for place in places}
-        rows: list[Row] = []
-        for step in checked.run.log.steps or ():
-            for row in self._rows_of(step):
-                if not rows or row != rows[-1]:
-                    rows.append(row)
+        steps = checked.run.log.steps or ()
+        self._has_application = any(step.caller for step in steps)
+        rows = list(self._without_repeats(row for step in steps for row in self._rows_of(step)))
         rows += [self._result(actor, call) for actor, call in self._in_progress.items()]
         self._rows = fold_loops(fold_loops(rows))  # the second pass folds outer loops, and threads that spin in turn
         self._ranks = self._rank_lines()
 
     def brief(self) -> list[Row]:
-        is_short = sum(rank <= Rank.CONCURRENT for rank in self._ranks.values()) <= BRIEF_LINES_MAX
-        return fold_middle(self._select(Rank.CONCURRENT if is_short else Rank.WRITES, BRIEF_LINES_MAX), BRIEF_ROWS_MAX)
+        own, library = self._best(Rank.CONCURRENT)
+        if len(own) > BRIEF_LINES_MAX:
+            own = self._best(Rank.WRITES)[0][:BRIEF_LINES_MAX]
+        if len(own) + len(library) > BRIEF_LINES_MAX or not self._has_library_preemption:
+            library = self._best(Rank.WRITES if self._has_library_preemption else Rank.RAISES)[1]
+        library = library[: max(BRIEF_LINES_MAX - len(own), BRIEF_LINES_MAX // 2)]
+        return fold_middle(self._select([*own, *library]), BRIEF_ROWS_MAX)
 
     def full(self) -> list[Row]:
-        return fold_middle(self._select(Rank.SEQUENTIAL, FULL_LINES_MAX), FULL_ROWS_MAX)
+        own, library = self._best(Rank.SEQUENTIAL)
+        return fold_middle(self._select([*own, *library][:FULL_LINES_MAX]), FULL_ROWS_MAX)
 
-    def _select(self, rank_max: Rank, lines_max: int) -> list[Row]:
-        ranks, rows = self._ranks, list(_mark_resumed(self._rows))
-        best = sorted((at for at in ranks if ranks[at] <= rank_max), key=ranks.__getitem__)
-        kept = {*best[:lines_max], *(at for at in best if ranks[at] is Rank.AT_SWITCH)}
+    def _best(self, rank_max: Rank) -> tuple[list[int], list[int]]:
+        """Return the indices of the user's own lines and of those in libraries, each in order of rank."""
+        best = sorted((at for at, rank in self._ranks.items() if rank <= rank_max), key=self._ranks.__getitem__)
+        in_library = {at for at in best if self._rows[at].place in self._libraries}
+        return [at for at in best if at not in in_library], [at for at in best if at in in_library]
+
+    def _select(self, lines: Sequence[int]) -> list[Row]:
+        ranks, rows = self._ranks, list(_mark_resumed(self._rows, self._libraries))
+        kept = {*lines, *(at for at in ranks if ranks[at] is Rank.AT_SWITCH)}
         for at in kept:
             rows[at] = replace(rows[at], is_key=ranks[at] <= Rank.WRITES_SAME_DATA)
         is_complete = True  # the fold of a loop refers to the rows above it
@@ -127,7 +141,22 @@ class Interleaving:
             is_located = at - 1 in kept or rows[at - 1].kind != "line" or not row.actor.startswith("main ")
             if (row.kind == "fold" and is_complete) or (row.kind == "stop" and is_located):
                 kept.add(at)
-        return fold_lines(rows, kept)
+        return fold_lines(rows, kept, self._libraries)
+
+    def _without_repeats(self, rows: Iterable[Row]) -> Iterator[Row]:
+        """Yield each line once for all of its steps, including those in a library that it calls."""
+        previous = own = None
+        for row in rows:
+            if row not in {previous, own}:
+                yield (previous := row)
+                own = own if row.place in self._libraries else row
+
+    def _source_line(self, actor: str, place: Place) -> Row:
+        """Return the row of a line, and note its library. If the user has no lines in the run, none counts as a library."""
+        line = self._line(actor, place[0].co_filename, place)
+        if self._has_application and not is_application_code(place[0]):
+            self._libraries[line.place] = library_name(place[0].co_filename)
+        return line
 
     def _rows_of(self, step: TraceStep) -> Iterator[Row]:
         actor = step.actor.removeprefix("the ").removeprefix("object's ").removeprefix("a ")
@@ -139,25 +168,33 @@ class Interleaving:
         elif call is not None and step.kind == "completes":
             self._in_progress.pop(actor, None)
             if call.error is not None and (place := points.raised(call.error)):
-                yield self._line(actor, place[0].co_filename, place)
+                yield self._source_line(actor, place)
             yield self._result(actor, call)
         elif step.kind == "cancelled":
             yield Row(actor, "stop", "gets a cancellation request")
         elif place is not None:
-            yield (line := self._line(actor, place[0].co_filename, place))
+            line = self._source_line(actor, place)
+            if line.place in self._libraries and step.caller is not None:
+                yield self._source_line(actor, step.caller)
+            yield line
             if step.kind == "point":
                 point = points.at(place)
                 self._names[line].update({point.name} - {"", "self"})
                 if line.function != "__init__" and (point.access == "write" or point.name.startswith(MUTATORS)):
                     self._writes.add(line)
-            elif step.kind in {"preempted", "stalls"}:
-                length = f" for {next(self._stalls).duration_s:,.10g} s" if step.kind == "stalls" else ""
-                access = "leaves the block" if _leaves_block(place) else points.at(place).does
-                yield Row(actor, "stop", f"preempted{length} in {line.function}, before it {access}")
             else:
-                yield Row(actor, "stop", f"{step.kind} in {line.function}")
+                yield (stop := Row(actor, "stop", self._describe_stop(step.kind, place)))
+                if line.place in self._libraries:
+                    self._library_stops.add(stop)
         elif actor in self._in_progress:
             yield Row(actor, "stop", step.kind)
+
+    def _describe_stop(self, kind: str, place: Place) -> str:
+        if kind not in {"preempted", "stalls"}:
+            return f"{kind} in {place[0].co_name}"
+        length = f" for {next(self._stalls).duration_s:,.10g} s" if kind == "stalls" else ""
+        access = "leaves the block" if _leaves_block(place) else self._testbed.runner.points.at(place).does
+        return f"preempted{length} in {place[0].co_name}, before it {access}"
 
     def _result(self, actor: str, call: CallRecord) -> Row:
         if call.error is not None:
@@ -172,7 +209,7 @@ class Interleaving:
 
     def _rank_lines(self) -> dict[int, Rank]:
         """Return the rank of each source line, by its index."""
-        rows, distances = self._rows, self._distances()
+        rows, distances = self._rows, self._distances(in_libraries=False) | self._distances(in_libraries=True)
         users: defaultdict[str, set[str]] = defaultdict(set)
         for at in distances:
             for name in self._names[rows[at]]:
@@ -201,15 +238,23 @@ class Interleaving:
             seen.add(row)
         return ranks
 
-    def _distances(self) -> dict[int, int]:
-        """Return the lines near a stop or a failure of their call, each with the number of rows in between."""
+    def _distances(self, *, in_libraries: bool) -> dict[int, int]:
+        """Return the lines near a stop or a failure of their call, each with the number of rows in between.
+
+        The user's own lines and those of libraries are counted separately.
+        """
         rows, distances = self._rows, dict[int, int]()
         by_actor = defaultdict(list)
         for at, row in enumerate(rows):
-            by_actor[row.actor].append(at)
+            is_library = row.place in self._libraries or (row.kind == "fold" and rows[at - 1].place in self._libraries)
+            is_shared = row.kind in {"call", "result"} or row in self._library_stops
+            if is_shared or is_library == in_libraries:
+                by_actor[row.actor].append(at)
         for actor, indices in by_actor.items():
             for position, at in enumerate(indices):
                 if rows[at] not in self._failures and (rows[at].kind != "stop" or actor.startswith("main ")):
+                    continue
+                if in_libraries and rows[at].kind == "result" and rows[at - 1].place not in self._libraries:
                     continue
                 before = indices[max(0, position - 1 - CONTEXT_LINES) : position]
                 for side in (reversed(before), indices[position + 1 : position + 2 + CONTEXT_LINES]):
@@ -220,14 +265,20 @@ class Interleaving:
         return distances
 
 
-def _mark_resumed(rows: Sequence[Row]) -> Iterator[Row]:
+def _mark_resumed(rows: Sequence[Row], library_places: Collection[str]) -> Iterator[Row]:
     """Mark the second part of each interrupted line, which would otherwise seem to run twice."""
-    interrupted: dict[str, Row] = {}
+    interrupted: dict[str, set[Row]] = {}
+    own: dict[str, Row] = {}
     for at, row in enumerate(rows):
-        is_resumed = interrupted.pop(row.actor, None) == row and row.kind == "line"
+        lines = interrupted.pop(row.actor, set())
+        is_resumed = row in lines and row.kind == "line"
         yield replace(row, text=f"{row.text}  (resumed)") if is_resumed else row
         if row.kind == "stop":
-            interrupted[row.actor] = rows[at - 1]
+            interrupted[row.actor] = {rows[at - 1], own.get(row.actor, row)}
+        elif is_resumed:
+            interrupted[row.actor] = lines - {row}
+        if row.kind == "line" and row.place not in library_places:
+            own[row.actor] = row
 
 
 def _read_line(actor: str, file: str, place: Place) -> Row:

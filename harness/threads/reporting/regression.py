@@ -51,7 +51,7 @@ def write_test(plan: StressPlan, explanation: Sequence[str], paths: Sequence[Pat
     fields["paths"] = [relative_path(path, root) for path in paths if path not in homes]
     fields["scheduler"] = 1 if plan.scheduler == 1 else None
     lists = {"operations": "Operation", "switches": "Switch"}
-    lines += [f"{name}={_literal(each)}," for name, each in fields.items() if each and name not in lists]
+    lines += [f"{name}={_literal(each)}," for name, each in fields.items() if (each or each == 0) and name not in lists]
     for name, kind in lists.items():
         calls = [", ".join(f"{key}={_literal(each[key])}" for key in each) for each in fields.get(name, ())]
         lines += [f"{name}=[", *(f"    {kind}({each})," for each in calls), "],"] if calls else []

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import groupby
 from typing import Final, Literal
 
@@ -62,8 +62,11 @@ def _find_loop(keys: Sequence[int], at: int) -> tuple[int, int]:
     return 1, 1
 
 
-def fold_lines(rows: Sequence[Row], kept: Collection[int]) -> list[Row]:
-    """Fold the rows inside calls whose indices are not `kept`. A call that has none left is reduced to its result."""
+def fold_lines(rows: Sequence[Row], kept: Collection[int], libraries: Mapping[str, str]) -> list[Row]:
+    """Fold the rows inside calls whose indices are not `kept`. A call that has none left is reduced to its result.
+
+    `libraries` has the place of each line that is not the user's, with the name of its package or "".
+    """
     folded: list[Row] = []
 
     def is_hidden(at: int) -> bool:
@@ -80,6 +83,9 @@ def fold_lines(rows: Sequence[Row], kept: Collection[int]) -> list[Row]:
                 folded.append(row)
         elif around == [(actor, "call"), (actor, "result")]:
             continue
+        elif (places := {row.place for row in part if row.kind == "line"}) and places <= libraries.keys():
+            names = ", ".join(sorted({libraries[place] for place in places} - {""}))
+            folded.append(Row(actor, "fold", f"in {names or 'library code'}"))
         elif any(row.kind == "fold" for row in part):
             folded.append(Row(actor, "fold", "more lines, with a loop"))
         else:

@@ -13,6 +13,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 
 from ..control.choices import Choice, Move, Script, script_of
+from ..control.points import is_application_code
 from ..plan import Switch
 
 
@@ -65,3 +66,19 @@ class Exploration:
             return None
 
         return script
+
+
+def explore_places(width_max: int, *, application_only: bool) -> Exploration:
+    """Return the schedules that preempt one call, when it first reaches a place in any code or in the user's own."""
+    seen = set()
+
+    def is_allowed(choice: Choice, move: Move) -> bool:
+        if choice.place is None:
+            return not choice.is_preemption(move.event)
+        key = choice.operation, choice.place, move.to
+        if key in seen or (application_only and not is_application_code(choice.place[0])):
+            return False
+        seen.add(key)
+        return True
+
+    return Exploration(1, is_allowed, width_max)

@@ -12,7 +12,8 @@ from ....impl.node import Rng
 from ...randomness import SeededRng, stream
 from ..caller import Program
 from ..control.choices import Script, script_of
-from .exhaustive import Exploration
+from .durations import DURATION_MAX_S
+from .exhaustive import Exploration, explore_places
 from .stalls import draw_stalls, repeat_stalls
 from .strategies import Profile, draw_script
 
@@ -46,8 +47,8 @@ class Sampler:
     Attributes:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
         preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
-        max_stall_s: The most time that passes in one run while threads are preempted. An exhaustive search repeats
-            each schedule that has one preemption with a stall of this length.
+        stalls: Whether time may pass while a thread is preempted. An exhaustive search then repeats each schedule that
+            has one preemption with the longest stall.
         hints: The numbers that may be durations of the object.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
         delegate: Given the number of a random program, returns whether its runs were made elsewhere.
@@ -60,7 +61,7 @@ class Sampler:
     seed: int
     cancel: bool
     preemptions: int | None
-    max_stall_s: float = 0
+    stalls: bool = False
     hints: Sequence[float] = ()
     explored: Counter[int] = field(default_factory=Counter)
     delegate: Callable[[int], bool] = lambda _: False
@@ -90,8 +91,8 @@ class Sampler:
         for _ in range(SCHEDULES_PER_PROGRAM):
             cancels = self.cancel and (number % 4 == 3 if is_early else rng.happens(2, 3))
             name, script = draw_script(rng, profile, cancels=cancels)
-            if self.max_stall_s:
-                script = draw_stalls(script, stall_rng, self.hints, self.max_stall_s)
+            if self.stalls:
+                script = draw_stalls(script, stall_rng, self.hints)
             yield Trial(program, script, name)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
@@ -112,7 +113,20 @@ class Sampler:
                     self.explored[counted := exploration.completed] += 1
                 if script is not None:
                     made += 1
-                    yield Trial(program, script, "exhaustive")
-                    if self.max_stall_s and exploration.can_stall and exploration.completed == 0:
-                        stalled = repeat_stalls(script_of(exploration.switches), [self.max_stall_s])
-                        yield Trial(program, stalled, "exhaustive")
+                    yield from self._with_stall(program, script, exploration)
+            if bound and exploration.completed == 0:
+                yield from self._once_per_place(program, width_max)
+
+    def _once_per_place(self, program: Program, width_max: int) -> Iterator[Trial]:
+        """Yield some schedules with one preemption, for calls that are too long to try all of them."""
+        for application_only in (False, True):
+            exploration = explore_places(width_max, application_only=application_only)
+            for script in exploration:
+                yield from self._with_stall(program, script, exploration)
+            if exploration.completed:
+                return
+
+    def _with_stall(self, program: Program, script: Script, exploration: Exploration) -> Iterator[Trial]:
+        yield Trial(program, script, "exhaustive")
+        if self.stalls and exploration.can_stall and exploration.completed == 0:
+            yield Trial(program, repeat_stalls(script_of(exploration.switches), [DURATION_MAX_S]), "exhaustive")

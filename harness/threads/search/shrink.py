@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import chain, islice
+from itertools import chain, count, islice
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -17,12 +17,12 @@ from msgspec.structs import replace
 from ....checkers.minimal import ddmin, run_proposals
 from ....checkers.verdict import Refuted
 from ...randomness import SeededRng, stream
-from ..caller import CREATE
+from ..caller import CREATE, Program
 from ..control.choices import Choice, Move, Script, script_of
 from ..plan import StressPlan, Switch
 from ..testbed import CheckedRun, Testbed
 from .durations import ROUND_DURATIONS_S
-from .exhaustive import Exploration
+from .exhaustive import Exploration, explore_places
 from .stalls import repeat_stalls
 from .strategies import Profile, draw_script
 
@@ -32,6 +32,10 @@ SCHEDULES_MAX: Final = 20
 STEPS_MAX: Final = 60_000
 RUN_STEPS: Final = 30
 """The number of switch points, in sequential runs too, after which shrinking stops, and the cost of a run's setup."""
+
+RUNS_MIN: Final = 24
+PLACES_MAX: Final = 100
+"""The runs for removing parts, and for moving a preemption into the user's code, that are made however long they are."""
 
 
 def shrink(testbed: Testbed, failure: CheckedRun, keep: Callable[[CheckedRun], None] = lambda _: None) -> CheckedRun:
@@ -52,14 +56,15 @@ class _Shrinker:
         self._testbed, self.best, self._kind = testbed, failure, failure.verdict.anomaly.kind
         self._gil_points_only, self._steps, self._keep = failure.is_possible_with_gil, 0, keep
         self._rng = SeededRng(stream(0, "shrinking"))
+        self._searched: Program = ()
         self._places = {choice.place for choice in failure.run.log.choices}
 
     def fails(self, plan: StressPlan, script: Script | None = None) -> bool:
         """Run the plan, and keep the run if it fails and is smaller."""
         sequential_runs = self._testbed.oracle.sequential_runs
-        count = sequential_runs.count
+        count_before = sequential_runs.count
         checked = self._testbed.run(plan, script or script_of(plan.switches), gil_points_only=self._gil_points_only)
-        self._steps += (1 + sequential_runs.count - count) * (RUN_STEPS + checked.run.log.points)
+        self._steps += (1 + sequential_runs.count - count_before) * (RUN_STEPS + checked.run.log.points)
         is_same = isinstance(checked.verdict, Refuted) and checked.verdict.anomaly.kind == self._kind
         if is_same and _size(checked) < _size(self.best):
             self.best = checked
@@ -71,10 +76,25 @@ class _Shrinker:
         while self.best is not previous:
             previous = self.best
             self._minimize(range(len(previous.plan.operations)), partial(keep_operations, previous.plan))
+            self._leave_libraries()
             self._minimize(self.best.plan.switches, partial(_with_switches, self.best.plan))
 
     def _minimize(self, parts: Sequence[Any], build: Callable[[Any], StressPlan]) -> None:
-        run_proposals(ddmin(parts, build), lambda plan: self._steps < 2 * STEPS_MAX and self.fails(plan))
+        runs = count()
+        run_proposals(
+            ddmin(parts, build),
+            lambda plan: (next(runs) < RUNS_MIN or self._steps < 2 * STEPS_MAX) and self.fails(plan),
+        )
+
+    def _leave_libraries(self) -> None:
+        """Search for a failure with one preemption that is in the user's own code, once for each program."""
+        previous = self.best
+        if not previous.library_preemptions or previous.plan.operations == self._searched:
+            return
+        self._searched, longest = previous.plan.operations, [max(previous.stalls_s)]
+        for script in islice(explore_places(STEPS_MAX, application_only=True), PLACES_MAX):
+            if self.fails(previous.plan, repeat_stalls(script, longest)) and self.best is not previous:
+                return
 
     def shorten_stalls(self) -> None:
         """Remove each stall, or else bisect for a shorter one. A failure may also need a stall not to be too long."""
@@ -112,7 +132,7 @@ class _Shrinker:
 def _size(checked: CheckedRun) -> tuple[float, ...]:
     operations = checked.plan.operations
     threads = [each.thread for each in operations if each.is_concurrent]
-    schedule = checked.preemptions, len(checked.plan.switches), sum(checked.stalls_s)
+    schedule = checked.preemptions, checked.library_preemptions, len(checked.plan.switches), sum(checked.stalls_s)
     return len(operations), len(threads), checked.has_cancellation, *schedule, sum(threads)
 
 

@@ -15,18 +15,17 @@ STALL_COUNTS: Final = (0, 1, 2, 4)
 """The limits on the number of stalls in a run, which are equally likely."""
 
 
-def draw_stalls(script: Script, rng: Rng, hints: Sequence[float], total_max_s: float) -> Script:
-    """Return a script that stalls at some of its preemptions, for at most `total_max_s` in all."""
-    count, left_s = rng.choice(STALL_COUNTS), total_max_s
+def draw_stalls(script: Script, rng: Rng, hints: Sequence[float]) -> Script:
+    """Return a script that stalls at some of its preemptions."""
+    count = rng.choice(STALL_COUNTS)
 
     def stalling(choice: Choice) -> Move | None:
-        nonlocal count, left_s
+        nonlocal count
         move = script(choice)
         if move is None or not (count and choice.can_stall and rng.happens(3, 4)):
             return move
-        stall_s = min(draw_duration(rng, hints), left_s)
-        count, left_s = count - 1, left_s - stall_s
-        return replace(move, stall_s=stall_s)
+        count -= 1
+        return replace(move, stall_s=draw_duration(rng, hints))
 
     return stalling
 

@@ -6,7 +6,8 @@ attributes   Switches at writes, at accesses to items, and at reads of attribute
 pct          Runs the thread with the highest priority, and lowers that priority at a few random steps (Burckhardt et
              al., "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", 2010).
 pause        Stops one thread at one place in the code, and runs the others for as long as they can. Places are equally
-             likely however often they are passed, so loops do not use up the runs.
+             likely however often they are passed, so loops do not use up the runs. Half of the pauses are in the
+             user's own code, because a library may have thousands of places.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from typing import Final
 
 from ....impl.node import Rng
 from ..control.choices import Choice, Move, Script
-from ..control.points import Place
+from ..control.points import Place, is_application_code
 
 STRATEGIES: Final = ("uniform", "locks", "attributes", "pct", "pause")
 TASK_CHOICES: Final = frozenset({"turn", "next", "idle"})
@@ -79,7 +80,10 @@ def thread_script(name: str, rng: Rng, profile: Profile) -> Script:
             changes = [rng.below(profile.steps + 1) for _ in range(1 + rng.below(PRIORITY_CHANGES_MAX))]
             steps = count()
             return _by_priority(rng, lambda _: next(steps) in changes)
-    return _pause(rng, *rng.choice(list(profile.places)))
+    places = list(profile.places)
+    own = [(operation, place) for operation, place in places if is_application_code(place[0])]
+    prefers_own = 0 < len(own) < len(places) and rng.happens(1, 2)
+    return _pause(rng, *rng.choice(own if prefers_own else places))
 
 
 def _at_random(rng: Rng, rate: float, is_eligible: Callable[[Choice], bool]) -> Script:
@@ -115,6 +119,8 @@ def _pause(rng: Rng, operation: int, place: Place) -> Script:
             return rng.choice(choice.moves)
         if choice.point is not None:
             return None
+        if paused not in {None, choice.thread} and Move(choice.thread) in choice.moves:
+            return Move(choice.thread)  # its sleep ends during the pause
         default = choice.default or Move(choice.thread)
         others = [move for move in (default, *choice.moves) if move.to != paused or choice.kind == "yield"]
         return None if (move := rng.choice(others)) == default else move
