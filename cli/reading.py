@@ -192,7 +192,8 @@ def suggest_parse_function(path: str, options: ReadingOptions) -> list[str]:
     from ..histories.formats.custom.template import write_template
     from ..histories.io.sources import open_source
 
-    if options.parse is not None or path == "-" or not Path(path).is_file():
+    is_source_code = Path(path).suffix in {".py", ".tla", ".qnt"}  # `suggestions` names the command for these
+    if options.parse is not None or path == "-" or is_source_code or not Path(path).is_file():
         return []
     with suppress(UpheldError), open_source(path, options.limits, encoding=options.encoding) as source:
         return write_template(source)

@@ -142,6 +142,7 @@ def test_a_file_given_to_the_wrong_command_gets_the_right_one(
     result = upheld(*line.split())
     assert result.status == 2
     assert advice in result.err.partition("note: ")[2] if advice else "note: " not in result.err
+    assert not advice or "--parse" not in result.out
 
 
 TABS = {
