@@ -1,4 +1,15 @@
-"""The exit statuses of all commands."""
+"""The exit statuses of all commands.
+
+A failure is announced on standard error before it is shrunk, and is reported whatever ends the command after that:
+
+- If the store is unwritable, the verdict and the shrunk failure are printed, and `live` and `sql` use a temporary
+  store. The status is 2, but that of the verdict for `spec test`, and for `exhaust` without a failure.
+- After an error in a handler, the error and the folder of the saved failure are printed, with status 2.
+- Lack of memory gives status 2, or an undecided verdict if only a run ran out.
+
+A command that is interrupted while it is still loading prints no verdict or JSON. `spec test` stops only between steps,
+which `--step-timeout` limits.
+"""
 
 from __future__ import annotations
 

@@ -37,6 +37,8 @@ class GoalResult(NamedTuple):
 def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float | None = None) -> Iterator[GoalResult]:
     """Yield the result for each liveness property. The state graph is built once.
 
+    The whole graph is kept in memory, in one process. `--symmetry` and `--fingerprints` do not apply to it.
+
     Args:
         rules: The protocol, from `rules_of`.
         states_max: The most states that the graph may have.

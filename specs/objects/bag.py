@@ -13,7 +13,10 @@ from .queue import QUEUE_ACTIONS, Elements, Queue
 
 
 class Bag(Queue):
-    """An unordered queue: `enqueue` adds its argument, `dequeue` removes any element, and `peek` returns any element."""
+    """An unordered queue: `enqueue` adds its argument, `dequeue` removes any element, and `peek` returns any element.
+
+    If a history is upheld as a bag and refuted as a queue, only its order is wrong.
+    """
 
     name: ClassVar = "bag"
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {
