@@ -52,13 +52,15 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     fault_kinds(service, profile)
     if service.model is None:
         model, actions, level = None, frozenset(service.actions), "invariant"
-        checker, properties = ServiceChecker(service), []
+        checker, properties, has_final_writes = ServiceChecker(service), [], False
     else:
         model = _model_of(service, service.model)
         question = Question(model=model, consistency=service.consistency, steps_max=STEPS_MAX)
         workload = _workload_of(service, model, question)
         level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
         checker, actions = ServiceChecker(service, question, workload), workload.actions
+        is_eventual = any(each.startswith("eventual.") for each in question.ids)  # it needs a quiet final phase
+        has_final_writes = service.must_recover and not is_eventual
         properties = [f"the service behaves as the model {model_name(model)} ({level})"]
     named = set() if isinstance(service.must_finish, bool) else {*service.must_finish} - {"all"}
     if actions and (unknown := named - actions):
@@ -70,7 +72,9 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         antecedent=checker.count_at_risk,
         variants=("reference",),
     )
-    planner = Planner(service, name=name, reference=origin, model=model, actions=actions)
+    planner = Planner(
+        service, name=name, reference=origin, model=model, actions=actions, has_final_writes=has_final_writes
+    )
     return {"SYSTEM": planner.system, "CLAIMS": (claim,)}
 
 

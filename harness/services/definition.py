@@ -64,7 +64,8 @@ class Service:
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
         must_recover: Whether the service must serve reads and plain writes again by the recovery deadline. A call has
-            failed to recover after five attempts on each node. Without a model, any one action must succeed.
+            failed to recover after five attempts on each node. Without a model, any one action must succeed. With
+            eventual consistency or a `workload`, no final writes are added.
         consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable. An isolation
             level needs the model `list-append` or `rw-register`.
         actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.

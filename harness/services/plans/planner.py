@@ -54,10 +54,12 @@ class Planner:
         model: Model[Any] | None,
         actions: frozenset[str],
         is_strict: bool = False,
+        has_final_writes: bool = False,
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
         self._measured: dict[bytes, ServiceTiming] = {}
         self.given_workload = service.workload
+        self._has_final_writes = has_final_writes
         self.failing_probes: list[Plan] = []
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         self._host = host = ServiceHost(
@@ -146,7 +148,7 @@ class Planner:
             operations = draw_calls(self._actions, stage, rng, moments)
         else:
             operations = draw_operations(
-                model, self._actions, stage, rng, moments, has_final_writes=service.must_recover
+                model, self._actions, stage, rng, moments, has_final_writes=self._has_final_writes
             )
         if model is not None and (unknown := {each.action for each in operations}.difference(model.actions)):
             raise no_such("action", min(unknown), sorted(model.actions), of=model_name(model))

@@ -105,7 +105,7 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
     assert text in "\n".join(anomaly.explanation)
 
 
-@pytest.mark.parametrize("name", ["RECOVERS", "TIMES_OUT"])
+@pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
 

@@ -149,6 +149,7 @@ RECOVERS = Service(
 )
 HANGS = replace(RECOVERS, settings={"problem": "hang"})
 READ_ONLY = replace(RECOVERS, settings={"problem": "read-only"})
+CONVERGES = replace(RECOVERS, consistency="eventual")
 NO_TIMEOUT = replace(RECOVERS, must_finish=True)
 TIMES_OUT = replace(NO_TIMEOUT, settings={"timeout": 1})
 REAL_SERVER = replace(RECOVERS, start=lambda _: socket.create_connection(("localhost", 6379)))
