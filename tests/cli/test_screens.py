@@ -127,7 +127,8 @@ def screen(command: str, width: int) -> str:
         with pytest.raises(SystemExit):
             cli.main()
         sys.stdout.seek(0)
-        return NUMBERED.sub("-0123abcd", sys.stdout.read()).replace(os.sep, "/")
+        text = re.sub(r"queue\.py:\d+", "queue.py:100", sys.stdout.read())  # it depends on the version of Python
+        return NUMBERED.sub("-0123abcd", text).replace(os.sep, "/")
 
 
 @pytest.fixture(scope="module")
