@@ -28,7 +28,7 @@ from .subhistory import Subhistory, step_limit
 from .transitions import START
 
 if TYPE_CHECKING:
-    from .progress import Progress, Widened
+    from .progress import Progress
     from .search.backend import Backend
 
 
@@ -151,9 +151,7 @@ class AssumptionSearch:
             result = self._search_with_external_writes(subhistory, starts, values)
             if not result.refuted:
                 return result
-        from .progress import Widened  # noqa: PLC0415  # only when needed
-
-        result = self._search_widened(subhistory, Widened("start", transitions, starts))
+        result = self._search_widened(subhistory, "start", transitions, starts)
         if result.order is not None:
             self._note_start(subhistory, result, starts)
         return result
@@ -184,9 +182,7 @@ class AssumptionSearch:
     ) -> StrategyResult:
         """Search with external writes: first of values that no recorded operation writes, then of any value that was read."""
         step = _ExternalWrites(self._backend.transitions, self._signatures, values)
-        from .progress import Widened  # noqa: PLC0415  # only when needed
-
-        result = self._search_widened(subhistory, Widened("anything", step, starts, step.pure()))
+        result = self._search_widened(subhistory, "anything", step, starts)
         if result.order is not None:
             self.assumptions.foreign += step.count_external_writes(result.order, subhistory)
         if not result.refuted or result.stuck_at is None:
@@ -203,12 +199,11 @@ class AssumptionSearch:
             self.assumptions.undecided_reason = f"unless a client outside this history wrote {self._format_value_read(stuck)} again, no order explains these operations"
         return retried
 
-    def _search_widened(self, subhistory: Subhistory, widened: Widened) -> StrategyResult:
-        from .progress import Progress  # noqa: PLC0415  # only when needed
+    def _search_widened(self, part: Subhistory, outside: Outside, step: Any, starts: Sequence[int]) -> StrategyResult:
+        from .progress import Progress, Widened  # noqa: PLC0415  # only when needed
 
-        return self._decide(
-            Progress(subhistory, self._signatures, self._backend, step_limit(subhistory, self._steps_max), widened)
-        )
+        widened = Widened(outside, step, starts, step.pure() if isinstance(step, _ExternalWrites) else None)
+        return self._decide(Progress(part, self._signatures, self._backend, step_limit(part, self._steps_max), widened))
 
     def _search_with(self, step: _ExternalWrites, subhistory: Subhistory, starts: Sequence[int]) -> StrategyResult:
         steps_max = step_limit(subhistory, self._steps_max)

@@ -170,9 +170,9 @@ def _check_bounds(run: Run) -> None:
 
 def _search_opaque_model(run: Run) -> None:
     """Give the search the whole budget if the model declares nothing that another strategy could use."""
-    model = run.model
     from . import counting
 
+    model = run.model
     if not counting.is_owned_lock(model) and not any(
         hint(model) for hint in (get_touches, deque_shape, get_state_after, get_states_before)
     ):
@@ -224,12 +224,12 @@ def _restart_from_anchor(run: Run) -> None:
 
 def _full_search(run: Run) -> None:
     """Search with all remaining steps unless the verdict is known, then restart to narrow down a refutation."""
+    from . import restart
+
     if run.is_complete and any(each.refuted for each in run.results):
         return
     objects = [each for each in run.undecided if each.remaining]
     _search(run.backend, [(each, each.remaining) for each in objects])
-    from . import restart
-
     for progress in objects:
         restart.restart(progress)
 
@@ -264,7 +264,7 @@ def _repair(objects: Sequence[Progress], outside: Outside = "nothing") -> None:
 
     if (encoded := encode_facts(objects, outside)) is None:
         return
-    from . import repair
+    from . import repair  # slow to import, and not needed for models without facts
 
     facts, jobs = encoded
     if not facts.evicts:
@@ -279,15 +279,12 @@ def _decide_cache(progress: Progress, facts: Facts, encoded: Subhistory) -> None
 
     The relaxed problem is cheap, its refutation holds for the real cache, and its order matches each hit to a put.
     """
-    from . import repair
-
-    relaxed_facts = facts.without_evictions()
+    from . import beam, repair
     from .progress import BUDGET_DIVISOR
 
+    relaxed_facts = facts.without_evictions()
     (relaxed,) = repair.repair_orders(progress.backend.core, relaxed_facts, [(encoded, progress.share(BUDGET_DIVISOR))])
     repair.confirm_proof(progress, relaxed, relaxed_facts, encoded)
-    from . import beam
-
     if facts.capacity <= BEAM_FIRST_CAPACITY_MAX:
         beam.search_cache(progress, facts, encoded, relaxed)
     if not progress.result.decided:
@@ -381,8 +378,13 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
     if is_refuted and not run.options.explains:
         return UNEXPLAINED
     builder = VerdictBuilder(run.history, run.case, results, assumed, notes, monitor)
+    if not is_refuted and all(each.decided for each in results):
+        return builder.decided()
     if not is_refuted:
-        return builder.decided() if all(each.decided for each in results) else _undecided(run, builder)
+        from .beam import missing_core_hint
+
+        hint = "" if run.backend.core is not None else missing_core_hint(run.case.signatures)
+        return builder.undecided(run.steps_max, hint)
     from .explain.explanation import Whole, explanations
 
     whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
@@ -390,13 +392,6 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
         if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):
             return builder.refuted(each.anomaly, each.event, each.left_out)
     return builder.refuted(replace(each.anomaly, history=run.history), each.event, each.left_out)
-
-
-def _undecided(run: Run, builder: VerdictBuilder) -> Verdict:
-    from . import beam
-
-    hint = "" if run.backend.core is not None else beam.missing_core_hint(run.case.signatures)
-    return builder.undecided(run.steps_max, hint)
 
 
 def _is_refuted_alone(part: History, run: Run) -> bool:
@@ -416,10 +411,10 @@ def _search_near(run: Run, suspect: int | None, monitor: MonitorRun | None, note
 def _bounds_verdict(
     run: Run, violation: bounds.OutOfBounds, monitor: MonitorRun | None, notes: tuple[str, ...]
 ) -> Refuted:
-    anomaly = violation.anomaly(run.history, run.model)
-    (event,) = (each.completion for each in anomaly.operations if each.invocation == violation.read)
     from . import bounds
 
+    anomaly = violation.anomaly(run.history, run.model)
+    (event,) = (each.completion for each in anomaly.operations if each.invocation == violation.read)
     method = bounds.BY_BOUNDS if monitor is None or monitor.refuted is None else monitor.method
     counts = run.case.counts if monitor is None else monitor.counts
     return refuted_without_search(anomaly, run.model, method, notes, counts, event)
@@ -440,12 +435,12 @@ def _explain_bounds(run: Run, violation: bounds.OutOfBounds, notes: tuple[str, .
 
 def _explain_monitor(run: Run, notes: tuple[str, ...]) -> Verdict:
     """Explain a monitor's refutation by searching the object or its core, or else by the rule that was violated."""
-    monitor = run.monitor
-    assert monitor is not None
-    whole, core = monitor.refuted_object, monitor.core(with_writers=True)
     from . import bounds
     from .progress import EXPLAIN_OPERATIONS_MAX
 
+    monitor = run.monitor
+    assert monitor is not None
+    whole, core = monitor.refuted_object, monitor.core(with_writers=True)
     for part in (core,) if whole is None else (whole, core):
         suspect = monitor.suspect if part is whole and len(part.pairing) > EXPLAIN_OPERATIONS_MAX else None
         rerun = Run(part, run.model, run.options, EXPLAIN_STEPS_MAX + 2 * len(part))

@@ -25,18 +25,16 @@ OP_KINDS: Final = {
 
 
 def decide(operations: Operations) -> Linearization | Core | None:
+    from . import duplicate_writes  # noqa: PLC0415  # not needed with the Rust core
+    from .failed_cas import insert_failed_cas  # noqa: PLC0415
+    from .unique_writes import UniqueWrites, WriteConflict  # noqa: PLC0415
+
     invalid = next((each for each in range(len(operations)) if has_invalid_result(operations, each)), None)
     if invalid is not None:
         return Core([invalid])
-    from .unique_writes import UniqueWrites, WriteConflict  # noqa: PLC0415  # not needed with the Rust core
-
     values = UniqueWrites(operations)
     if not values.are_unique():
-        from . import duplicate_writes  # noqa: PLC0415  # not needed with the Rust core
-
         return duplicate_writes.decide(operations)
-    from .failed_cas import insert_failed_cas  # noqa: PLC0415  # not needed with the Rust core
-
     try:
         order = insert_failed_cas(operations, values.order())
     except WriteConflict as problem:
