@@ -170,11 +170,32 @@ def test_a_line_with_spaced_characters_is_refused(name: str) -> None:
 def test_a_cut_last_row_is_refused() -> None:
     (row,) = LOGS["logfmt"]
     read(row + row.rstrip())
-    for size in range(1, len(row) - len("ok")):
+    for size in range(len("msg=done client=A"), len(row) - len("ok")):
         with pytest.raises(MalformedHistory):
             read(row + row[:size])
     with pytest.raises(MalformedHistory):
         read("client,op,value,start,end\nA,write,1,1,2\nA,read,7,3,")
+
+
+PUT, GET = (f"msg=done client=A op={op} key=x value=1 start={at} end={at + 1}" for op, at in (("put", 1), ("get", 5)))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        pytest.param(f"{PUT}\n{GET}\nshutting down", id="other text"),
+        pytest.param(f"{PUT}\n{GET}\nlevel=INFO msg=bye", id="other fields"),
+        pytest.param(f"{PUT}\n{PUT.replace('A', 'B')} err=timeout\n{GET}", id="optional last field"),
+        pytest.param(f"{PUT} err=\n{GET} err=", id="empty last field"),
+        pytest.param("client,op,value,start,end\nA,write,1,1,2\nA,read,1,3,4\nB,write,7,3,", id="pending write"),
+        pytest.param(
+            "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1".replace(" ", "\xa0"),
+            id="no-break spaces",
+        ),
+    ],
+)
+def test_a_whole_last_line_needs_no_newline(text: str) -> None:
+    assert verdict(read(text)) == "upheld"
 
 
 def test_a_typographic_dash_does_not_hide_an_event_of_jepsen() -> None:

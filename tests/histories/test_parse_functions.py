@@ -5,14 +5,16 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import astuple
+from io import BytesIO
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from upheld import read_history
+from upheld import MalformedHistory, read_history
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import verdict_name
+from upheld.histories.loading.options import ReadingOptions
 
 PARSE = """
 def parse(record):
@@ -75,10 +77,21 @@ def test_a_mistake_names_the_record_and_the_users_line(upheld: Any, body: str, m
     assert message in error
 
 
-def test_a_last_line_without_a_newline_is_refused(upheld: Any) -> None:
-    write("text", 2)
+@pytest.mark.parametrize("syntax", ["csv", "text"])
+@pytest.mark.parametrize(("seen", "status"), [(2, 0), (1, 1)])
+def test_the_last_line_needs_no_newline(upheld: Any, syntax: str, seen: int, status: int) -> None:
+    write(syntax, seen)
     Path("history").write_text(Path("history").read_text().rstrip())
-    assert upheld("check", "history", "--parse", "mine.py").status == 2
+    assert upheld("check", "history", "--parse", "mine.py").status == status
+
+
+def test_a_last_line_that_may_be_cut_is_refused() -> None:
+    def parse(line: str) -> dict[str, Any]:
+        start, action, value = line.split()
+        return {"f": action, "value": int(value), "start": int(start), "end": int(start) + 1}
+
+    with pytest.raises(MalformedHistory, match="may be truncated"):
+        ReadingOptions(parse=parse).read_stream(BytesIO(b"0 write 123\n2 read 12"), "file")
 
 
 @pytest.mark.parametrize(("outcome", "expected"), [("ok", "upheld"), ("fail", "refuted")])

@@ -19,6 +19,7 @@ its request, but one function reads all files of a command, and `--follow` reads
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
@@ -30,10 +31,11 @@ from ...values import thaw
 from ..codec import PartialHistory
 from ..jepsen.events import add_jepsen
 from ..json.jsonl import add_header
-from ..line_based.truncation import TRUNCATION_HINT
+from ..line_based.truncation import TRUNCATION_HINT, find_truncated_value
 from ..tables.record_table import RecordTable
 from .decoding import DECODERS, Records, choose_syntax
 
+_LAST_WORD: Final = re.compile(r"(?<!\w)\w*+$")
 _FORMS: Final = 'Return an operation with "f" and "start", an event with "process", "type" and "f", several, or None'
 _SKIPPED: Final = CoverageEntry(
     kind="line", name="skipped records", treatment="accepted", reason="the parse function returned nothing for them"
@@ -53,12 +55,15 @@ def read(source: Source, draft: PartialHistory, parse: Callable[[Any], Any], req
 
 
 def _without_truncated(records: Records, source: Source, draft: PartialHistory) -> Records:
-    """Reject a last line without a newline. Only the user's function knows whether it could have been longer."""
+    """Reject a last line without a newline if it ends like an earlier line that was cut, such as 12 after 123."""
+    last_words: set[str] = set()
     for line, record in records:
-        if line == source.number and not source.complete:
-            problem = "the last line has no newline and may be truncated"
+        word = _LAST_WORD.findall(record.strip() if isinstance(record, str) else str([*record.values()][-1]))[0]
+        if line == source.number and not source.complete and word and find_truncated_value(word, last_words, ()):
+            problem = f"the last line has no newline and may be truncated: {word} may be the start of a longer word"
             draft.skip_or_raise(MalformedHistory(problem, line=line, hint=TRUNCATION_HINT))
         else:
+            last_words.add(word)
             yield line, record
 
 

@@ -106,8 +106,9 @@ def find_truncated_cell(
         before: Returns the columns of the preceding rows, in batches.
     """
     last = columns[role][-1].strip() if role else ""
-    if not last and role == "end":  # the operation would be taken for pending
-        return TruncatedWord(last, "")
+    if not last and role == "end" and columns["action"][-1].strip().lower() in READ_ACTIONS:  # pending, or cut?
+        has_result = any(columns[name][-1].strip() for name in ("value", "result") if name in columns)
+        return TruncatedWord(last, "") if has_result else None
     if not last or role not in _VALUE_ROLES | TIME_ROLES:
         return None
     if role in TIME_ROLES:  # a time that is shorter than the previous one has lost digits

@@ -55,11 +55,11 @@ def read(source: Source, draft: PartialHistory) -> None:
     for first, lines in source.batches():
         for number, line in enumerate(decode_lines(lines, first).split("\n"), first):
             pairs = _pairs(line)
-            if number == source.number and not source.complete and _may_be_cut(line, tuple(pairs), layouts):
+            if number == source.number and not source.complete and _may_be_cut(line, pairs, layouts):
                 draft.skip_or_raise(MalformedHistory("the last line is truncated", line=number, hint=TRUNCATION_HINT))
             elif requested & pairs.keys() or may_be_row(pairs):
                 row_names = [*pairs]
-                layouts.add(tuple(pairs))
+                layouts.add(_layout(pairs))
                 records.add(number, pairs)
             elif _is_shortened(line, [*pairs], row_names):
                 draft.skip_or_raise(MalformedHistory("the line was shortened with an ellipsis", line=number))
@@ -72,13 +72,16 @@ def read(source: Source, draft: PartialHistory) -> None:
     records.end()
 
 
-def _may_be_cut(line: str, names: tuple[str, ...], layouts: set[tuple[str, ...]]) -> bool:
-    """Return whether a line without a newline may be the start of a row, given the field names of the earlier rows."""
-    if line.endswith("=") or line.count('"') % 2:
-        return True
-    is_short = any(len(names) < len(each) for each in layouts)
-    ends_unusually = is_short and all(names[-1:] != each[-1:] for each in layouts)
-    return bool(line.strip()) and (ends_unusually or any(each[: len(names)] == names != each for each in layouts))
+def _may_be_cut(line: str, pairs: Mapping[str, str], layouts: set[tuple[str, ...]]) -> bool:
+    """Return whether a line begins like a row, and ends within a value or unlike the rows with these `layouts`."""
+    layout = _layout(pairs)
+    is_short = line.endswith("=") or any(len(layout) < len(each) for each in layouts)
+    ends_early = is_short and all(layout[-1:] != each[-1:] for each in layouts)
+    return bool(identifying_names(tuple(pairs))) and (ends_early or line.count('"') % 2 == 1)
+
+
+def _layout(pairs: Mapping[str, str]) -> tuple[str, ...]:
+    return tuple(name if value else f"{name}=" for name, value in pairs.items())
 
 
 def _is_shortened(line: str, names: list[str], row_names: list[str]) -> bool:
