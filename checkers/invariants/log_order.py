@@ -3,7 +3,7 @@
 A consumer continues each log after the last value that it polled. As in Jepsen's Kafka workload:
 
 - `assign` keeps the position in each log that stays assigned, unless it seeks to the beginning;
-- an operation that fails or stays pending does not move the position, because the client rolls it back;
+- a failed operation does not move the position, because the client rolls it back, and a pending one may move it;
 - a consumer that has subscribed may be at any offset when an operation begins; and
 - a rebalance during an operation may move the position in the logs that it names.
 """
@@ -76,7 +76,7 @@ def order_violations(
         if rebalanced := _rebalanced_logs(operation, history, logs):
             client.positions = {key: each for key, each in client.positions.items() if key not in rebalanced}
         yield from _poll_violations(transaction, client, logs, rebalanced)
-        may_have_polled = not transaction.is_recorded and operation.action != "send"
+        may_have_polled = (operation.is_pending or not transaction.is_recorded) and operation.action != "send"
         if client.is_in_group or may_have_polled:
             client.positions.clear()
 

@@ -99,6 +99,8 @@ SENT = "0 a@0; 0 b@1; 0 c@2;"
         ("a group member skips within a poll", SENT + "1 subscribe; 1 <0a,2c; 1 <1b", "int-poll-skip"),
         ("an aborted poll is repeated", SENT + "1 <0a; 1 fail! <1b; 1 <1b,2c", "upheld"),
         ("an aborted poll is not repeated", SENT + "1 <0a; 1 fail! <1b; 1 <2c", "poll-skip"),
+        ("a pending poll has moved the position", SENT + "1 <0a; 1 info! <1b; 1 <2c", "upheld"),
+        ("a pending poll has not moved it", SENT + "1 <0a; 1 info! <1b; 1 <1b,2c", "upheld"),
         ("an aborted poll shows a duplicate", "0 a@0; 1 fail! <7a", "duplicate"),
         ("the offset of an aborted send is a gap", "0 a@0; 0 fail! b@1; 0 c@2; 1 <0a,2c", "upheld"),
         ("the offset of a pending send proves nothing", "0 info! a@0; 2 b@0; 1 <0b", "upheld"),
