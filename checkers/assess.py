@@ -177,8 +177,9 @@ class _Assessor:
             history = _with_final_marks(history, question)
         self.question, self.recorded, self.is_part = question, history, is_part
         self.is_start_in_doubt = False
+        converges, is_complete = all(map(_is_convergence, question.ids)), question.outside == "nothing"
         self.inferred = inferred or infer(
-            history, question.model, actions=question.actions, for_convergence=all(map(_is_convergence, question.ids))
+            history, question.model, actions=question.actions, for_convergence=converges, is_complete=is_complete
         )
         if _defaults_to_isolation(question, self.inferred):
             self.question = question = replace(question, consistency=STRICT, frontier=not is_part)

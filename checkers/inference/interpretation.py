@@ -66,6 +66,7 @@ def infer(
     *,
     actions: Mapping[str, str] | None = None,
     for_convergence: bool = False,
+    is_complete: bool = True,
 ) -> InferenceResult:
     """Determine the model or workload of a history, and interpret the history for its checkers.
 
@@ -75,6 +76,7 @@ def infer(
             A user's own model receives the history unchanged, except for `actions`.
         actions: The standard name of each recorded action that the user has mapped, or `ignore` to set it aside.
         for_convergence: Whether only convergence will be checked. Replicated lists and maps then need no model.
+        is_complete: Whether the history includes the initial state and all writers.
 
     Raises:
         UsageError: There is no model with the given name, or `actions` maps to an unknown action.
@@ -91,6 +93,7 @@ def infer(
     requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
+    view.is_complete = is_complete
     _drop_guessed_size(view, resolved)
     versioned = infer_versioned(view, resolved)
     if versioned is not None and not (for_convergence and resolved is None):
@@ -279,8 +282,9 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
 
 
 def _is_bank(view: OperationView) -> bool:
-    """Return whether the history has transfers or, without any, only reads of balances."""
-    if view.actions == {"read"} and view.results("read") == {Map}:
+    """Return whether the history has transfers or, without any, only reads of balances that no register could return."""
+    may_be_register = not view.is_complete or isinstance(view.header.initial, Map)
+    if view.actions == {"read"} and view.results("read") == {Map} and not may_be_register:
         from .banks import reads_balances
 
         return reads_balances(view)

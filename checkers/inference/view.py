@@ -38,6 +38,7 @@ class OperationView:
     Attributes:
         recorded: The history as it was recorded.
         notes: The interpretations that the user must see with the verdict.
+        is_complete: Whether the history includes the initial state and all writers.
     """
 
     def __init__(self, history: History) -> None:
@@ -65,6 +66,7 @@ class OperationView:
         self._type_of: Codes = np.zeros(1, dtype=np.int32)
         self._decisions: list[AppliedDecision] = []
         self._renamed: set[str] = set()
+        self.is_complete = True
         self._dropped: list[Indices] = []
         self._history: History | None = history
 

@@ -86,3 +86,14 @@ def test_versions_in_pairs_are_checked(text: str, expected: type) -> None:
 def test_a_workload_is_not_taken_for_another(text: str, name: str, expected: str) -> None:
     assessment = assess(history(text))
     assert (assessment.about.name, outcome(assessment.verdict)) == (name, expected)
+
+
+@pytest.mark.parametrize(
+    ("text", "outside"),
+    [
+        ('read > {"x":-1,"y":2}; read > {"x":-1,"y":2}', "start"),
+        ('read > {"x":1,"y":2}; read > {"x":1,"y":3}', "anything"),
+    ],
+)
+def test_objects_that_a_register_may_hold_are_not_refuted_as_balances(text: str, outside: str) -> None:
+    assert isinstance(assess(history(text), outside=outside).verdict, Upheld)
