@@ -8,6 +8,8 @@ temporary file. In these cases every check rereads that file, so memory grows an
 - The history needs `--initial unknown`, `--excerpt`, `--nil-read unknown` or `--condition`, or is undecided so far.
 - It has checked conditions or versions, or transaction IDs, or the model is `list-append` or a named `rw-register`.
 - The workload has its own checker, such as a set with a final read, which can be refuted only at the end.
+
+A table gets the row of an operation when it completes. Following continues while such a row may explain a refutation.
 """
 
 from .follower import Follower

@@ -20,7 +20,7 @@ from ...histories.formats.json.jsonl import encode_event
 from ...histories.history import ABSENT, CODES, History
 from ...histories.loading.options import DEFAULT_OPTIONS, ReadingOptions
 from ...histories.loading.spool import Spool
-from ...specs.model import Model, get_with_initial, model_name
+from ...specs.model import Model, get_with_initial, is_cell, model_name
 from ...specs.objects.element_set import ElementSet
 from ..assess import assess
 from ..assessment import Assessment, Question
@@ -186,11 +186,7 @@ class Follower:
             assessment = assess(history, self._question)
         self.last, self._notes = assessment.verdict, (*history.notes, *assessment.about.notes)
         is_final = assessment.about.model is not None and history.header.order == "lines"
-        self.is_refuted = is_final and isinstance(self.last, Refuted)
-        if self.is_refuted and _has_operation_rows(history):  # the row of a write may follow that of its read
-            as_excerpt = assess(history, replace(self._question, outside="anything")).verdict
-            is_explained = isinstance(as_excerpt, Upheld) or is_vacuous(as_excerpt) or _repeats_an_argument(history)
-            self.is_refuted = isinstance(as_excerpt, Refuted) or not is_explained
+        self.is_refuted = is_final and isinstance(self.last, Refuted) and not _awaits_rows(history, self._question)
         is_affordable = not self._has_large_state and self._reread_lines <= REREADS_MAX * self._lines
         if is_final and is_affordable and self._lines >= self._window and _is_plain(history, assessment):
             model: Any = assessment.about.model
@@ -202,14 +198,19 @@ class Follower:
                 self._extend(Tails(model, SetTail if SetTail.applies(model, history) else Tail), history)
 
 
-def _has_operation_rows(history: History) -> bool:
-    """Return whether a line holds a whole operation, so that operations in progress are not in the file yet."""
-    return len(set(history.lines)) < len(history.lines)
+def _awaits_rows(history: History, question: Question) -> bool:
+    """Return whether operations in progress may explain a refutation, in a file that gets each when it completes.
 
-
-def _repeats_an_argument(history: History) -> bool:
-    calls = [(each.key, each.argument) for each in history.operations if each.argument is not None]
-    return len(set(calls)) < len(calls)
+    If no value has been written to a register twice, none is expected to be, so a stale read is final.
+    """
+    if len(set(history.lines)) == len(history.lines):
+        return False
+    excerpt = assess(history, replace(question, outside="anything"))
+    verdict, model = excerpt.verdict, excerpt.about.model
+    if isinstance(verdict, Undecided) and not verdict.is_vacuous and model is not None and is_cell(model):
+        calls = [(each.key, each.argument) for each in history.operations if each.argument is not None]
+        return len(set(calls)) < len(calls)
+    return not isinstance(verdict, Refuted)
 
 
 def _acknowledged(model: Model[Any]) -> Collection[str]:

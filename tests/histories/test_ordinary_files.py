@@ -119,6 +119,17 @@ def test_a_follower_waits_for_the_row_of_a_write_that_was_read() -> None:
         assert follower.add_lines(lines(put(3), put(4), get(3), start=10).encode())
 
 
+@pytest.mark.parametrize(
+    ("model", "update", "observer"),
+    [("set", "add", {"op": "read", "result": [1, 2]}), ("queue", "enqueue", {"op": "dequeue", "result": 2})],
+)
+def test_a_follower_waits_for_the_row_of_an_element(model: str, update: str, observer: dict[str, Any]) -> None:
+    with Follower(model, window=1) as follower:
+        assert not follower.add_lines(lines({"op": update, "value": 1}, observer).encode())
+        follower.add_lines(lines({"op": update, "value": 2, "client": 1, "end": 9}).encode())
+        assert verdict_name(follower.verdict()) == "upheld"
+
+
 def test_messages_use_the_recorded_names() -> None:
     history = parse("0 invoke SET x: 1\n0 ok SET\n0 invoke hget x:\n0 ok hget null")
     refuted: Any = assess(history).verdict
