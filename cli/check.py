@@ -66,7 +66,7 @@ def check(
         bool, Option("--follow", help="Keep checking as the file grows, until it is refuted or --timeout expires.")
     ] = False,
     join: Annotated[
-        bool, Option("--join", help="Check all files as one history, ordered by time: the clients of one run.")
+        bool, Option("--join", help="Check all files as one history, ordered by time: clients with one clock.")
     ] = False,
     store: StoreOption = STORE,
 ) -> Status:

@@ -107,7 +107,7 @@ class PartialHistory:
         dates: Whether the day or the month comes first in dates such as 1/3/2026, if the user specified it.
         uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
         time_origin: The origin that is subtracted from all timestamps.
-        time_units: The units in which a table's times were read, unless they are dates or Unix times.
+        time_units: The units in which a table's times were read, or `date` for dates and Unix times.
         is_part: Whether other files belong to the same history, so that a constant column may differ there.
         is_code_page: Whether the file was assumed to be in a legacy code page.
     """

@@ -63,7 +63,7 @@ def _validate(parts: Sequence[Part]) -> None:
         if draft.anonymous:
             raise input_error(history.path, "cannot be joined with other files, because it has no invocations")
     if len({unit for part in parts for unit in part.draft.time_units}) > 1:
-        raise UsageError("the times of the files seem to have different units; name the columns like start_ms")
+        raise UsageError("the files' times seem to have different units or origins; name the columns like start_ms")
     if len({bool(part.draft.pairs) for part in parts if part.history.clients}) > 1:
         raise UsageError("only some files seem to have [key value] pairs; concatenate them, and pass --order time")
 

@@ -158,6 +158,9 @@ def test_joined_files_keep_their_differences(tmp_path: Path) -> None:
     paths[1].write_text(lines(get(1, start=0.5, end=2.5)))
     with pytest.raises(UsageError, match="different units"):
         read_history(paths)
+    paths[1].write_text(lines(get(1), start=1_772_359_200_000))
+    with pytest.raises(UsageError, match="origins"):
+        read_history(paths)
 
 
 # --- damaged logs

@@ -87,6 +87,7 @@ class ColumnParser:
             self._rows.columns[role] = []  # free the strings, which are large and all distinct
         if time_columns.are_absolute:
             self._draft.lower_time_origin(time for column in by_role.values() for time in column if time is not None)
+            self._draft.time_units.add("date")
         else:
             self._draft.time_units.update(parser.unit for parser in time_columns.by_role.values())
         if len(by_role) == 1 and (durations := self._durations(next(iter(time_columns.by_role.values())))):
