@@ -131,3 +131,23 @@ def test_the_starting_version_runs_as_printed(upheld: Any, text: str, before: in
     code_after, out, error = astuple(upheld("check", "history", "--parse", "parse.py"))
     assert (code, code_after) == (before, after)
     assert not re.search("raised|cannot be imported|def parse", out + error)
+
+
+def test_the_starting_version_does_not_take_an_unused_argument_for_the_result(upheld: Any) -> None:
+    calls = [("put", 7, 0), ("get", 0, 7)]
+    rows = [
+        {
+            "client": 0,
+            "asked": {"op": op, "key": "x", "value": value},
+            "seen_by_us": seen,
+            "start": 2 * at,
+            "end": 2 * at + 1,
+        }
+        for at, (op, value, seen) in enumerate(calls)
+    ]
+    Path("history").write_text(json.dumps(rows))
+    (function,) = re.findall(r"--parse parse.py:\n\n(.*?\n)\n", upheld("check", "history").out, re.DOTALL)
+    Path("parse.py").write_text(function)
+    assert upheld("check", "history", "--parse", "parse.py").status == 2
+    Path("edited.py").write_text(function.replace("FIELD_OF_THE_RESULT", "seen_by_us"))
+    assert upheld("check", "history", "--parse", "edited.py").status == 0

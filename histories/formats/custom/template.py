@@ -19,8 +19,8 @@ SAMPLED_RECORDS_MAX: Final = 1000
 NAMED_FIELDS_MAX: Final = 20
 SAMPLE_LENGTH_MAX: Final = 100
 
-_COMMON: Final = {"process": "the client", "action": "the action, such as get", "key": "", "value": "the argument"}
-_OPERATION: Final = _COMMON | {"result": "", "start": "a number or a date", "end": "None if it is pending"}
+_COMMON: Final = {"process": "the client", "action": "such as get", "key": "None if unused", "value": "the argument"}
+_OPERATION: Final = _COMMON | {"result": "None for a missing key", "start": "number or date", "end": "None if pending"}
 _EVENT: Final = _COMMON | {"value": "the argument or the result", "type": "invoke, ok, fail or info"}
 """The roles that the function fills, each with its comment."""
 
@@ -72,10 +72,12 @@ def _items(records: Sequence[Mapping[str, Any]]) -> Iterator[str]:
             expression = f"record.pop({_quote(sources[role])}, None)"
         elif request is not None and (name := name_of(role, inner)):
             expression = f"record[{_quote(request)}].pop({_quote(name)}, None)"
+        elif role == "result" and request is not None:  # an unused argument of a read would be taken for its result
+            expression = 'record.pop("FIELD_OF_THE_RESULT")'
         elif role == "result" or (role == "end" and "duration" in headings.indices):
             continue  # the value or the duration may stand for it
         lacks_role |= expression == "None"
-        yield f'"{"f" if role == "action" else role}": {expression},' + (f"  # {comment}" if comment else "")
+        yield f'"{"f" if role == "action" else role}": {expression},  # {comment}'
     if request is not None:
         yield f'"request": record.pop({_quote(request)}),'
     others = [name for name in names if name not in {*sources.values(), request}]
