@@ -301,6 +301,7 @@ def stress(
             seed=seed,
             cancel=cancel,
             preemptions=preemptions,
+            has_tasks=prepared.testbed.caller.is_async,
             stalls=stalls and not (prepared.testbed.caller.is_async or is_machine(target)),
         )
         # A worker that imported the main script would run this test again.

@@ -47,6 +47,7 @@ class Sampler:
     Attributes:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
         preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
+        has_tasks: Whether the calls run as tasks. Only those can be cancelled.
         stalls: Whether time may pass while a thread is preempted. An exhaustive search then repeats each schedule that
             has one preemption with the longest stall.
         hints: The numbers that may be durations of the object.
@@ -61,6 +62,7 @@ class Sampler:
     seed: int
     cancel: bool
     preemptions: int | None
+    has_tasks: bool = False
     stalls: bool = False
     hints: Sequence[float] = ()
     explored: Counter[int] = field(default_factory=Counter)
@@ -89,7 +91,7 @@ class Sampler:
         program = self.draw(rng, self.threads, operations)
         stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
         for _ in range(SCHEDULES_PER_PROGRAM):
-            cancels = self.cancel and (number % 4 == 3 if is_early else rng.happens(2, 3))
+            cancels = self.cancel and (self.has_tasks and number % 4 == 3 if is_early else rng.happens(2, 3))
             name, script = draw_script(rng, profile, cancels=cancels)
             if self.stalls:
                 script = draw_stalls(script, stall_rng, self.hints)
