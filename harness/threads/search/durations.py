@@ -38,9 +38,9 @@ MEMBERS_MAX: Final = 100
 
 def draw_duration(rng: Rng, hints: Sequence[float]) -> float:
     """Return a number of seconds. `hints` are the numbers that may be durations of the object."""
-    if hints and rng.happens(3, 5):
+    if hints and rng.below(5) < 3:
         return min(float(f"{rng.choice(hints) * rng.choice(FACTORS):.3g}"), DURATION_MAX_S)
-    return rng.choice(JUMPS_S if rng.happens(1, 2) else ROUND_DURATIONS_S)
+    return rng.choice(JUMPS_S if rng.below(2) == 0 else ROUND_DURATIONS_S)
 
 
 def find_durations(instance: object) -> list[float]:

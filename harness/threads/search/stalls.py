@@ -22,7 +22,7 @@ def draw_stalls(script: Script, rng: Rng, hints: Sequence[float]) -> Script:
     def stalling(choice: Choice) -> Move | None:
         nonlocal count
         move = script(choice)
-        if move is None or not (count and choice.can_stall and rng.happens(3, 4)):
+        if move is None or not (count and choice.can_stall and rng.below(4) < 3):
             return move
         count -= 1
         return replace(move, stall_s=draw_duration(rng, hints))

@@ -82,7 +82,7 @@ def thread_script(name: str, rng: Rng, profile: Profile) -> Script:
             return _by_priority(rng, lambda _: next(steps) in changes)
     places = list(profile.places)
     own = [(operation, place) for operation, place in places if is_application_code(place[0])]
-    prefers_own = 0 < len(own) < len(places) and rng.happens(1, 2)
+    prefers_own = 0 < len(own) < len(places) and rng.below(2) == 0
     return _pause(rng, *rng.choice(own if prefers_own else places))
 
 
