@@ -26,6 +26,7 @@ from .clock_starts import repeat_at_real_time
 from .control.patching import REPLACEMENTS_BY_ID
 from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
+from .durations import draw_duration
 from .execution import Invariant
 from .failures import minimize_and_confirm
 from .machines import is_machine
@@ -34,7 +35,6 @@ from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
 from .properties import property_fields
-from .search.durations import draw_duration
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed

@@ -26,10 +26,10 @@ from .control.shared_state import SharedState
 from .control.tasks import TaskWorkers
 from .control.thread import NO_OPERATION
 from .control.workers import Job, ThreadWorkers, Worker, Workers
+from .durations import find_durations
 from .plan import ClockStart, StressPlan, ThreadOperation
 from .recording import CallRecord, StressRun, format_error, worker_of
 from .results import EqualityClasses, Outcome, Snapshots
-from .search.durations import find_durations
 
 Invariant: TypeAlias = Callable[[Any], object]
 

@@ -14,8 +14,8 @@ import pytest
 from msgspec.structs import replace
 
 from upheld import Refuted, Upheld, stress
+from upheld.harness.threads.durations import find_durations
 from upheld.harness.threads.rerun import rerun
-from upheld.harness.threads.search.durations import find_durations
 from upheld.harness.threads.world import replay
 from upheld.histories.errors import UsageError
 

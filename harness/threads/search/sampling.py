@@ -12,7 +12,7 @@ from ....impl.node import Rng
 from ...randomness import SeededRng, stream
 from ..caller import Program
 from ..control.choices import Script, script_of
-from .durations import DURATION_MAX_S
+from ..durations import DURATION_MAX_S
 from .exhaustive import Exploration, explore_places
 from .stalls import draw_stalls, repeat_stalls
 from .strategies import Profile, draw_script

@@ -19,9 +19,9 @@ from ....checkers.verdict import Refuted
 from ...randomness import SeededRng, stream
 from ..caller import CREATE, Program
 from ..control.choices import Choice, Move, Script, script_of
+from ..durations import ROUND_DURATIONS_S
 from ..plan import StressPlan, Switch
 from ..testbed import CheckedRun, Testbed
-from .durations import ROUND_DURATIONS_S
 from .exhaustive import Exploration, explore_places
 from .stalls import repeat_stalls
 from .strategies import Profile, draw_script

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from ....impl.node import Rng
 from ..control.choices import Choice, Move, Script
-from .durations import draw_duration
+from ..durations import draw_duration
 
 STALL_COUNTS: Final = (0, 1, 2, 4)
 """The limits on the number of stalls in a run, which are equally likely."""

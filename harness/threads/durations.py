@@ -14,9 +14,9 @@ from itertools import islice
 from types import FunctionType
 from typing import Any, Final
 
-from ....impl.node import Rng
-from ....usercode.local_functions import codes
-from ..control.points import is_application_code
+from ...impl.node import Rng
+from ...usercode.local_functions import codes
+from .control.points import is_application_code
 
 DURATION_MIN_S: Final = 0.001
 DURATION_MAX_S: Final = 1_000_000
