@@ -3,7 +3,8 @@
 A committed value is lost if no poll returned it although one returned a higher offset, or if the final polls lack it.
 
 *Final polls* follow a seek to the beginning that is invoked after the last send. They have reached the end of a log if
-the consumer that got furthest in it ends with an empty poll. If they stop earlier, they prove no loss.
+the consumer that got furthest in it ends with an empty poll. That must not be its first poll, which Kafka often answers
+before it has fetched anything. If they stop earlier, or a poll's result is not recorded, they prove no loss.
 """
 
 from __future__ import annotations
@@ -34,12 +35,14 @@ class _FinalConsumer:
     Attributes:
         seek: The `assign` that moved it to the beginning.
         highest: The highest offset that it polled from each log.
-        empty_poll: Its last successful poll, if that returned nothing.
+        empty_poll: Its last successful poll, if that returned nothing and was not the first.
+        first_poll: Its first successful poll.
     """
 
     seek: Operation
     highest: dict[str, int] = field(default_factory=dict)
     empty_poll: Operation | None = None
+    first_poll: Operation | None = None
 
     def progress(self, key: str) -> tuple[int, bool]:
         """Return a sort key that is larger for a consumer that got further in this log."""
@@ -47,9 +50,14 @@ class _FinalConsumer:
 
 
 def final_seeks(history: History, txns: Sequence[LogTransaction]) -> list[Operation]:
-    """Return the seeks to the beginning that were invoked after the last send."""
+    """Return the seeks to the beginning that were invoked after the last send, and name a log as its sends do.
+
+    Some versions of Maelstrom send to the log "8" and finally assign the log 8, which their servers need not equate.
+    """
     last_send = max((each.operation.began for each in txns if each.sent), default=-1)
-    return [each for each in history.operations if each.began > last_send and is_seek(each, history)]
+    seeks = [each for each in history.operations if each.began > last_send and is_seek(each, history)]
+    keys = {identity(sent.recorded_key) for each in txns for sent in each.sent} if seeks else set()
+    return [each for each in seeks if isinstance(each.argument, tuple) and keys & {*map(identity, each.argument)}]
 
 
 class _FinalPolls:
@@ -69,17 +77,23 @@ class _FinalPolls:
     ) -> list[_FinalConsumer]:
         """Record the polls from the first of `seeks` on, and return the consumer of each seek."""
         consumers = {each.invocation: _FinalConsumer(each) for each in seeks}
-        polls = {each.operation.invocation: each.polled for each in txns if each.operation.began > seeks[0].began}
+        polls = {each.operation.invocation: each for each in txns if each.operation.began > seeks[0].began}
         current: dict[Process, _FinalConsumer | None] = {}
         for operation in history.operations:
             if operation.action in REPOSITIONING_ACTIONS and operation.outcome is not Kind.FAIL:
                 current[operation.process] = consumers.get(operation.invocation)
-            polled = polls.get(operation.invocation, ())
-            self._polled.update((each.key, identity(each.value)) for each in polled)
+            if (poll := polls.get(operation.invocation)) is None:
+                continue
+            self._polled.update((each.key, identity(each.value)) for each in poll.polled)
             consumer = current.get(operation.process)
-            if consumer is not None and operation.invocation in polls and operation.outcome is Kind.OK:
-                consumer.highest |= {each.key: each.offset for each in polled}
-                consumer.empty_poll = None if polled else operation
+            if consumer is None or operation.outcome is not Kind.OK:
+                continue
+            if poll.is_recorded:
+                consumer.highest |= {each.key: each.offset for each in poll.polled}
+                consumer.empty_poll = operation if consumer.first_poll and not poll.polled else None
+                consumer.first_poll = consumer.first_poll or operation
+            else:  # it may have returned anything
+                current[operation.process] = consumer.empty_poll = None
         return [*consumers.values()]
 
     def find_loss(self, sent: Produced, proof: Operation) -> LogViolation | None:
@@ -90,7 +104,8 @@ class _FinalPolls:
         if (sent.key, identity(sent.value)) in self._polled:
             return None
         headline = f"{_describe(sent)}, but the final polls read that log from the beginning and ended without it:"
-        return LogViolation("lost-write", headline, (sent.by, proof, consumer.seek, consumer.empty_poll))
+        polls = filter(None, (consumer.first_poll, consumer.empty_poll))
+        return LogViolation("lost-write", headline, (sent.by, proof, consumer.seek, *polls))
 
 
 def loss_violations(

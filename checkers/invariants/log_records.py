@@ -36,12 +36,13 @@ REPOSITIONING_ACTIONS: Final = frozenset({"assign", "subscribe", "crash"})
 
 
 class Produced(NamedTuple):
-    """A value sent to a log. The offset is None if it is unknown."""
+    """A value sent to a log. The offset is None if it is unknown. `key` is the text of `recorded_key`."""
 
     key: str
     value: Value
     offset: int | None
     by: Operation
+    recorded_key: Value
 
 
 class Polled(NamedTuple):
@@ -54,7 +55,7 @@ class Polled(NamedTuple):
 
 
 class LogTransaction(NamedTuple):
-    """An operation with its sent and polled values, in order. `is_recorded` is false if its completion lacks its steps."""
+    """An operation with its sent and polled values, in order. `is_recorded` is false if the result of a step is missing."""
 
     operation: Operation
     sent: Sequence[Produced]
@@ -157,12 +158,14 @@ def _parse_steps(operation: Operation, responses: Value, history: History) -> Lo
         raise _malformed_step(operation, history)
     sent: list[Produced] = []
     polled: list[Polled] = []
+    is_recorded = True
     for request, response in zip(requests, responses, strict=True):
         match request, response:
             case ("send", key, value), ("send", returned_key, returned) if same(key, returned_key):
-                sent.append(Produced(name_of(key), value, _offset(value, returned, operation, history), operation))
+                offset = _offset(value, returned, operation, history)
+                sent.append(Produced(name_of(key), value, offset, operation, key))
             case ("poll", *_), ("poll",) | ("poll", None):
-                pass
+                is_recorded = False
             case ("poll", *_), ("poll", Map() as logs):
                 polled += [
                     _polled(key, pair, operation, history)
@@ -171,7 +174,7 @@ def _parse_steps(operation: Operation, responses: Value, history: History) -> Lo
                 ]
             case _:
                 raise _malformed_step(operation, history)
-    return LogTransaction(operation, sent, polled)
+    return LogTransaction(operation, sent, polled, is_recorded)
 
 
 def name_of(key: Value) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from importlib import import_module
 from itertools import pairwise
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -15,6 +16,7 @@ from upheld.checkers.invariants.logs import KINDS
 from upheld.checkers.verdict import Refuted
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.event import Event, Kind
+from upheld.histories.files import read_history
 from upheld.histories.history import History
 from upheld.histories.notation import parse
 from upheld.histories.values import Map, freeze
@@ -53,6 +55,8 @@ def _asked(step: str) -> list[Any]:
 
 
 def _told(step: str) -> list[Any]:
+    if step == "<?":
+        return ["poll"]
     if step[0] == "<":
         return ["poll", {"k": [[int(each[:-1]), each[-1]] for each in step[1:].split(",") if each]}]
     value, offset = step.split("@")
@@ -114,7 +118,11 @@ SENT = "0 a@0; 0 b@1; 0 c@2;"
         ("polled before it is sent again", "0 info a@?; 1 <0a; 2 a@1", "upheld"),
         ("the final polls are complete", SENT + "1 seek; 1 <; 1 <0a,1b,2c; 1 <", "upheld"),
         ("the final polls end early", SENT + "1 seek; 1 <0a; 1 <", "lost-write"),
-        ("the final polls return nothing", SENT + "1 seek; 1 <", "lost-write"),
+        ("the final polls return nothing", SENT + "1 seek; 1 <; 1 <", "lost-write"),
+        ("only the first final poll is empty", SENT + "0 <0a; 1 seek; 1 <", "undecided"),
+        ("a final poll has no result", SENT + "1 seek; 1 <0a; 1 <?", "undecided"),
+        ("an earlier final poll has no result", SENT + "1 seek; 1 <0a; 1 <?; 1 <", "undecided"),
+        ("a poll without a result in between", SENT + "1 <0a; 1 <?; 1 <2c; 2 <1b", "upheld"),
         ("the final polls lack what was polled", SENT + "1 <0a,1b,2c; 2 seek; 2 <0a; 2 <", "lost-write"),
         ("the final polls lack half of a transaction", "0 info a@? b@?; 1 seek; 1 <0a; 1 <", "lost-write"),
         ("the final polls lack a pending send", "0 a@0; 0 info b@?; 1 seek; 1 <0a; 1 <", "upheld"),
@@ -131,6 +139,21 @@ SENT = "0 a@0; 0 b@1; 0 c@2;"
 )
 def test_each_anomaly_of_logs_is_told_from_what_it_looks_like(text: str, expected: str) -> None:
     assert small.judged(Logs(), history(text)) == expected
+
+
+@pytest.mark.parametrize(("key", "expected"), [('"8"', "lost-write"), ("8", "upheld")])
+def test_a_final_seek_must_name_a_log_as_its_sends_do(tmp_path: Path, key: str, expected: str) -> None:
+    operations = [
+        ("send", '[[:send "8" 1]]', '[[:send "8" [0 1]]]'),
+        ("poll", "[[:poll]]", '[[:poll {"8" [[0 1]]}]]'),
+        ("send", '[[:send "8" 2]]', '[[:send "8" [1 2]]]'),
+        ("assign", f"[{key}], :seek-to-beginning? true", f"[{key}]"),
+        *[("poll", "[[:poll]]", "[[:poll {}]]")] * 2,
+    ]
+    event = "{{:process 0, :type :{}, :f :{}, :value {}}}\n".format
+    path = tmp_path / "history.edn"
+    path.write_text("".join(event("invoke", f, asked) + event("ok", f, result) for f, asked, result in operations))
+    assert outcome(Logs().check(read_history(path))) == expected
 
 
 def test_what_was_never_polled_is_a_breach_only_where_it_is_said_to_be() -> None:
