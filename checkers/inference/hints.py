@@ -10,12 +10,13 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from itertools import chain, combinations, islice
 from typing import Any, Final
 
+from ...histories.field_names import split_words
 from ...histories.values import Map, Value, to_json
 from ...specs.model import Model
 from .decisions import quote
 from .grammar import CAS_ACTIONS, KEY_ONLY_ACTIONS, READ_ACTIONS, SET_ACTIONS, VALUE_ACTIONS
 from .stored import StoredValues, collection_reads, kind_of, observed_values, shape_of
-from .view import NOTHING, OperationView
+from .view import NOTHING, Mask, OperationView
 
 _EXAMINED_READS_MAX: Final = 1000
 """The number of read values that are searched for an example."""
@@ -85,6 +86,32 @@ def find_mismatch(view: OperationView, model: Model[Any] | None) -> str:
     unlike_all = [each for each in observed if outline(each) not in outlines]
     is_mismatch = len(unlike_all) == len(observed) or any(kind_of(each) not in stored.kinds for each in unlike_all)
     return _describe_mismatch(unlike_all[0], stored) if unlike_all and is_mismatch else ""
+
+
+def find_doubtful_set(view: OperationView) -> str:
+    """Describe why an action such as `add-job` may take requests instead of the elements of a set, or return ""."""
+    if view.actions != {"add", "read"} or view.arguments("add") != {Map} or tuple not in view.results("read"):
+        return ""
+    action = view.recorded_actions("add")[0]
+    if split_words(action)[-2:-1] != ["add"] or any(view.distinct_results("read")):
+        return ""
+    return (
+        f"every read is empty, so reads may list something other than the objects that {action} was given; "
+        "if these are the elements of a set, pass --model set"
+    )
+
+
+def unwritten_reads(view: OperationView, model: Model[Any] | None) -> Mask:
+    """Return the reads that returned something which was not written or, if there are none, all reads with a result."""
+    stored, reads = StoredValues(view, model), view.has_action(*READ_ACTIONS) & view.has_value(view.result)
+    has_elements = "read" in collection_reads(view)
+    unwritten = (
+        code
+        for code, result in view.distinct(view.result[reads]).items()
+        if any(part not in stored for part in (result if has_elements and isinstance(result, tuple) else (result,)))
+    )
+    rows = reads & view.among(view.result, unwritten)
+    return rows if rows.any() else reads
 
 
 def _outline(value: Value) -> Hashable:

@@ -34,8 +34,8 @@ from .counters import infer_counter, interpret_sums
 from .decisions import SAME_FORM, Decision, Unclear, unchecked
 from .empty_runs import is_empty_run
 from .fields import account_for_transaction_ids
-from .grammar import READ_ACTIONS, REQUEST_ACTIONS, VALUE_ACTIONS
-from .hints import find_mismatch, note_type_confusion, suggest_omitting
+from .grammar import REQUEST_ACTIONS, VALUE_ACTIONS
+from .hints import find_doubtful_set, find_mismatch, note_type_confusion, suggest_omitting, unwritten_reads
 from .named_checkers import NAMED_CHECKERS, choose_checker
 from .names import names_in, rename_actions
 from .requests import (
@@ -275,8 +275,7 @@ def _interpret_operations(view: OperationView, model: Model[Any] | None) -> Know
     is_comparable = workload.name and workload.name != WRITE_SET_NAME and not workload.problem
     if is_comparable and (mismatch := find_mismatch(view, model)):
         decision = unchecked("result", "it does not resemble the written values", SAME_FORM, is_ambiguous=True)
-        reads = view.has_action(*READ_ACTIONS) & view.has_value(view.result)
-        view.apply(decision._replace(code="unlike-writes"), reads)
+        view.apply(decision._replace(code="unlike-writes"), unwritten_reads(view, model))
         return workload._replace(problem=mismatch)
     return workload
 
@@ -359,12 +358,17 @@ def _take_observed_initial(view: OperationView) -> None:
 
 def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | None) -> KnownWorkload:
     """Compare the workload with the other readings of the history, and keep an empty run from being refuted."""
+    if model is None and not workload.problem and (doubt := find_doubtful_set(view)):
+        return workload._replace(problem=doubt)
     is_empty = is_empty_run(view, model)
     if workload.problem or not (is_empty or workload.alternative or workload.stronger):
         return workload
     from .readings import compare_readings, is_refuted
 
     if is_empty and is_refuted(view.history(), workload):
-        problem = "nothing was proven: no write was invoked, and every read is empty; record a run with writes"
+        problem = (
+            "nothing was proven: no write was invoked, and every read is empty or 0; record a run with writes, or give "
+            "the initial value, as in --initial 0"
+        )
         return workload._replace(problem=problem)
     return compare_readings(view, workload)

@@ -141,7 +141,7 @@ def guess_workload(view: OperationView) -> KnownWorkload:
     missing = f"the action {actions[0]!r}" if len(actions) == 1 else f"all of the actions {listed}"
     problem = (
         f"no built-in model has {missing}; see `upheld list models`, and map other names with --actions NAME=ACTION, "
-        "or pass --model file.py:Model"
+        "convert the records with --parse file.py, or pass --model file.py:Model"
     )
     return KnownWorkload("", problem=problem, is_unrecognized=True)
 
