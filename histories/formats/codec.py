@@ -38,9 +38,6 @@ SORTED_BY_INDEX_NOTE: Final = "the lines are not in index order; events were sor
 OTHER_LOG_LINES: Final = CoverageEntry(
     kind="line", name="other log lines", treatment="ignored", reason="they are not events"
 )
-ENCLOSING_OBJECT: Final = CoverageEntry(
-    kind="field", name="enclosing object", treatment="ignored", reason="only its list of events is read"
-)
 _SKIPPED: Final = CoverageEntry(
     kind="line", name="malformed", treatment="accepted", reason="skipped, as --lenient allows"
 )

@@ -124,6 +124,10 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
         return detected
     if records.has_operation_rows(head):
         return records  # its reader reports the missing column
+    first_line = head.lstrip().partition(b"\n")[0].rstrip()
+    if first_line == b"{" or (first_line.startswith(b"{") and first_object(head) and not first_object(first_line)):
+        problem = "the first JSON object spans several lines, and has no list of events that upheld recognizes"
+        raise MalformedHistory(problem, hint="Write one JSON object per line, or pass --parse")
     if head.lstrip().startswith(b"{"):
         return jsonl  # its reader reports the missing field
     if detected := _detect_after_banner(source, draft):
@@ -136,7 +140,7 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
 def _is_other_document(source: Source) -> bool:
     """Return whether `source` starts with a huge JSON object that is no event, which would be slow to decode."""
     first_field = _FIRST_FIELD.match(source.head())
-    if source.is_enclosed or first_field is None or first_field[1].decode(errors="replace") in _EVENT_FIELDS:
+    if source.opening or first_field is None or first_field[1].decode(errors="replace") in _EVENT_FIELDS:
         return False
     head = source.head(LONG_HEAD_BYTES)
     return len(head) == LONG_HEAD_BYTES and b"\n" not in head and not first_object(head)
@@ -167,7 +171,7 @@ def _detect_embedded(source: Source, head: bytes, lines: Sequence[bytes], codecs
         detected := _first_match(anchored, head[at:])
     ):
         source.skip(at)
-        source.is_enclosed = True
+        source.opening = head[:at].decode(errors="replace")
         return detected
     if jepsen_log in codecs and jepsen_log.recognize(log):
         return jepsen_log

@@ -38,7 +38,7 @@ class Source:
         path: The name to use in error messages.
         number: The 1-based number of the last line read.
         complete: Whether that line ended in a newline. The last line of a killed recorder may not.
-        is_enclosed: Whether the events are embedded in a larger value, whose remainder is ignored.
+        opening: The skipped start of the object that encloses the list of events, if there is one.
         is_rewritten: Whether `rewrite` was called.
         ignored_lines: The number of lines that `rewrite` turned into blank lines.
         guessed_encoding: The encoding that was assumed for a file that is not UTF-8, or None.
@@ -53,7 +53,7 @@ class Source:
         encoding: str | None = None,
     ) -> None:
         self.path, self.limits = path, limits
-        self.number, self.complete, self.is_enclosed, self.is_rewritten = 0, True, False, False
+        self.number, self.complete, self.opening, self.is_rewritten = 0, True, "", False
         self.ignored_lines, self._bytes_read, self._errors = 0, 0, UNREADABLE
         self._head, self._head_bytes = b"", 0
         self.guessed_encoding: str | None = None

@@ -13,7 +13,7 @@ import msgspec
 from ..columnar.pages import Paged, PageFile
 from ..errors import MalformedHistory, UsageError
 from ..event import MISSING, Missing
-from ..formats.codec import ENCLOSING_OBJECT, OTHER_LOG_LINES, FailedCas, PartialHistory
+from ..formats.codec import OTHER_LOG_LINES, FailedCas, PartialHistory
 from ..formats.parsing.dates import DateOrder
 from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
 from ..formats.third_party import etcd
@@ -123,8 +123,6 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             self._add_events(source, draft)
             if source.ignored_lines:
                 draft.tally.add(OTHER_LOG_LINES, count=source.ignored_lines)
-            if source.is_enclosed:
-                draft.tally.add(ENCLOSING_OBJECT, count=0)
             if source.guessed_encoding:
                 draft.is_code_page = True
                 draft.notes.append(
@@ -150,6 +148,8 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
         header = msgspec.structs.replace(draft.header, **self._overrides())
         if not isinstance(self.initial, Missing):
             draft.tally.discard("initial")
+        elif self.initial_by_key:
+            draft.tally.discard("initial", {"values"})
         if self.order == "time" and header.clock_error_ns is None:
             draft.notes.append(
                 "timestamps are assumed to come from one clock; if there were several, pass their maximum skew "

@@ -221,3 +221,82 @@ def test_a_key_in_two_code_pages_is_unchecked() -> None:
     other = "caf\u00e9".encode("cp437").decode("cp1252")
     text = f"client,op,key,value,start,end\nA,put,caf\u00e9,1,1,2\nA,get,caf\u00e9,1,3,4\nA,get,{other},,5,6\n"
     assert (verdict(read(text, "cp1252")), verdict(read(text))) == ("undecided", "upheld")
+
+
+ROWS = [json.loads(line) for line in lines(get(0), put(1), get(1)).splitlines()]
+EVENTS = [
+    {"process": 0, "type": kind, "f": action, "value": value}
+    for action, asked, result in (("read", None, 0), ("write", 1, 1), ("read", None, 1))
+    for kind, value in (("invoke", asked), ("ok", result))
+]
+
+
+@pytest.mark.parametrize("records", [ROWS, EVENTS], ids=["rows", "events"])
+@pytest.mark.parametrize("is_before", [True, False], ids=["before the list", "after the list"])
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        pytest.param({"initial": 0, "version": 2}, "upheld", id="initial value"),
+        pytest.param({"initialValue": 5}, "refuted", id="other initial value"),
+        pytest.param({"run": 3, "initial": None, "init_time": 7}, "refuted", id="no initial value"),
+        pytest.param({"initial": {"x": 0}}, "undecided", id="object as the initial value"),
+        pytest.param({"config": {"initial": 0}}, "undecided", id="nested initial value"),
+        pytest.param({"initial": 0, "ttl_ms": 5}, "undecided", id="expiry"),
+    ],
+)
+def test_fields_of_an_enclosing_object(*, records: Any, is_before: bool, fields: dict[str, Any], expected: str) -> None:
+    document = fields | {"history": records} if is_before else {"history": records} | fields
+    assert verdict(read(json.dumps(document, indent=1))) == expected
+
+
+def edn(*operations: tuple[str, str, str]) -> str:
+    event = "{{:process 0, :type :{}, :f :{}, :value {}}}\n".format
+    return "".join(event("invoke", action, asked) + event("ok", action, result) for action, asked, result in operations)
+
+
+@pytest.mark.parametrize("layout", ["{:initial 0, :history [%s]}", '{:history [%s] :name "a\nb" ; note\n:initial 0}'])
+def test_initial_value_of_an_enclosing_edn_map(layout: str) -> None:
+    assert verdict(read(layout % edn(("read", "nil", "0"), ("write", "1", "1"), ("read", "nil", "1")))) == "upheld"
+
+
+def test_an_option_replaces_unclear_initial_values(tmp_path: Path) -> None:
+    path = tmp_path / "history.json"
+    path.write_text(json.dumps({"initial": {"x": 0}, "history": ROWS}))
+    assert verdict(read_history(path, initial_by_key={"x": 0})) == "upheld"
+    assert verdict(read_history(path, initial=5)) == "refuted"
+
+
+def test_rows_of_an_enclosing_object_have_their_own_lines() -> None:
+    text = '{\n"run": 3,\n"history": [\n' + ",\n\n".join(map(json.dumps, ROWS)) + "]}"
+    assert sorted(set(read(text).lines)) == [4, 6, 8]
+
+
+def test_unrecognized_json_is_not_called_truncated() -> None:
+    with pytest.raises(MalformedHistory, match=r"no list of events.*--parse"):
+        read(json.dumps({"steps": [{"id": 1}, {"id": 2}]}, indent=1))
+
+
+@pytest.mark.parametrize(("result", "expected"), [("[2 8]", "upheld"), ("[1 7]", "refuted")])
+def test_versions_without_keys(result: str, expected: str) -> None:
+    text = edn(("write", "[nil 7]", "[1 7]"), ("write", "[nil 8]", "[2 8]"), ("read", "[nil nil]", result))
+    assert verdict(read(text)) == expected
+
+
+@pytest.mark.parametrize(
+    ("action", "result", "model", "expected"),
+    [
+        pytest.param("add-job", "[]", None, "undecided", id="guessed action"),
+        pytest.param("add-job", "[]", "set", "refuted", id="named model"),
+        pytest.param("add-job", "[{:name 1}]", None, "refuted", id="a read returns an element"),
+        pytest.param("add", "[]", None, "refuted", id="standard action"),
+    ],
+)
+def test_added_objects_that_reads_lack(action: str, result: str, model: str | None, expected: str) -> None:
+    text = edn((action, "{:name 1}", "{:name 1}"), (action, "{:name 2}", "{:name 2}"), ("read", "nil", result))
+    assert verdict(read(text), model=model) == expected
+
+
+def test_only_the_odd_read_is_said_not_to_resemble_the_writes() -> None:
+    history = read(edn(("write", "1", "1"), ("read", "nil", "1"), ("read", "nil", "[]")))
+    (entry,) = assess(history).verdict.coverage.unchecked
+    assert (entry.count, entry.line) == (1, 5)

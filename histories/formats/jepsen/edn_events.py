@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from io import BytesIO
 from typing import Any, Final
 
@@ -20,6 +21,7 @@ from ...event import Kind
 from ...io.sources import Source
 from ...values import Value, is_long_integer_array, to_json
 from ..codec import PartialHistory
+from ..enclosing import account_for_enclosing
 from ..line_based.fields import decode
 from ..line_based.native_lines import NativeLines
 from ..parsing.edn import PAIR_TAG, EdnReader
@@ -112,13 +114,15 @@ def read(source: Source, draft: PartialHistory) -> None:
         MalformedHistory: The file is not valid EDN, or a map is not an event.
     """
     draft.pairs = None
-    events = _EventReader(draft, add_jepsen, ignore_rest=source.is_enclosed)
+    events = _EventReader(draft, add_jepsen, ignore_rest=bool(source.opening))
     native_lines = NativeLines("edn", has_result_field=True, is_ready=events.is_between_events, count=events.count)
     for piece in source.pieces():
         for first, unparsed in native_lines.read(piece, source.number, draft):
             for number, line in enumerate(BytesIO(unparsed), first):
                 events.take(line, number)
     events.end()
+    if source.opening:
+        account_for_enclosing(events.enclosing_map(source.opening), draft)
 
 
 def read_forms(source: Source, draft: PartialHistory) -> Iterator[tuple[int, Mapping[str, Any]]]:
@@ -195,6 +199,12 @@ class _EventReader:
     def _skip_or_raise(self, problem: MalformedHistory, line: int) -> None:
         self._draft.skip_or_raise(problem.located(line=line))
         self._reader = self._new_parser(enclosed=False)
+
+    def enclosing_map(self, opening: str) -> Mapping[str, Any]:
+        """Return the map that starts with `opening`, without its events. It is empty if it is malformed."""
+        with suppress(MalformedHistory, IndexError):
+            return _event(self._new_parser(enclosed=False).feed("\n".join((opening, "nil", *self._reader.rest)))[0])
+        return {}
 
     def end(self) -> None:
         """Finish reading. An incomplete last event is an error, or is skipped if reading is lenient."""

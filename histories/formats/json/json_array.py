@@ -20,12 +20,14 @@ from ...columnar.pages import Paged
 from ...errors import MalformedHistory
 from ...io.sources import PIECE_BYTES, Source
 from ..codec import PartialHistory
+from ..enclosing import account_for_enclosing
 from ..line_based.fields import abbreviate, decode_lines
 from ..line_based.native_lines import NativeLines
 from ..line_based.reader import BulkParser, read_bisecting
 from . import jsonl
 from .fast_path import add_json_lines
 from .jsonl import add_object, decode_object
+from .objects import first_object
 
 NAME = "json"
 
@@ -91,7 +93,7 @@ def read_array(
     Raises:
         MalformedHistory: The file is not an array of objects, or an object is malformed and reading is not lenient.
     """
-    array = _ArrayReader(draft, add, parse_bulk, line=source.number + 1, is_enclosed=source.is_enclosed)
+    array = _ArrayReader(draft, add, parse_bulk, line=source.number + 1, is_enclosed=bool(source.opening))
 
     def parse_each(lines: Sequence[bytes], first: int, _: PartialHistory) -> None:
         text = list[str]()
@@ -107,6 +109,8 @@ def read_array(
         for first, unparsed in native_lines.read(piece, source.number, draft):
             read_bisecting(BytesIO(unparsed).readlines(), first, draft, array.take_lines, parse_each)
     array.end()
+    if source.opening:
+        account_for_enclosing(first_object(f"{source.opening}null{''.join(array.rest)}".encode()), draft)
 
 
 class _ArrayReader:
@@ -121,6 +125,7 @@ class _ArrayReader:
         self._draft, self._add, self._parse_bulk, self._is_enclosed = draft, add, parse_bulk, is_enclosed
         self._text, self._line, self._event = "", line, 0
         self._chunks: list[str] = []
+        self.rest: list[str] = []
         self._size, self._retry_size = 0, 0
         self._is_open, self._is_closed = False, False
 
@@ -194,11 +199,12 @@ class _ArrayReader:
         return end
 
     def _skip_enclosing(self, at: int) -> int:
-        """Skip the rest of the object that encloses the array."""
+        """Keep the rest of the object that encloses the array in `rest`."""
         if find_event_list(b"{" + self._text[at:].encode()):
             raise MalformedHistory(
                 "found a second list of events", line=self._line, hint="Put each list in its own file"
             )
+        self.rest.append(self._text[at:])
         return len(self._text)
 
     def _skip(self, at: int) -> int:

@@ -121,7 +121,7 @@ class _ObjectStream:
         """Skip the brackets between concatenated arrays, and return whether an element follows."""
         while self._text[self._at] == "]":
             self._at += 1
-            if self._source.is_enclosed or not self._skip():
+            if self._source.opening or not self._skip():
                 return False
             self._at += self._text[self._at] == "["
             if not self._skip():

@@ -110,6 +110,7 @@ class EdnReader:
 
     Attributes:
         tags: The tags seen so far.
+        rest: The tokens that were ignored.
     """
 
     def __init__(self, *, depth_max: int, enclosed: bool = False, ignore_rest: bool = False) -> None:
@@ -119,6 +120,7 @@ class EdnReader:
         self._string: list[str] = []
         self._cache: dict[str, Value] = {"nil": None, "true": True, "false": False}
         self.tags: set[str] = set()
+        self.rest: list[str] = []
 
     @property
     def in_form(self) -> bool:
@@ -142,7 +144,8 @@ class EdnReader:
             MalformedHistory: The text is not valid EDN.
         """
         cache, items, has_open_tag = self._cache, self._stack[-1][1], self._has_open_tag
-        for lexeme in () if self._is_finished else self._tokens(text):
+        tokens = iter(self._tokens(text))
+        for lexeme in () if self._is_finished else tokens:
             value = cache.get(lexeme, _NONE)
             if value is _NONE:
                 if lexeme.isdigit() and lexeme.isascii() and len(lexeme) < 20:
@@ -158,6 +161,7 @@ class EdnReader:
             while has_open_tag and items:
                 self._end_tag()
                 items, has_open_tag = self._stack[-1][1], self._has_open_tag
+        self.rest += tokens
         forms = self._stack[0][1]
         self._stack[0] = ("", [])
         return forms

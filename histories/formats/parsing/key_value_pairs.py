@@ -26,9 +26,10 @@ _OTHER, _BOOLEAN, _PAIR, _NIL_PAIR = range(4)
 def are_pairs(parts: Iterable[tuple[Columns, Sequence[Value] | NativeTable]]) -> bool:
     """Return whether client values must be key-value pairs: all are pairs, and some invocation has `[key nil]`.
 
-    Boolean results, such as that of a cas that saw another value, are ignored.
+    Boolean results, such as that of a cas that saw another value, are ignored. If only completions have a first item,
+    it is not a key, and may be a version.
     """
-    has_nil_pair = False
+    has_nil_pair = invokes_key = returns_key = False
     for columns, values in parts:
         if TRANSACTION in columns.actions:
             return False
@@ -41,7 +42,18 @@ def are_pairs(parts: Iterable[tuple[Columns, Sequence[Value] | NativeTable]]) ->
         if np.any((invoked | completed) & (shape < _PAIR)):
             return False
         has_nil_pair |= bool(np.any(invoked & (shape == _NIL_PAIR)))
-    return has_nil_pair
+        invokes_key = invokes_key or _has_key(values, columns.value[invoked])
+        returns_key = returns_key or invokes_key or _has_key(values, columns.value[completed])
+    return has_nil_pair and (invokes_key or not returns_key)
+
+
+def _has_key(values: Sequence[Value] | NativeTable, codes: npt.NDArray[np.int32]) -> bool:
+    """Return whether one of these pairs has a first item. The first pair usually does, so it is decoded by itself."""
+    for part in (codes[:1], codes[1:]):
+        pairs = values.take(part.astype(np.int64)) if isinstance(values, NativeTable) else map(values.__getitem__, part)
+        if any(isinstance(pair, tuple) and pair[0] is not None for pair in pairs):
+            return True
+    return False
 
 
 def split_pairs(columns: Columns, table: Table | NativeTable | None = None) -> Columns:

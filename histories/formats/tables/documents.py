@@ -5,7 +5,7 @@
     {"columns":["op","value", ...],"data":[["put",1.0, ...], ...]}     orient="split"
     {"schema":{"fields":[...]},"data":[{"op":"put", ...}, ...]}        orient="table"
 
-Rows are numbered from 1, and these numbers serve as line numbers.
+Unless each row of a list starts on its own line, rows are numbered from 1, and these numbers serve as line numbers.
 """
 
 from __future__ import annotations
@@ -17,10 +17,11 @@ from typing import Any, Final
 
 from ...errors import MalformedHistory
 from ...io.sources import Source
-from ..codec import ENCLOSING_OBJECT, PartialHistory
+from ..codec import PartialHistory
+from ..enclosing import account_for_enclosing
 from ..json.json_array import LIST
 from ..json.jsonl import decode_object
-from ..json.objects import first_object
+from ..json.objects import first_object, lines_of_elements
 from ..parsing.headings import Headings, name_of
 from .record_table import RecordTable
 
@@ -61,7 +62,8 @@ def read_document(source: Source, draft: PartialHistory, is_row: IsRow) -> None:
     """
     from .frames import add_frame  # noqa: PLC0415  # not needed for detection
 
-    document = decode_object(b"".join(source.pieces()))
+    text = b"".join(source.pieces())
+    document = decode_object(text)
     if (frame := _frame(document)) is not None:
         add_frame(frame, draft)
         return
@@ -71,20 +73,22 @@ def read_document(source: Source, draft: PartialHistory, is_row: IsRow) -> None:
             "found a second list of events" if lists else "the object is neither a data frame nor has a list of rows"
         )
         raise MalformedHistory(problem, hint="Put one table in each file")
-    draft.tally.add(ENCLOSING_OBJECT, count=0)
-    records = RecordTable(draft)
-    for number, row in enumerate(lists[0], 1):
-        records.add(number, row)
+    (name, rows), records = lists[0], RecordTable(draft)
+    lines = [*lines_of_elements(text.decode(), re.escape(name), 1)] if text.count(b"\n") >= len(rows) else []
+    has_lines = len(lines) == len(set(lines)) == len(rows)
+    for line, row in zip(lines, rows, strict=True) if has_lines else enumerate(rows, 1):
+        records.add(line, row)
     records.end()
+    account_for_enclosing(document, draft)
 
 
-def _lists_of_rows(document: Mapping[str, Any], is_row: IsRow) -> list[list[Any]]:
-    """Return the lists of rows in an object and in the objects that it contains."""
+def _lists_of_rows(document: Mapping[str, Any], is_row: IsRow) -> list[tuple[str, list[Any]]]:
+    """Return the name and rows of each list of rows in an object and in the objects that it contains."""
     lists, objects = [], [document]
     for each in objects:
-        lists += [value for value in each.values() if isinstance(value, list) and value]
+        lists += [(name, value) for name, value in each.items() if isinstance(value, list) and value]
         objects += [value for value in each.values() if isinstance(value, dict)]
-    return [each for each in lists if all(isinstance(row, dict) for row in each) and is_row(each[0])]
+    return [(name, rows) for name, rows in lists if all(isinstance(row, dict) for row in rows) and is_row(rows[0])]
 
 
 def _is_nested(document: Mapping[str, Any]) -> bool:
