@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping  # noqa: F401  # `help` resolves the alias `Value` here
+
 from ..node import ClientOutbox, Context, Invocation, NodeId, Outbox, Request, Value
 from .store import KeyValueClient
 

@@ -5,6 +5,7 @@ A node replies to a request with `Result`, with `Redirect`, with an `Error`, or 
 
 from __future__ import annotations
 
+from collections.abc import Mapping  # noqa: F401  # `help` resolves the alias `Value` here
 from typing import Final
 
 from ..node import MS, ClientOutbox, Context, Error, Invocation, Message, NodeId, Reply, Request, Value

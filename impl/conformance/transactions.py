@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence  # noqa: F401  # `help` resolves the alias `Value` here
 from typing import Any
 
 from ..node import Invocation, NodeId, Outbox, Request, Value

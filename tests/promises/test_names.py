@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import builtins
 import inspect
+import pydoc
 import re
 from collections.abc import Iterator, Mapping
 from functools import cache
@@ -142,3 +143,9 @@ def test_a_call_that_is_possible_no_more_is_noticed(then: str, now: str) -> None
 )
 def test_what_may_be_added_is_no_loss(then: str, now: str) -> None:
     assert not list(impossible(written(then), written(now)))
+
+
+@pytest.mark.parametrize("name", ["conformance", "model_based", "testing"])
+def test_help_describes_a_public_module(name: str) -> None:
+    module = import_module(f"upheld.{name}")
+    assert module.__doc__.splitlines()[0] in pydoc.plain(pydoc.render_doc(module))
