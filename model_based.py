@@ -11,11 +11,12 @@ record or an entry of a map, outside any set. Indices count from 0, and `*` stan
 is still compared where the driver reports it.
 
 **Python drivers.** Arguments are passed as copies, by name if they have names, and the result of a step is ignored.
-With a Python specification a method must take all of them, and otherwise those that it needs. The method for an action
-such as `pass` or `state` gets an underscore at its end. If there is an action `close`, the method that cleans up is
-`teardown`. With async methods, each behavior has its own event loop. What a driver prints goes to standard error. A
-step fails if it exceeds the step timeout, but native code that never returns to Python cannot be interrupted, so test
-it through a process.
+With a Python specification they are named after the parameters of the action, and a method must take all of them. With
+traces and graphs it takes those that it needs. An exception, including those of `pytest.fail` and `pytest.raises`, is
+shown with its file and line. The method for an action such as `pass` or `state` gets an underscore at its end. If there
+is an action `close`, the method that cleans up is `teardown`. With async methods, each behavior has its own event loop.
+What a driver prints goes to standard error. A step fails if it exceeds the step timeout, but native code that never
+returns to Python cannot be interrupted, so test it through a process.
 
 **Processes.** One process serves many behaviors, and is started again after a failure. In an answer, a key whose value
 is `null` or `false` counts as absent. An unknown key gives status 2. So does an empty `error`, `refused` or
@@ -32,9 +33,9 @@ use. Variables lose their module prefix, so `main::account::balance` is reported
 the same name, both keep it.
 
 **Label functions.** The function gets the action, or None, and the variables before and after the step. It returns a
-dict of arguments, the name of an action, a pair of both, or None to keep the label. It is applied after the variables
-below. TLC splits `Next` only at disjunctions and at choices from constant sets, and otherwise labels an edge with the
-enclosing operator.
+dict of arguments, the name of an action, a pair of both, or None to keep the label. The driver receives only this
+result. The function is applied after the variables below. TLC splits `Next` only at disjunctions and at choices from
+constant sets, and otherwise labels an edge with the enclosing operator.
 
 **Label variables.** `--action-variable last` reads these values of `last`:
 
@@ -45,10 +46,10 @@ enclosing operator.
   --arguments-variable last`. A field `args`, `arguments`, `params` or `parameters` may hold all arguments.
 
 `--arguments-variable last` alone keeps the action in the file. A record gives arguments by name, a sequence by
-position, and any other value the argument `last`. The variables and fields that these options name are not compared, so
-keep expected results elsewhere. A step that does not set the variable plays the previous step again. The exception is
-an action of a TLC graph that never changes it, such as PlusCal's `Terminating`, for which the driver needs a method
-that does nothing.
+position, and any other value the argument `last`. The variables and fields that these options name are passed to the
+driver and are not compared, so keep expected results elsewhere. A step that does not set the variable plays the
+previous step again. The exception is an action of a TLC graph that never changes it, such as PlusCal's `Terminating`.
+It keeps the label of its edge, and the driver needs a method for it that does nothing.
 
 **Limits of traces.**
 
@@ -56,19 +57,21 @@ that does nothing.
   if a Python driver has a method for it. Of a lasso, the listed states are played once.
 - A single trace does not show what else `init` could have chosen, so make such a choice with `nondet` or record it in
   the variable.
-- A shrunk counterexample may combine steps of several traces. Quint does not write constants, so do not mix traces with
-  different ones.
+- Equal states of different traces are merged, so a shrunk counterexample may combine steps of several traces. Quint
+  does not write constants, so do not mix traces with different ones.
 
 **Graphs.** For a `.tla` file, TLC dumps the graph without the configuration's properties, `SYMMETRY` and `VIEW`, and
 with the first states beyond a `CONSTRAINT`. To pass a graph of your own, which like a trace may be compressed, run `tlc
--deadlock -dump dot,actionlabels account.dot Account.tla`.
+-deadlock -dump dot,actionlabels account.dot Account.tla`. `-deadlock` keeps TLC from stopping at a state without
+successors.
 
 - If edges with the same action and arguments lead to several states, the implementation may go to any of them. A
   transition counts as covered only if the reports show that it was taken.
 - An outcome that an `ACTION_CONSTRAINT`, or in your own dump a `CONSTRAINT`, removes is a mismatch. Make that choice an
   argument.
-- Dump your own graph without `SYMMETRY` and `VIEW`, or correct code would be refuted. The dump does not show them, so
-  upheld refuses it only if every `.cfg` file in its directory has one; if only some have, a refutation gets a note.
+- Dump your own graph without `SYMMETRY` and `VIEW`. With them, an edge leads to a representative of the next state, so
+  correct code would be refuted. The dump does not show them, so upheld refuses it only if every `.cfg` file in its
+  directory has one; if only some have, a refutation gets a note.
 - The dump has self-loops and parallel edges, although its header says `strict digraph`. Do not pass the dump option
   `strict`, which drops edges.
 - If TLC stops at a deadlock or a violated invariant, it writes a well-formed graph of the states so far, which upheld

@@ -45,7 +45,9 @@ bytes in Base64, and `upheld show --json` has all events in `account`, regardles
 
 **Output** includes `logging`, warnings, tracebacks and the output of C code, but no log files. upheld does not configure
 logging: call `logging.basicConfig(level=logging.INFO)` in `start` to see more. Each process keeps its first 20,000 lines,
-of up to 1,000 characters. Colors and memory addresses are removed, and the machine's folder appears as `/n1`.
+of up to 1,000 characters. Colors and memory addresses are removed, and the machine's folder appears as `/n1`. An
+exception that asyncio or `socketserver` only prints, or that is caught and logged as an error, is also recorded as an
+exception of the run.
 
 **The debugger** stops at the first line of your code after the request arrives. To see another message being handled,
 give `--debug-at` the time at which it arrives. If only library code runs at the event, the machine stops in your innermost

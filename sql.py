@@ -38,8 +38,9 @@ statement, and the exit status is still that of the verdict. On MySQL and MariaD
 SQLite, `--set` refuses pragmas that would change the file, such as `journal_mode`.
 
 On PostgreSQL, each `BEGIN` names the level and all settings are local to the transaction, so PgBouncer's transaction
-pooling is safe. Elsewhere settings last for the session, so connect directly. PostgreSQL takes a second to detect a
-deadlock, so each transaction sets a `lock_timeout` of 20 ms, or 20 round trips if that is longer; `--set` overrides it.
+pooling is safe. Elsewhere settings last for the session, so connect directly: a pooler may hand the session to another
+client. PostgreSQL takes a second to detect a deadlock, so each transaction sets a `lock_timeout` of 20 ms, or 20 round
+trips if that is longer; `--set` overrides it.
 """
 
 from __future__ import annotations

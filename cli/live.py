@@ -57,7 +57,10 @@ class ClusterOptions:
     files: Annotated[str, Option(metavar="GLOB", help="Files that truncate and bit-flip may damage.")] = "*"
     network: Annotated[
         str,
-        Option(metavar="KIND", help="proxy (loopback ports) or namespaces (an address for each node; needs root)."),
+        Option(
+            metavar="KIND",
+            help="proxy (loopback ports) or namespaces (an address for each node; needs root or unshare).",
+        ),
     ] = "proxy"
     port: Annotated[int | None, Option(metavar="N", help="Client port of each node, with namespaces or hosts.")] = None
     hosts: Annotated[str | None, Option(metavar="A,B", help="Hosts of the nodes, each as HOST or HOST:PORT.")] = None

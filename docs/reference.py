@@ -158,6 +158,7 @@ API_MODULES: Final = (
     "upheld.testing.conforming",
     "upheld.testing.contracts",
     "upheld.testing.fixtures",
+    "upheld.testing.model_based",
     "upheld.testing.strategies",
 )
 """The modules of the Python API reference."""

@@ -133,6 +133,8 @@ class Simulate:
 class CheckHistory:
     """The `check_history` fixture, which fails the test if a history is refuted or undecided.
 
+    For transactions, a failure shows the anomaly, the weakest refuted level and the strongest upheld one.
+
     Args:
         folder: The directory in which to save a failing history that has no file yet.
     """

@@ -38,7 +38,12 @@ class SpecTest(CampaignFixture):
     """The `spec_test` fixture: `spec_test(SPEC, Driver)`. File names are relative to `folder`, where a command runs.
 
     Pass `expect="refuted"` to show that a bug is caught. A failure looks like a mistake in the driver if it comes before
-    the first step, or is an exception such as `NameError`, `AttributeError` or `TypeError`.
+    the first step, or is an exception such as `NameError`, `AttributeError` or `TypeError`. Such a failure does not
+    satisfy `refuted`. If it is the bug, expect its kind instead: `mismatch`, `refused`, `raised`, `exited` or
+    `timed-out`.
+
+    The other arguments are those of `upheld.model_based.check_implementation`, as in `spec_test("bank.py",
+    command=["python3", "serve.py"], paths="random")` or `spec_test("graph.dot", Driver, labels=function)`.
     """
 
     def __init__(self, folder: Path, store: Path, seed: int, runs: int | None) -> None:

@@ -75,8 +75,11 @@ def explore(
 
     Mistakes that are always detected:
         A rule raises an exception, changes a state in place, draws from `random`, or uses an iterator a second time. A
-        state cannot be hashed, or an action returns something that is no state. A predicate returns no truth value, or
-        one that is always true, as in `ok or "message"` or `all(...)` over lists. A decorator has no effect.
+        state cannot be hashed, or an action returns something that is no state, such as `False` from `ready and
+        State(...)`. A predicate returns no truth value, such as a generator without `all(...)`, or one that is always
+        true, as in `ok or "message"` or, in the source of the class, `all(...)` over lists. A decorator has no effect,
+        because its `@` is missing, two rules have one name, or the rule is outside the class. The error names the rule
+        with its file and line, and shows the run that leads to the mistake.
 
         Numbers, NumPy booleans and collections are truth values, so `return a and b` works. None counts as false if the
         predicate otherwise returns only the constant True, or if it comes from such an expression outside an invariant.
@@ -85,11 +88,13 @@ def explore(
         because it compares the state after every call.
 
     Mistakes that are detected in a sample:
-        An action or domain is otherwise not deterministic, a state holds a new object that is compared by identity, or
-        an action depends on the order of a set. Sets of numbers are exempt, because their order is the same in every
-        process. The sample is the same in every search. It has the first few dozen to few hundred states, one in 128 of
-        the later ones, the first steps of each action and ever fewer of its later steps, and every step of a
-        counterexample. Set order is checked in fewer states.
+        An action or domain is otherwise not deterministic (it uses a counter on `self`, a clock or NumPy's generators),
+        a state holds a new object that is compared by identity, or an action depends on the order of a set. Sets of
+        numbers are exempt, because their order is the same in every process. The sample is the same in every search. It
+        has the first few dozen to few hundred states, one in 128 of the later ones, the first steps of each action and
+        ever fewer of its later steps, and every step of a counterexample. Sampled steps are computed twice, and some
+        again at the end. Set order is checked in fewer states, by calling the action with each set in ascending and in
+        descending order.
 
     Mistakes that are not detected:
         - A predicate returns a non-empty collection of other values than booleans, such as `[p for p in processes if

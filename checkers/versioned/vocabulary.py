@@ -22,8 +22,10 @@ write. `SETNX`, `putIfAbsent` and memcached's `add` are puts on the condition th
 too. So do `put` and `remove` if most of their results are values that other operations wrote, as with Java's `Map`.
 They may be mixed with `putIfAbsent` and `cas`.
 
-A note names the meaning of the numbers that was upheld, and `--model` fixes it. For plain gets and puts, `--model kv`
-checks the values alone, under any consistency model, and reports the versions as unchecked.
+A note names the meaning of the numbers that was upheld, and any stricter one that was refuted. To fix the meaning, pass
+`--model versioned-register` for a version per key that rises by one, or `--model versioned-kv` for a `revision` that
+does. For plain gets and puts, `--model kv` checks the values alone, under any consistency model, and reports the
+versions as unchecked.
 """
 
 from __future__ import annotations

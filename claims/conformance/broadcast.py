@@ -10,9 +10,9 @@ that is longer by 10 s plus 50 times `retransmit_ns`. Only a message that is sti
 
 For `causal_reads`, a message causes another if the sender of the second had acknowledged the first, or returned it in a
 read, before the second was requested. Concurrent messages may be delivered in any order. The notes also show the causes
-that no client saw. Their claims check each run up to its first crash. A noted clock may count other events than
-broadcasts, and may include the message itself. In a dict, a missing node counts as 0. `delivered` is optional for a
-node's own messages.
+that no client saw. Their claims check each run up to its first crash, so a restarting node need not record anything. A
+noted clock may count other events than broadcasts, and may include the message itself. In a dict, a missing node counts
+as 0. `delivered` is optional for a node's own messages.
 """
 
 from __future__ import annotations

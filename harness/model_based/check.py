@@ -92,7 +92,9 @@ def check_implementation(
         arguments, and every second behavior favors some actions throughout, which reaches states such as a full queue.
         If a step has several outcomes, all states that agree with the reports are followed, and only steps that are
         enabled in all of them are generated. A recorded trace ends early if the implementation takes an outcome that
-        another trace has. A state that is not a record is one variable, `state`. Symmetry is not used.
+        another trace has. A state that is not a record is one variable, `state`. Symmetry is not used. The verdict
+        counts the behaviors, steps, states and transitions. Random behaviors have no totals, because the states are not
+        enumerated.
 
     Gaps that make the verdict undecided unless accepted:
         - The name of an action that was never played. One that is enabled in no state of the cover is only a note.
@@ -110,16 +112,17 @@ def check_implementation(
         - `exit`: the driver's process exited with an error after a behavior.
 
         A test that played no step or compared no variable is always undecided, and so is a failure that does not recur
-        in 20 replays.
+        in 20 replays: the driver is then nondeterministic, or state survives between behaviors.
 
     Shrinking:
         Every candidate is a behavior of the specification and is played from the start, so the result may be another
-        failure than the first. Steps are deleted and replaced, and then all shorter behaviors are played if they fit in
-        the budget, which the note "no shorter behavior fails" reports. Shrinking stops after about a million steps (far
-        fewer in a small graph), 60 seconds, the time limit or an interrupt; only the last three can make the result
-        differ between runs. A failure that recurs only sometimes is refuted, with a note. If steps that passed earlier
-        now fail too, state survives between behaviors, and the verdict is undecided. A failure can be saved if the
-        driver is a command, or has a name at the top level of a module.
+        failure than the first. Steps are deleted, replaced and changed at random, and earlier arguments and shorter
+        paths are tried. Then all shorter behaviors are played if they fit in the budget, which the note "no shorter
+        behavior fails" reports. Otherwise the note gives the length up to which all behaviors pass. Shrinking stops
+        after about a million steps (far fewer in a small graph), 60 seconds, the time limit or an interrupt; only the
+        last three can make the result differ between runs. A failure that recurs only sometimes is refuted, with a
+        note. If steps that passed earlier now fail too, state survives between behaviors, and the verdict is undecided.
+        A failure can be saved if the driver is a command, or has a name at the top level of a module.
 
     Drivers:
         A missing method, a wrong signature, a step that returns a generator and output of a process that is no answer

@@ -207,9 +207,11 @@ class ServerCluster:
             seed: The random seed for the operations, the faults and their times.
             accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
             overlap: The number of generated faults that are active at the same time.
-            readers: The number of additional clients that only read, and so are never held up by a write.
+            readers: The number of additional clients that only read, and so are never held up by a write. They find
+                stale reads on a node whose other clients are waiting.
             initial: The initial value, as for `upheld.exercise`.
-            sessions: What session guarantees apply to: each `process`, which ends with an `info`, or each `client`.
+            sessions: What session guarantees apply to: each `process`, which ends with an `info`, or each `client`. Use
+                `client` if your client keeps its session or token after an `info`.
 
         Raises:
             UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a

@@ -75,7 +75,8 @@ def cluster(
         setup: Called with the cluster once all ports are open, and before `ready`.
         folder: A new or empty folder for the servers' data, their logs and the run. By default a temporary folder is
             used, which is deleted unless something went wrong.
-        user: The user to run the servers as if this process is root, for servers that refuse to run as root.
+        user: The user to run the servers as if this process is root, for servers that refuse to run as root. It needs
+            access to the folder.
         clocks: Whether to start the servers with libfaketime, if it is installed. Clock faults require this.
         disks: Whether to put the servers' folders on lazyfs, if it is installed. `power-loss` requires this.
         startup: Seconds to wait for all servers to be ready, and for `setup` or a custom fault to return.

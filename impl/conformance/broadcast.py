@@ -94,5 +94,5 @@ class BroadcastNotes:
         self._out.note("posted", text, clock if isinstance(clock, Mapping) else tuple(clock), None, text)
 
     def delivered(self, text: str) -> None:
-        """Record that this node delivers a message. It is optional for the node's own messages."""
+        """Record that this node delivers a message, after any wait in its queue. Optional for its own messages."""
         self._out.note("delivered", text)

@@ -47,8 +47,9 @@ class CrdtAdapter:
     An exception or panic in the library refutes `no_exceptions`, and so does a program that reports an error or exits.
     Runs discard a panic's own output, but `upheld replay` shows it. A mistake in the adapter gives exit status 2: a
     missing method, an invalid attribute, a value of the wrong type, an exception in `create`, or an `AttributeError`,
-    `NameError` or `TypeError` in its own lines. A run in which native code aborts or hangs has no verdict. If the
-    progress stalls, pass `--run-timeout 5s`, and `--claim` with a claim that is already refuted.
+    `NameError` or `TypeError` in its own lines. Native code may abort or hang, for example after an index inside a
+    character. Such a run has no verdict. If the progress stalls, pass `--run-timeout 5s`, and `--claim` with a claim
+    that is already refuted.
 
     Attributes:
         replica: The id of this replica. It counts from 1, and is set before `create` is called.
