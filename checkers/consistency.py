@@ -82,6 +82,8 @@ class ConsistencyCheck:
     operations. The search can refute, but not uphold, a history with a pending or rejected `cas`, or with deletes that
     report whether the key existed. It does not apply to lists, text or queues.
 
+    Sequential consistency is NP-complete. Its search is fast if the writes took effect in roughly the recorded order.
+
     Attributes:
         history: The history to check.
         outside: What may explain values that no recorded operation wrote: `nothing`, `start` (an unknown initial

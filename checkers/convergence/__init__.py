@@ -1,7 +1,7 @@
 """Checkers for eventual consistency and convergence, based on client histories or on replica traces.
 
 Only what add-wins, remove-wins, last-writer-wins and multi-value objects all agree on is required. A replica is an
-operation's node, or else its session.
+operation's node, or else its session. Values may repeat.
 
 - A delete must win over an add or put if it came later at the same replica, or if that replica had read the value and
   no other write can have been its source. An add or put must win if it came after every delete at the same replica.

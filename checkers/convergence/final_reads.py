@@ -12,6 +12,8 @@ Eventual consistency has no deadline, so no other read is final, however late it
 
 For the settling time, a failed write does not count, and an indeterminate one counts until its client gave up. Without
 timestamps, only a time of 0 is allowed. Every fault must have ended (see `faults.py`).
+
+Without final reads, a note says what the verdict would be with `--settle 0s`.
 """
 
 from __future__ import annotations

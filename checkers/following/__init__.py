@@ -9,6 +9,10 @@ temporary file. In these cases every check rereads that file, so memory grows an
 - It has checked conditions or versions, or transaction IDs, or the model is `list-append` or a named `rw-register`.
 - The workload has its own checker, such as a set with a final read, which can be refuted only at the end.
 
+If the recent operations are not linearizable, the whole file is checked, so a violation is definite and its explanation
+can cite an old write. A new field, status or value shape makes upheld interpret the whole file again, so input that it
+cannot check makes the verdict undecided, however late it arrives.
+
 A table gets the row of an operation when it completes. Following continues while such a row may explain a refutation.
 """
 

@@ -2,6 +2,8 @@
 
 A guess does not refute if the reads do not resemble the writes, or if another plausible reading allows the history. A
 history without a write or an initial value, in which every read is empty or 0, is undecided even with a named model.
+Reads do not resemble the writes if they share no value with them and have other shapes or fields. A read that is empty
+or has some of the added elements can still show a loss.
 
 | Chosen reading | Stronger reading |
 |---|---|
@@ -9,7 +11,7 @@ history without a write or an initial value, in which every read is empty or 0, 
 | drained queue, with duplicates allowed | no duplicates, and each client's order is kept |
 | grow-only set | `--model set` |
 | reentrant lock; lock that anyone may release | `--model mutex`; `--model owned-mutex` |
-| bank totals | a linearizable bank, with `--initial` |
+| bank totals | a linearizable bank, tried if a read precedes all transfers; `--initial` selects it |
 | long forks | `--model multi-register` |
 
 A counter is checked for its bounds and then for linearizability, so it has no weaker reading.

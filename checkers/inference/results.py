@@ -5,6 +5,7 @@
 | `"OK"`, `true`, a 2xx status, an echo of the request, or always the same 0 or 1 | ignored |
 | Fields that describe the message, are empty, repeat the request or agree with the outcome | ignored |
 | Any other field of a request or response, or an argument of a read other than its key | unchecked |
+| A key in a response that is not the requested one | unchecked |
 | The length that a push returns | checked by a quick search; unchecked if that does not decide |
 | The number that an append to a string returns | checked as its length in bytes; only `APPEND` refutes by it |
 | The 0, 1 or boolean that a delete returns | checked in a key-value store; otherwise unchecked |

@@ -12,6 +12,10 @@ A result that is a written, expected or initial value, or has the shape of one, 
 - A write of `{"value":3}` or `[3]` is a write of 3, unless the reads return these objects or arrays. If the user named
   the model, that holds only if no read returns a written value or has this shape.
 
+The shape of an object is the names and kinds of its fields, and that of an array is the kinds of its elements. With a
+named model, values are thus only compared, and renaming them does not change the verdict. The exception is a result
+that was never written and looks like a wrapped value.
+
 If the model is not named and no read of a register or key returns null, a read of `""` makes that the initial value.
 """
 

@@ -18,6 +18,11 @@ The sources of the definitions differ on these questions:
 - Which reads hold a cursor? Every read of a key that the transaction also writes.
 - Do `snapshot` and `serializable` respect sessions? No, so they do not imply `read-atomic` or `causal`, which do.
 
+A cycle with one rw edge is `G-single`, whose special cases are `lost-update`, `fractured-read`, `non-repeatable-read`,
+`non-monotonic-read` and `causality-violation`. With several rw edges it is `G-nonadjacent`, such as `long-fork`, or
+`G2-item` if two are adjacent, such as `write-skew` and `read-only-anomaly`. The suffix `-session` or `-realtime` means
+that the cycle also needs those edges.
+
 The cycle of a refutation is a shortest one among the transactions of the counterexample. If it rests on an order of
 writes that no read shows, the explanation says why the opposite order is impossible. `anomaly.history` has the
 counterexample without the values that it read from other transactions, so it is refuted by itself.

@@ -50,6 +50,7 @@ class TraceMapping(Protocol):
         step for each choice; less informative lines allow more states, which can hide a bug. When there are too many
         states to track, the search is depth first, and tries steps that change the state first. One valid choice is
         then enough for a pass, but an invalid log may be undecided. The witness of a pass is the sequence of steps.
+        If the log records only steps, let `expected_fields` return `{}`.
 
     With a TLA+ specification:
         The graph may have at most `--states` states. If TLC does not write the actions or arguments that are logged, a
@@ -93,8 +94,10 @@ class TraceMapping(Protocol):
         To find these, the mapping is called again after validation, on a sample of the events and with changed values.
         A log is vacuous if no event is a step, or if no event has any expected field. If `expected_fields` is always
         empty, a log is upheld only if one of its events would have been rejected at another position. An exception, an
-        unknown action, a wrong number of arguments and a `steps` that returns None are usage errors. Notes name the
-        actions that were never taken and the fields that were never compared, and count the lines that were no step.
+        unknown action, a wrong number of arguments and a `steps` that returns None are usage errors. So is an invariant
+        that returns no truth value. The error names the event, its line in the log and the line of your code. Notes
+        name the actions that were never taken and the fields that were never compared, and count the lines that were no
+        step.
     """
 
     @property

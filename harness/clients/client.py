@@ -70,6 +70,10 @@ def exercise(
     The verdict is undecided instead of upheld if an action never succeeded, if the final reads miss an acknowledged
     write, if a call did not return or failed an assertion, or if all operations returned the same result.
 
+    The notes say how many operations succeeded in each tenth of the run, and whether the last ones did. For
+    transactions, they count the outcomes and conflicts, and name the most frequent exception if more than 5% are
+    indeterminate.
+
     Args:
         invoke: Performs an operation and returns its result. `call.process` identifies the client, which is useful for
             per-client connections. An exception is recorded as an indeterminate result.
@@ -81,6 +85,7 @@ def exercise(
         definite: Exceptions that mean the operation had no effect.
         path: The file in which to record the history. By default it is not saved.
         initial: The initial value, as for `--initial`: the contents of the object, or its size if the model has one.
+            A model instance can carry it instead.
         timeout: Seconds after which a client whose call has not returned is stopped.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
         consistency: Comma-separated consistency models or isolation levels that must hold. Default: linearizability,

@@ -1,7 +1,9 @@
 """Abbreviated transaction histories, as Elle, elle-cli and adya accept them: without `f`, processes or invocations.
 
 What is filled in adds no constraint. A transaction without a process is its own session, and if the start of any
-transaction is unknown, the history has no real-time order.
+transaction is unknown, the history has no real-time order. New sessions are named `txn-1`, `txn-2` and so on. A
+completion without a process belongs to the open invocation with the same micro-operations, and its start is unknown if
+several match. If a process has only completions, each is a whole transaction, and they keep their order.
 
 A process may also continue after an `:info`. A file that is abbreviated only in part, or has a read such as `[:r :x]`,
 is refused as damaged.

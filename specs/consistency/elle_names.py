@@ -1,4 +1,19 @@
-"""The names that Elle and Adya use for isolation levels and anomalies, and common abbreviations."""
+"""The names that Elle and Adya use for isolation levels and anomalies, and common abbreviations.
+
+| Elle | `isolation.` |
+|---|---|
+| `strict-serializable`, `strong-serializable` | `serializable.strict` |
+| `strong-session-serializable` | `serializable.strong-session` |
+| `snapshot-isolation` | `snapshot` |
+| `strong-session-snapshot-isolation` | `snapshot.strong-session` |
+| `strong-snapshot-isolation` | `snapshot.strong` |
+| `parallel-snapshot-isolation` | `snapshot.parallel` |
+| `causal-cerone` | `causal` |
+| `monotonic-atomic-view` | `read-committed.monotonic` |
+
+upheld lacks `monotonic-view`, `monotonic-snapshot-read`, `forward-consistent-view`, and the strong and strong-session
+forms of read committed and read uncommitted.
+"""
 
 from __future__ import annotations
 

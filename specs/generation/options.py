@@ -31,7 +31,7 @@ class GenerationOptions(msgspec.Struct, frozen=True, kw_only=True):
         processes: The number of concurrent clients. Each invokes its next operation when the previous one completes.
         keys: The number of objects, or None for as many as the anomaly needs. With one object, events have no key.
             For `list-append` and `rw-register`, the number of keys in use at a time.
-        values: The number of distinct values written, or None for a unique value per write.
+        values: The number of distinct values written, or None for a unique value per write. Fewer are harder to check.
         pending: The fraction of operations that time out.
         failing: The fraction of operations that fail.
         anomaly: The anomaly to plant in the middle, or "" for none.

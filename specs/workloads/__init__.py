@@ -3,6 +3,11 @@
 A model names its workload in the attribute `workload`: a key of `WORKLOADS`, or a subclass of `Workload`. One that names
 none gets a workload derived from its `call_mix`, or else from its `step`.
 
+A call of `multi-register` is a transaction such as `(("r", "x", None), ("w", "y", 7))`. One of `list-append` or
+`rw-register` has one to four steps on three integer keys, with unique integers, and a new key replaces a key after 16
+writes. The first turns of `lru-cache` test which key is evicted. The final reads of `blocking-queue` use `peek` and
+`dequeue`, so that they never wait.
+
 The results of writes are treated as follows, by `exercise` and on real servers:
 
 | Result of a write | Treatment |
@@ -22,6 +27,9 @@ These entries of the coverage make the verdict of `exercise` undecided, unless `
 | `capacity` | The size is above 1,024, so the object was not filled. |
 | `contention` | A lock or an isolation level was tested with one client. |
 | `commits`, `visibility` | No transaction that reads and writes committed, or none read a write of another. |
+
+A refutation stands despite these entries, unless its counterexample has a result that may be a refusal. In a run with
+an unchecked entry, no isolation level is upheld.
 """
 
 from __future__ import annotations

@@ -6,6 +6,7 @@ and is wrong in any case. A computed result, such as a count, can be anything, s
 
 A lenient reader completes 12 to 123 if that is the only value starting with 12, since no other completion could be
 correct.
+Otherwise it skips the line.
 """
 
 from __future__ import annotations
