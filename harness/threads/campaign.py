@@ -29,7 +29,6 @@ from .delegation import SEQUENTIAL_RUNS, Delegation
 from .durations import draw_duration
 from .execution import Invariant
 from .failures import minimize_and_confirm
-from .machines import is_machine
 from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
@@ -199,9 +198,10 @@ def stress(
         run imported a module that read the clock.
 
         Runs of threads also have up to four stalls, in which time passes while a thread is preempted. Tasks and
-        state machines have none. A stall never ends a caller's wait with a timeout, and a failure does not count if
-        it needs a call to measure the stall, as one does that polls until a deadline. Durations are of all scales, or
-        fractions of the constants in your methods and of attributes with names such as `ttl`.
+        state machines have none. A stall never ends a caller's wait with a timeout, and a call that polls may give up
+        at its deadline. A call that sees its own stall may raise `TimeoutError`, `RuntimeError` or an exception of its
+        own, but no error such as `KeyError` or `ValueError` that it does not raise alone. Durations are of all scales,
+        or fractions of the constants in your methods and of attributes with names such as `ttl`.
 
         An entry that a module made at import may have expired before the test begins, so make short-lived ones in the
         factory. A clock that native code has saved stays real, such as `default_factory=datetime.now` in msgspec or
@@ -229,7 +229,6 @@ def stress(
         if number is not None and number < 1:
             raise UsageError(f"{name} must be at least 1, got {number}")
     max_stall_s = None if max_stall is None else min(parse_duration(max_stall, "max_stall"), SLEEP_MAX_S)
-    stalls = model is None if max_stall_s is None else max_stall_s > 0
     owns_control = control is None
     with ExitStack() as stack:
         limit_s = None if time_limit is None else parse_duration(time_limit, "time_limit")
@@ -292,6 +291,8 @@ def stress(
         if control.stopped_by:
             return undecided_result(control.reason)
         validate_must_finish(plan, prepared.programs.calls)
+        if not prepared.testbed.can_stall:
+            _reject({"max-stall": max_stall_s}, "cannot be used with tasks or a state machine, which have no stalls")
         coverage = Coverage(prepared.testbed, prepared.programs, accept=as_names(accept))
         new_sampler = partial(
             _make_sampler,
@@ -302,7 +303,7 @@ def stress(
             cancel=cancel,
             preemptions=preemptions,
             has_tasks=prepared.testbed.caller.is_async,
-            stalls=stalls and not (prepared.testbed.caller.is_async or is_machine(target)),
+            stalls=prepared.testbed.has_stalls,
         )
         # A worker that imported the main script would run this test again.
         source = plan.factory if plan.factory and getattr(target, "__module__", "") != "__main__" else target

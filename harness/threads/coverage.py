@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
@@ -196,12 +197,10 @@ class Coverage:
         yield _entry("run", "schedules", "checked", text + (f"; exhaustive {', '.join(bounds)}" if bounds else ""))
         if self.testbed.template.invariant:
             text = f"the invariant held to the end of {counted(self.finished, 'run')}"
-            treatment: Treatment = "checked" if self.finished else "unchecked"
+            text += " (it is not checked while a call is blocked)" * (self.finished < self.runs)
+            text += ", but -O removes its assert statements" * bool(sys.flags.optimize)
             yield _entry(
-                "run",
-                "invariant",
-                treatment,
-                text + " (it is not checked while a call is blocked)" * (self.finished < self.runs),
+                "run", "invariant", "checked" if self.finished and not sys.flags.optimize else "unchecked", text
             )
         if required := self.testbed.template.must_finish:
             yield _entry("run", "must-finish", "checked", f"calls that must finish: {', '.join(required)}")
@@ -307,6 +306,11 @@ class Coverage:
             yield f"no thread can be switched inside {' and '.join(in_c)}: that part of {name} is written in C"
         if not (self.has_result or self.testbed.template.invariant):
             yield f"no call of {name} returned a value, so only exceptions and hangs were checked"
+        if self.programs and self.calls_clock and not self.testbed.has_stalls:
+            advice = "; to test that, pass --max-stall 1h" if self.testbed.can_stall else ""
+            yield f"{name} reads a clock, but time passed during a call only for sleeps and timeouts{advice}"
+        if sys.flags.optimize:
+            yield "assert statements were not checked, because Python runs with -O or PYTHONOPTIMIZE"
         if self.external_block:
             yield f"not all runs were controlled: a thread blocked outside the scheduler's control, {self.external_block}"
 

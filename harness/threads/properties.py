@@ -8,6 +8,7 @@ from __future__ import annotations
 import traceback
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from ...checkers.verdict import Refuted, Undecided
@@ -69,9 +70,12 @@ def find_assertions(run: StressRun) -> Iterator[FailedAssertion]:
 
 def _is_swallowed(error: BaseException) -> bool:
     """Return whether an assertion is in the user's files, and the function that caught it does not name its type."""
-    codes = [frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__)]
-    is_own = any(owner(code.co_filename) == "user" for code in codes[-1:])
-    return is_own and AssertionError.__name__ not in codes[0].co_names
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    if not frames or owner(frames[-1].f_code.co_filename) != "user":
+        return False
+    names = frames[0].f_code.co_names
+    aliases = (value for value in map(frames[0].f_globals.get, names) if isinstance(value, tuple))
+    return AssertionError.__name__ not in names and not any(each is AssertionError for each in chain(*aliases))
 
 
 class Properties(NamedTuple):
@@ -117,7 +121,8 @@ class Properties(NamedTuple):
     def _is_declared(self, failed: FailedAssertion) -> bool:
         """Return whether a precondition names a function that the error passed through, or has its text."""
         error, place = failed.error, self.points.raised(failed.error)
-        names = {failed.action, *(frame.f_code.co_name for frame, _ in traceback.walk_tb(error.__traceback__))}
+        codes = (frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__))
+        names = {failed.action, *(code.co_name for code in codes if self.points.of(code) is not None)}
         text = f"{format_error(error)}\n{source_at(place)[1] if place else ''}"
         return isinstance(error, self.definite) or any(
             each in names if each.isidentifier() else each in text for each in self.template.preconditions

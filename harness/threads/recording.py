@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from ...histories.event import MISSING, Event, Kind, Process
 from ...histories.values import Value
-from .control.log import RunLog
+from .control.log import RunLog, Stall
 from .control.stuck import Stuck
 from .control.workers import Worker
 from .plan import ThreadOperation
@@ -63,6 +63,9 @@ class CallRecord:
     @property
     def has_returned(self) -> bool:
         return self.outcome is not None and not self.outcome.is_raised
+
+    def has_measured(self, stall: Stall) -> bool:
+        return bool(self.readings) and self.readings[0] <= stall.start_us < self.readings[-1]
 
 
 @dataclass(frozen=True)

@@ -30,6 +30,9 @@ from .sequential.runs import Inconclusive
 OUT_OF_MEMORY: Final = "a run ran out of memory; allow more, lower --operations, or --exclude the method that needs it"
 STILL_COMPUTING: Final = f"a call has not ended after {COMPUTING_STEPS_MAX:,} steps, but it may be computing"
 
+CRASHES: Final = (ArithmeticError, AttributeError, LookupError, NameError, StopIteration, TypeError, ValueError)
+"""The exceptions that show a mistake. With others, a call may report that its lease or deadline has expired."""
+
 
 class CheckedRun(NamedTuple):
     """A run and its verdict.
@@ -100,6 +103,15 @@ class Testbed:
         """The `method` of verdicts."""
         return "scheduling tasks" if self.caller.is_async else "switching threads"
 
+    @property
+    def can_stall(self) -> bool:
+        return type(self) is Testbed and not self.caller.is_async  # a state machine's shadow model would miss a stall
+
+    @property
+    def has_stalls(self) -> bool:
+        limit_s = self.template.max_stall_s
+        return self.can_stall and (not self.model if limit_s is None else limit_s > 0)
+
     def plan(self, program: Program) -> StressPlan:
         return replace(
             self.template,
@@ -138,18 +150,24 @@ class Testbed:
         return self.run(self.plan((*creation(argument), *sequence)), None)
 
     def _compare(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
-        """Return the oracle's verdict, or None if it could only blame a call for measuring a stall.
+        """Return the oracle's verdict, corrected for the calls that read the clock both before and after a stall.
 
-        A call that polls a lock until a deadline does so, and gives up as in no sequential run. A lease that expires is
-        different: it is another call that sees the later time. So the run must also fail with such stalls hidden.
+        A sequential run may repeat those readings. That must not explain a crash, as in `if key in cache: cache[key]`.
+        A call that waits until a deadline gives up as in no sequential run, so there the run must also fail if such
+        calls do not see the stall. It does when a lease expires, because another call sees the later time.
         """
-        spans = [(call.readings[0], call.readings[-1]) for call in run.calls if call.readings]
-        if any(first <= stall.start_us < last for stall in run.log.stalls for first, last in spans):
-            script = script_of(run.log.switches)
-            other = self.runner.execute(self.caller, plan, script, is_fatal=self.oracle.is_fatal, hides_stalls=True)
-            if self.oracle.check(other) is None:
+        verdict = self.oracle.check(run)
+        stalled = [call for call in run.calls if any(map(call.has_measured, run.log.stalls))]
+        if verdict is None and (crashed := [call for call in stalled if isinstance(call.error, CRASHES)]):
+            calls = [dataclasses.replace(call, readings=[]) if call in crashed else call for call in run.calls]
+            strict = self.oracle.check(dataclasses.replace(run, calls=calls))
+            return strict if isinstance(strict, Refuted) and strict.anomaly.kind == "exception" else None
+        if verdict is not None and stalled:
+            script, is_fatal = script_of(run.log.switches), self.oracle.is_fatal
+            other = self.runner.execute(self.caller, plan, script, is_fatal=is_fatal, hides_stalls=True, traces=True)
+            if other.log.has_wait_or_loop() and self.oracle.check(other) is None:
                 return None
-        return self.oracle.check(run)
+        return verdict
 
     def _check(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
         properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite)

@@ -2,6 +2,8 @@
 
 import asyncio
 import queue
+import subprocess
+import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
@@ -107,6 +109,15 @@ class Swallowed:
 class Handled:
     def work(self):
         with suppress(AssertionError):
+            fail()
+
+
+EXPECTED_ERRORS = (ValueError, AssertionError)
+
+
+class HandledByAlias:
+    def work(self):
+        with suppress(*EXPECTED_ERRORS):
             fail()
 
 
@@ -228,8 +239,23 @@ def test_assertion_that_no_caller_receives_refutes(factory):
     assert "the worker is broken" in story(stress(factory, runs=5, threads=2, operations=1))
 
 
-def test_assertion_that_is_caught_by_name_passes():
-    assert excused(stress(Handled, runs=10)) == ""
+@pytest.mark.parametrize("factory", [Handled, HandledByAlias])
+def test_assertion_that_is_caught_by_name_passes(factory):
+    assert excused(stress(factory, runs=10)) == ""
+
+
+def test_precondition_does_not_match_the_functions_of_the_harness():
+    assert "needs an item" in story(stress(Stack, preconditions=["call", "perform", "run"], threads=1))
+
+
+@pytest.mark.slow
+def test_invariant_is_undecided_without_assert_statements(tmp_path):
+    (tmp_path / "checks.py").write_text("def check(items):\n    assert items.empty()\n")
+    options = ["--method", "put", "--invariant", "checks.py:check", "--runs", "10"]
+    command = [sys.executable, "-O", "-m", "upheld", "stress", "queue:Queue", *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 3, done.stdout + done.stderr
+    assert "-O removes" in done.stdout
 
 
 def test_assertion_refutes_with_a_model_unless_it_is_declared():

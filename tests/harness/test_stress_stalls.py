@@ -116,6 +116,86 @@ class PollingLock(TimedLock):
         return True
 
 
+class SpinningLock(TimedLock):
+    def _acquire(self) -> bool:
+        deadline = time.monotonic() + 5
+        while not self._lock.acquire(blocking=False):
+            if time.monotonic() > deadline:
+                raise ValueError("timed out")
+        return True
+
+
+class DeadlineLock(TimedLock):
+    def _acquire(self) -> bool:
+        deadline = time.monotonic() + 5
+        return self._lock.acquire(timeout=max(0, deadline - time.monotonic()))
+
+
+class Expiring:
+    def __init__(self) -> None:
+        self._lock, self._expires = threading.Lock(), time.time() + LEASE_S
+
+    def _is_fresh(self) -> bool:
+        return time.time() < self._expires
+
+    def _read(self) -> int:
+        if not self._is_fresh():
+            raise KeyError("entry")
+        return 1
+
+
+class CheckThenRead(Expiring):
+    def get(self) -> int | None:
+        with self._lock:
+            return self._read() if self._is_fresh() else None
+
+
+class ReadOnce(Expiring):
+    def get(self) -> int:
+        with self._lock:
+            self._used = time.time()
+            return self._read()
+
+
+class CheckBeforeCommit(Expiring):
+    def commit(self) -> bool:
+        with self._lock:
+            was_fresh = self._is_fresh()
+            if was_fresh and not self._is_fresh():
+                raise RuntimeError("the lease is lost")
+            return was_fresh
+
+
+class UnlockedIfSlow(TimedLock):
+    """A slow call updates the count without the lock."""
+
+    def add(self) -> int:
+        start = time.time()
+        with self._lock:
+            if time.time() - start < LEASE_S:
+                self._count = count = self._count + 1
+                return count
+        self._count = count = abs(self._count) + 1
+        return count
+
+
+class TimedCounter:
+    def __init__(self) -> None:
+        self._lock, self._total, self._made = threading.Lock(), 0, time.time()
+
+    def add(self, amount: int) -> None:
+        with self._lock:
+            self._total += amount
+
+    def read(self) -> int:
+        return self._total
+
+
+class TimedTask:
+    async def now(self) -> float:
+        return time.time()
+
+
 class TimedPool:
     def __init__(self) -> None:
         self._idle: queue.Queue[int] = queue.Queue()
@@ -174,6 +254,12 @@ def test_a_lease_expires_in_the_middle_of_a_call(tmp_path: Path) -> None:
         pytest.param(Leased, {"max_stall": 41}, Refuted, id="stalls are just longer than the lease"),
         pytest.param(LeasedByTimer, {"threads": 2, "operations": 2}, Refuted, id="timer ends the lease"),
         pytest.param(RefreshAhead, {}, Refuted, id="race in the second half of a TTL"),
+        pytest.param(CheckThenRead, {}, Refuted, id="entry expires between the check and the read"),
+        pytest.param(UnlockedIfSlow, {"threads": 2}, Refuted, id="race in a call that measures its stall"),
+        pytest.param(ReadOnce, {}, Upheld, id="expired entry raises KeyError"),
+        pytest.param(CheckBeforeCommit, {}, Upheld, id="call reports that its lease is lost"),
+        pytest.param(SpinningLock, {}, Upheld, id="lock that spins until a deadline"),
+        pytest.param(DeadlineLock, {}, Upheld, id="lock that waits for the remaining time"),
         pytest.param(TokenBucket, {}, Upheld, id="locked token bucket"),
         pytest.param(Stopwatch, {}, Upheld, id="locked method reads the clock twice"),
         pytest.param(TimedLock, {}, Upheld, id="lock with a timeout"),
@@ -185,6 +271,14 @@ def test_a_lease_expires_in_the_middle_of_a_call(tmp_path: Path) -> None:
 def test_verdicts_with_stalls(factory: type, options: dict[str, Any], expected: type) -> None:
     runs = 1000 if expected is Refuted else 100
     assert isinstance(stress(factory, runs=runs, **options).verdict, expected)
+
+
+def test_a_pass_without_stalls_says_so() -> None:
+    assert any("--max-stall" in note for note in stress(TimedCounter, "counter", runs=10).verdict.notes)
+    assert not stress(TimedCounter, "counter", runs=10, max_stall=1).verdict.notes
+    assert any("reads a clock" in note for note in stress(TimedTask, runs=2).verdict.notes)
+    with pytest.raises(UsageError, match="--max-stall cannot be used with tasks"):
+        stress(TimedTask, max_stall=1)
 
 
 def test_durations_come_from_constants_and_named_attributes() -> None:

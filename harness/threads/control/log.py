@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from dataclasses import dataclass, field
+from itertools import pairwise
 from typing import NamedTuple
 
 from ..plan import Switch
@@ -71,6 +72,15 @@ class RunLog:
 
     def note_lock(self, operation: int) -> None:
         self.locked_at[operation] = self.tick()
+
+    def has_wait_or_loop(self) -> bool:
+        """Return whether a thread waits, sleeps or jumps backward in the recorded steps."""
+        steps = self.steps or []
+        return any(step.kind in {"waits", "sleeps"} for step in steps) or any(
+            one.actor == other.actor and one.place[0] is other.place[0] and other.place[1] < one.place[1]
+            for one, other in pairwise(steps)
+            if one.place and other.place
+        )
 
     def trace(self, actor: str, kind: str, place: Place | None = None, operation: int | None = None) -> None:
         self.points += kind == "point"
