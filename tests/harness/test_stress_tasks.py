@@ -150,7 +150,7 @@ def test_a_cancelled_consumer_must_not_lose_its_item(tmp_path):
 
 @pytest.mark.slow
 def test_an_effect_of_a_cancelled_call_is_reported():
-    verdict = stress(DropsItem, methods="put,get", cancel_safe="none", runs=60).verdict
+    verdict = stress(DropsItem, methods="put,get", cancel_safe="none", runs=120).verdict
     assert isinstance(verdict, Upheld)
     assert "pass --cancel-safe get" in verdict.notes[-1]
 
