@@ -130,6 +130,8 @@ class SqlClient:
             session.execute("COMMIT")
             is_usable = True
         except Exception as error:  # noqa: BLE001  # drivers raise more than their own classes on a broken connection
+            if isinstance(error, AssertionError):  # closing the session ends the transaction
+                raise AssertionError(f"in the driver: {self._format_error(error)}") from None  # noqa: TRY004  # redacted
             if is_commit_sent and not session.is_commit_refused(session.error_code(error)):
                 raise CommitUnknown(self._format_error(error)) from None
             # Some errors undo only one statement. If the rollback fails, closing the session undoes the others.

@@ -15,7 +15,7 @@ from ...specs.model import Call
 from ...specs.objects import model_named
 from ...specs.workloads import workload_for
 from ..clients.client_run import ClientRun, ThreadClient
-from ..clients.client_verdicts import final_reads_entry
+from ..clients.client_verdicts import assertion_entries, final_reads_entry
 from .client import Aborted, SqlClient, Unreachable
 from .plan import SqlPlan
 from .session import DatabaseInfo
@@ -24,7 +24,7 @@ RECONNECT_DELAY_S: Final = 0.1
 
 
 def record_run(client: SqlClient, plan: SqlPlan, database: DatabaseInfo, path: Path) -> list[CoverageEntry]:
-    """Record a run in `path`, and return the coverage entries for its final reads and timeouts."""
+    """Record a run in `path`, and return the coverage entries for its final reads, assertions and timeouts."""
     connection_error = ""
 
     def perform(call: Call) -> Value:
@@ -44,6 +44,7 @@ def record_run(client: SqlClient, plan: SqlPlan, database: DatabaseInfo, path: P
         run = ClientRun(workload, pool, plan.timeout_s)
         run.perform(ceil(plan.transactions / plan.clients))
     entries = [final_reads_entry(run.uncovered, have_failed=run.have_reads_failed, remedy="keep the database running")]
+    entries += assertion_entries([text for each in pool for text in each.failed_assertions])
     if run.stuck:
         entries.append(
             CoverageEntry(

@@ -6,6 +6,7 @@ import sqlite3
 import sys
 import time
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -85,6 +86,18 @@ def test_a_run_with_few_commits_is_undecided_and_names_the_error(upheld, rewrite
     result = upheld("sql", "sqlite://", *SHORT, "--accept", "contention")
     assert result.status == 3
     assert "no such column: broken" in result.out
+
+
+def test_an_assertion_in_the_driver_is_no_pass(upheld, rewrite):
+    commits = count()
+
+    def fail_once(statement):
+        assert statement != "COMMIT" or next(commits) != 5, "out of sequence"
+        return statement
+
+    rewrite(fail_once)
+    result = upheld("sql", "sqlite://", "--clients", "1", "--transactions", "50", "--accept", "contention")
+    assert (result.status, "out of sequence" in " ".join(result.out.split())) == (3, True)
 
 
 def test_an_error_drops_the_table(upheld, monkeypatch):
