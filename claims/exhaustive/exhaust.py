@@ -179,6 +179,8 @@ def _verdicts(problem: SearchProblem, explored: ScheduleSearch) -> dict[str, Ver
         return dict.fromkeys(
             problem.plan.claims, Undecided(explored.cut_short or "the search stopped at a violation of another claim")
         )
+    if "PanicException" in explored.space.error_types and not problem.plan.mutants:
+        return dict.fromkeys(problem.plan.claims, Undecided("native code panicked in a handler; see the notes"))
     reasons = explored.space.undecided_reasons
     return {
         claim.id: Undecided(reasons[claim.id]) if claim.id in reasons else _sampled_verdict(claim, problem, explored)

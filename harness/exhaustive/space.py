@@ -108,7 +108,7 @@ class StateSpace:
         observer_states: The combined observer states, by number. An observer that gave up has the state None.
         undecided_reasons: The reason why an observer gave up, by claim.
         reached: The bounds that have blocked a step.
-        findings: The exceptions in handlers.
+        findings, error_types: The exceptions in handlers, and the names of their classes.
         programming_error: The first mistake in a handler and the step that raised it (None for the start), or None.
         observers: Each observer with the id of its claim.
     """
@@ -122,6 +122,7 @@ class StateSpace:
         self.undecided_reasons: dict[str, str] = {}
         self.reached: set[str] = set()
         self.findings = set(self.started.findings)
+        self.error_types = {error.type for error in self.started.errors}
         error = first_programming_error(self.started.errors)
         self.programming_error: tuple[NodeError, Move | None] | None = (error, None) if error else None
         self._terms = bounds.terms
@@ -175,6 +176,8 @@ class StateSpace:
             self.reached.add("terms")
         elif (next_remaining := self._consume_bounds(remaining, move, len(transition.sent))) is not None:
             self.findings.update(transition.reaction.findings)
+            for each in transition.reaction.errors:
+                self.error_types.add(each.type)
             if self.programming_error is None and (error := first_programming_error(transition.reaction.errors)):
                 self.programming_error = error, move
             yield transition._replace(remaining=next_remaining)

@@ -125,6 +125,14 @@ def test_the_report_is_printed_after_an_edit_and_sigterm(upheld, system, monkeyp
     assert "could not render" not in result.err
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "status"), [("PanicException", 3), ("Crash", 0)])
+def test_exhaust_upholds_nothing_after_a_panic(upheld, system, name, status):
+    path = system(f"if self.value is not None: raise type({name!r}, (BaseException,), {{}})")
+    result = upheld("exhaust", path, "--claim", "cell.linearizable")
+    assert (result.status, name in result.out) == (status, True), result
+
+
 @pytest.mark.parametrize("error", ["MemoryError", "MemoryError('no room')"])
 @pytest.mark.parametrize(("command", "status"), [("run", 3), ("verify", 3), ("exhaust", 2)])
 def test_a_node_that_runs_out_of_memory_is_not_refuted(upheld, system, command, status, error):
