@@ -81,6 +81,12 @@ PAIR = KEPT.parent / "programs" / "pair.py"
 CAMPAIGN = ("run", PAIR, "--variant", "as-written", "--runs", 4, "--keep-going", "--no-shrink", "--engine", "inline")
 
 
+def test_a_saved_run_keeps_its_digest(upheld: Callable[..., Any]) -> None:
+    path = KEPT / "store" / "pair" / "reference+forgetful-pair.linearizable-1" / "plan.json"
+    done = upheld("replay", path, PAIR, "--json")
+    assert json.loads(done.out)["digest"] == json.loads(path.read_text())["expect"]["digest"]
+
+
 def test_results_are_told_as_they_were(upheld: Callable[..., Any], tmp_path: Path) -> None:
     def fields_of(path: Path) -> dict[str, Field]:
         first, *seeds = map(json.loads, path.read_text().splitlines())
