@@ -61,4 +61,5 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
     def explain(self, where: str) -> str:
         """Return the error message for a programming error. `where` identifies the run, as in `seed 3`."""
         raised = f"{self.location}: {self.node} raised {self.type}{self.message and ': '}{self.message}"
-        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), CRASH_ADVICE)))
+        advice = "Fix the invariant, or return False if this is a violation" if self.violates else CRASH_ADVICE
+        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), advice)))

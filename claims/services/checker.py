@@ -14,7 +14,7 @@ from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.definition import Service
-from ...harness.services.diagnostics import INVARIANT_HELD, describe_unreachable, describe_waiting
+from ...harness.services.diagnostics import INVARIANT_CALLED, describe_unreachable, describe_waiting
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
 from ...harness.simulator.node_errors import first_programming_error
@@ -119,10 +119,17 @@ class ServiceChecker:
         return _unless_any_succeeded(writes)
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
-        if self.service.invariant and all(note.kind != INVARIANT_HELD for note in evidence.diagnostics):
-            reason = "the invariant was never checked, because it would have waited or no node had started"
+        if self.service.invariant and not _was_invariant_checked(evidence):
+            reason = "the invariant was never checked after the faults, because it would have waited or a node was busy"
             return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
+
+
+def _was_invariant_checked(evidence: Evidence) -> bool:
+    """Return whether it was evaluated after the heal, on every node that called it then."""
+    heal_ns = Timeline(evidence).heal_ns or 0
+    calls = [note for note in evidence.diagnostics if note.kind == INVARIANT_CALLED and note.time >= heal_ns]
+    return bool(calls) and {note.node for note in calls} == {note.node for note in calls if not note.facts[0]}
 
 
 def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:

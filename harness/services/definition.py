@@ -60,7 +60,8 @@ class Service:
         invariant: Takes a node's `Machine`, and is violated if it raises or returns a false value other than None. It is called
             whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
             connection or datagram. It must be sync and must change nothing. If it would wait, as for a lock that a
-            thread holds, that call is skipped.
+            thread holds, that call is skipped. A run does not count if a node skips all calls after the faults. If the
+            first call raises anything but an assertion, that is a programming error.
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
         must_recover: Whether the service must serve reads and plain writes again by the recovery deadline. A call has
@@ -78,7 +79,7 @@ class Service:
         never_crash: The nodes that no fault crashes, such as an in-memory stand-in for a database.
         crashed_max: How many of the other nodes may be down at once: "all", or a "minority" (less than half).
         definite: The exceptions of `perform` which mean that the operation had no effect. A failed assertion
-            refutes the service, unless `AssertionError` or its subclass is listed here.
+            refutes the service, unless it fails in a client and `AssertionError` or its subclass is listed here.
         cancel: Whether an async client is cancelled after a timeout and lives on. Otherwise it is killed.
         time_scale: The longest timeout that faults should outlast, in seconds. Default: measured.
         settings: JSON values for `Machine.settings`.

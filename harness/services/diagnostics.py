@@ -14,7 +14,8 @@ ATTEMPTED: Final = "attempted"
 WAITING: Final = "waiting"
 """The facts are the lines at which a machine waited when an operation timed out."""
 
-INVARIANT_HELD: Final = "invariant-held"
+INVARIANT_CALLED: Final = "invariant-called"
+"""The fact is whether the call was skipped, because it would have waited."""
 
 LINES_MAX: Final = 3
 

@@ -24,7 +24,7 @@ from ..randomness import SeededRng, stream
 from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
-from .diagnostics import ATTEMPTED, INVARIANT_HELD, WAITING
+from .diagnostics import ATTEMPTED, INVARIANT_CALLED, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -74,7 +74,7 @@ class ServiceNode:
             "crashed": self._crash,
             "raised": self._record_error,
             "attempted": partial(self._diagnose, ATTEMPTED),
-            "invariant_held": partial(self._diagnose, INVARIANT_HELD),
+            "invariant_called": partial(self._diagnose, INVARIANT_CALLED),
             "uses": lambda package: current_run().server.packages.update([package]),
             "imported": lambda names: current_run().server.request("import", names),
         }
@@ -199,13 +199,15 @@ class ServiceNode:
 
     def _crash(self, *fields: Any) -> NoReturn:
         self.kill()
-        error = NodeError(self.name, *fields)
+        raise self._reported(NodeError(self.name, *fields))
+
+    def _reported(self, error: NodeError) -> ReportedError:
         # After a restart, the cause is usually what a crash left in the files. The checker decides whether it recovers.
-        raise ReportedError(replace(error, is_programming_error=False) if self._is_restarted else error)
+        return ReportedError(replace(error, is_programming_error=False) if self._is_restarted else error)
 
     def _record_error(self, kind: str, message: str, location: str, occasion: str, flags: dict[str, Any]) -> None:
         error = NodeError(self.name, kind, message, location, occasion, **flags)
-        self.out.kernel.record_exception(self.name, ReportedError(error), None)
+        self.out.kernel.record_exception(self.name, self._reported(error), None)
 
     def _diagnose(self, kind: str, *facts: Any) -> None:
         self.out.kernel.diagnostics.append(Note(self.out.kernel.now, self.name, kind, facts))

@@ -101,6 +101,10 @@ def report(error: BaseException, occasion: str) -> None:
 def report_handled() -> None:
     """Record the exception that the program is handling, if any, because it logs an error."""
     error, occasion = sys.exception(), "in code that caught and logged it"
+    if isinstance(error, AssertionError) and error.__traceback__:
+        catcher = error.__traceback__.tb_frame.f_code
+        if is_library_file(catcher.co_filename) and AssertionError.__name__ in catcher.co_names:
+            return  # the library expects it
     if isinstance(error, Exception) and not report_assertion(error, occasion) and not vars(error).get(IS_REPORTED):
         vars(error)[IS_REPORTED] = True
         LINK.emit("raised", *describe(error), occasion, {"is_handled": True})

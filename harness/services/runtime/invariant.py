@@ -5,7 +5,8 @@ Time and the threads stand still during the call. If it would have to wait, as f
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -37,22 +38,32 @@ class InvariantMonitor:
             return
         with SCHEDULER.observing():
             violation = self._find_violation()
+        LINK.emit("invariant_called", SCHEDULER.has_refused_wait)
         if SCHEDULER.has_refused_wait:
             return
         if violation:
             self._is_violated = True
-            LINK.emit("raised", *violation, "in the invariant", {"violates": "invariant"})
-        elif not self._has_held:
-            self._has_held = True
-            LINK.emit("invariant_held")
+            *described, is_unusable = violation
+            flags = {"violates": "invariant", "is_programming_error": is_unusable}
+            LINK.emit("raised", *described, "in the invariant", flags)
+        self._has_held = True
 
-    def _find_violation(self) -> tuple[str, str, str] | None:
-        """Return the type, message and location of the violation, or None if the invariant holds."""
+    def _find_violation(self) -> tuple[str, str, str, bool] | None:
+        """Return the type, message and location of a violation, and whether the invariant itself seems to be wrong."""
         try:
-            if (result := self._invariant(self._machine)) is None or result:
-                return None
-        except Exception as error:  # noqa: BLE001  # any exception is a violation
-            return describe(error)
+            result = self._invariant(self._machine)
+        except BaseException as error:  # noqa: BLE001  # `pytest.fail` raises no `Exception`
+            is_mistake = isinstance(error, Exception) and not isinstance(error, AssertionError)
+            return *describe(error), is_mistake and not self._has_held
+        if not _is_false(result):
+            return None
         code = getattr(self._invariant, "__code__", None)
         location = f"{Path(code.co_filename).name}:{code.co_firstlineno}" if code else "the invariant"
-        return "AssertionError", scrub(f"the invariant returned {result!r:.60}"), location
+        return "AssertionError", scrub(f"the invariant returned {result!r:.60}"), location, False
+
+
+def _is_false(result: object) -> bool:  # noqa: RET503  # `end` does not return
+    if not isinstance(result, Awaitable | Generator | AsyncGenerator):
+        with suppress(Exception):  # as for an array
+            return result is not None and not result
+    LINK.end("refused", f"the invariant must return True, False or None; it returned {type(result).__name__}")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld import Plan, Refuted, Undecided, Upheld, generate_plan, run_plan
+from upheld import Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.exceptions import check_no_mistakes, find_violation
 from upheld.harness.campaigns.run_group import Property, RunGroup
@@ -41,6 +41,8 @@ def decide(name, profile, seed):
         ("task", True, ["AssertionError"]),
         ("executor", True, ["AssertionError"]),
         ("logged", True, ["AssertionError"]),
+        ("named", True, ["AssertionError"]),
+        ("library", False, []),
         ("client", True, ["AssertionError"]),
         ("declared", False, []),
         ("handled", False, []),
@@ -70,8 +72,9 @@ def test_an_assertion_in_the_main_thread_is_an_error_and_its_run_is_saved(upheld
     assert "out of stock" in replayed.err
 
 
-def test_an_assertion_while_the_timing_is_measured_refutes(upheld):
-    result = upheld("run", f"{FILE}:FAILS_IN_PROBE", "--engine", "inline")
+@pytest.mark.parametrize("runs", ["1", "2"])
+def test_an_assertion_while_the_timing_is_measured_refutes(upheld, runs):
+    result = upheld("run", f"{FILE}:FAILS_IN_PROBE", "--engine", "inline", "--runs", runs)
     assert (result.status, "An assertion failed on c0" in result.out) == (1, True)
 
 
@@ -85,9 +88,24 @@ def test_an_invariant_needs_no_model_and_its_violation_is_shrunk(upheld):
 
 def test_an_invariant_is_not_checked_while_its_lock_is_held():
     assert isinstance(decide("SHOP", "calm", 0), Upheld)
-    verdict = decide("NEVER_CHECKED", "calm", 0)
-    assert isinstance(verdict, Undecided)
-    assert "never checked" in verdict.reason
+    for name in ("NEVER_CHECKED", "CHECKED_AT_FIRST"):
+        verdict = decide(name, "calm", 0)
+        assert isinstance(verdict, Undecided)
+        assert "never checked" in verdict.reason
+
+
+@pytest.mark.parametrize("name", ["RETURNS_ZERO", "RAISES_LATER", "EXITS"])
+def test_a_false_value_or_any_exception_violates_an_invariant(name):
+    assert decide(name, "calm", 0).anomaly.kind == "invariant"
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [("RETURNS_COROUTINE", "returned coroutine"), ("RETURNS_GENERATOR", "returned generator"), ("MISSPELLED", "stok")],
+)
+def test_an_unusable_invariant_is_an_error(name, message):
+    with pytest.raises(UsageError, match=message):
+        decide(name, "calm", 0)
 
 
 @pytest.mark.parametrize(

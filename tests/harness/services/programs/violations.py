@@ -4,12 +4,14 @@ import asyncio
 import json
 import logging
 import socket
+import sysconfig
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
+from types import FunctionType
 
 from upheld import Service
 
@@ -56,6 +58,13 @@ def is_consistent(machine):
 OVERSELLS = Service(start_shop, perform, actions="buy", invariant=is_consistent, nodes=1, faults=(), time_scale=1)
 SHOP = replace(OVERSELLS, settings={"checks": True})
 NEVER_CHECKED = replace(SHOP, invariant=lambda _: time.sleep(1))
+CHECKED_AT_FIRST = replace(SHOP, invariant=lambda machine: time.sleep(1) if machine.state["sold"] else None)
+RETURNS_COROUTINE = replace(SHOP, invariant=lambda _: asyncio.sleep(0, result=False))
+RETURNS_GENERATOR = replace(SHOP, invariant=lambda machine: (each >= 0 for each in machine.state.values()))
+MISSPELLED = replace(SHOP, invariant=lambda machine: machine.state["stok"] >= 0)
+RETURNS_ZERO = replace(SHOP, invariant=lambda _: 0)
+RAISES_LATER = replace(SHOP, invariant=lambda machine: fail(KeyError) if machine.state["sold"] > 9 else None)
+EXITS = replace(SHOP, invariant=lambda _: fail(SystemExit))
 
 
 def fail(kind=AssertionError):
@@ -78,7 +87,21 @@ def catch(kind, handler):
         handler("failed")
 
 
+def catch_by_name():
+    try:
+        fail()
+    except AssertionError:
+        logging.getLogger().exception("rejected")
+
+
+def call_in_library(function):
+    file = Path(sysconfig.get_path("purelib"), "library.py")
+    return FunctionType(function.__code__.replace(co_filename=str(file)), globals())()
+
+
 PLACES = {
+    "named": lambda _: catch_by_name(),
+    "library": lambda _: call_in_library(catch_by_name),
     "thread": lambda _: threading.Thread(target=fail, args=[Broken]).start(),
     "task": lambda machine: asyncio.run(keep_task(machine)),
     "executor": lambda _: ThreadPoolExecutor().submit(fail),
