@@ -154,7 +154,7 @@ class Runner:
         self._required_jobs |= {key} if is_needed else set()
         self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
-    def calibrate(self, groups: Sequence[RunGroup]) -> list[RunGroup]:
+    def calibrate(self, groups: Sequence[RunGroup], *, needs_styles: bool = True) -> list[RunGroup]:
         """Calibrate the styles of each group in one worker, for all workers. Return the groups, with any loss recorded.
 
         If a run of the calibration showed a mistake in the user's code, its plan replaces that of the first seed.
@@ -162,7 +162,7 @@ class Runner:
         self._groups = {group.system.name: group for group in reversed(groups)} | self._groups
         styled = {group.name: group for group in groups if group.has_styles}
         keys = {name: f"calibrating {_label(group)}" for name, group in styled.items()}
-        seed = next(filter(style_of, count(self.options.seed)))
+        seed = next(filter(style_of, count(self.options.seed))) if needs_styles else self.options.seed
         replaced: dict[str, dict[int, Plan]] = {}
 
         def remember(group: RunGroup, result: tuple[dict[str, Calibration], Plan | None]) -> None:
@@ -319,8 +319,11 @@ class Runner:
         if (store := self.options.store) is not None:
             with self.control.saving(store.root):
                 store.require_writable(each.group.system.name for each in campaigns)
-        active = [each for each in campaigns if not each.is_over and any(map(style_of, each.seeds))]
-        for campaign, group in zip(active, self.calibrate([each.group for each in active]), strict=True):
+        styled = [each for each in campaigns if not each.is_over and any(map(style_of, each.seeds))]
+        # The timing of a service is measured in any style, and those runs may fail too.
+        active = styled or [each for each in campaigns if not each.is_over and names_service(each.group.origin)]
+        groups = self.calibrate([each.group for each in active], needs_styles=bool(styled))
+        for campaign, group in zip(active, groups, strict=True):
             campaign.group = group
 
     def _run_round(
