@@ -176,8 +176,7 @@ class StateSpace:
             self.reached.add("terms")
         elif (next_remaining := self._consume_bounds(remaining, move, len(transition.sent))) is not None:
             self.findings.update(transition.reaction.findings)
-            for each in transition.reaction.errors:
-                self.error_types.add(each.type)
+            self.error_types.update(each.type for each in transition.reaction.errors)
             if self.programming_error is None and (error := first_programming_error(transition.reaction.errors)):
                 self.programming_error = error, move
             yield transition._replace(remaining=next_remaining)

@@ -60,8 +60,7 @@ class Service:
         invariant: Takes a node's `Machine`, and is violated if it raises or returns a false value other than None. It is called
             whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
             connection or datagram. It must be sync and must change nothing. If it would wait, as for a lock that a
-            thread holds, that call is skipped. A run does not count if a node skips all calls after the faults. If the
-            first call raises anything but an assertion, that is a programming error.
+            thread holds, that call is skipped. A run does not count if a node skips all calls after the faults.
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
         must_recover: Whether the service must serve reads and plain writes again by the recovery deadline. A call has
