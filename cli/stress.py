@@ -6,7 +6,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
-from ..histories.durations import parse_duration
 from ..histories.errors import UsageError
 from ..platforms import shell
 from .output import Output
@@ -80,8 +79,7 @@ def stress(
         int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
     ] = None,
     max_stall: Annotated[
-        str | None,
-        Option(metavar="DURATION", help="Most time that passes while threads are preempted, such as 30s."),
+        float | None, Option(unit="s", help="Most time that passes while threads are preempted, such as 30s.")
     ] = None,
     no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
     cancel_safe: Annotated[
@@ -141,7 +139,7 @@ def stress(
                 cancel=not no_cancel,
                 cancel_safe=cancel_safe or (),
                 preemptions=preemptions,
-                max_stall=None if max_stall is None else parse_duration(max_stall, "--max-stall"),
+                max_stall=max_stall,
                 accept=shared.accept,
                 jobs=shared.jobs or (1 if model or allow else available_cores()),  # processes could share a real server
                 keep_going=shared.keep_going,
