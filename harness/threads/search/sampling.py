@@ -28,6 +28,8 @@ SMALL_RUNS: Final = 60
 Only every fourth of these programs has cancellations.
 """
 
+FIRST_STALLED_PROGRAM: Final = 3  # a failure without stalls needs far fewer sequential runs to be confirmed
+
 REPEATED_PROGRAMS_MAX: Final = 200
 """The number of draws without a new program after which all small programs count as explored."""
 
@@ -93,7 +95,7 @@ class Sampler:
         for _ in range(SCHEDULES_PER_PROGRAM):
             cancels = self.cancel and (self.has_tasks and number % 4 == 3 if is_early else rng.happens(2, 3))
             name, script = draw_script(rng, profile, cancels=cancels)
-            if self.stalls:
+            if self.stalls and number >= FIRST_STALLED_PROGRAM:
                 script = draw_stalls(script, stall_rng, self.hints)
             yield Trial(program, script, name)
 
