@@ -33,7 +33,7 @@ from .model_setup import levels_of
 from .modeled.subject import Invoke
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
-from .properties import property_fields
+from .properties import ASSERTION, property_fields
 from .search.sampling import SCHEDULES_PER_PROGRAM, Sampler
 from .self_check import SelfCheck
 from .testbed import CheckedRun, Testbed
@@ -107,7 +107,8 @@ def stress(
             None. It is called on the new object, after each call before the threads start, after the threads, and at
             the end, but not while a call is blocked. It must not change the object, and may be async with tasks.
         preconditions: The assertions that may fail: each is the name of a method or function that they are raised
-            in, or a phrase from the `assert` line or its message. Their failures count as ordinary exceptions.
+            in, their whole message, or a phrase from it or from the `assert` line. Their failures count as ordinary
+            exceptions.
         must_finish: The methods, or with a model the actions, whose calls must not stay blocked; or `all` or True.
         allow: Without a model, the side effects that calls may have: `network`, `processes`, `files` or `all`.
         cancel: Whether some tasks are cancelled in the middle of a call.
@@ -313,6 +314,9 @@ def stress(
         result = search(prepared, sampler, coverage, store, control, keep_going=keep_going)
         if {"network", "all"}.intersection(as_names(allow)):
             result = _with_note(result, SERVER_CLOCK_NOTE)
+        if not isinstance(result.verdict, Refuted) or result.verdict.anomaly.kind == ASSERTION:
+            for text in sorted({*plan.preconditions} - prepared.testbed.excused.preconditions):
+                result = _with_note(result, f"--precondition {text!r} matched no failed assertion")
         if owns_control and control.store_error:  # raising it would hide the failure
             result, control.store_error = _with_note(result, control.store_error), ""
         return replace(result, calls=prepared.programs.calls)

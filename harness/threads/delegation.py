@@ -156,6 +156,7 @@ def _observations(coverage: Coverage) -> set[object]:
         coverage.by_identity,
         coverage.errors,
         testbed.excused.reasons,
+        testbed.excused.preconditions,
         oracle.sequential_runs.places,
         oracle.sequential_runs.asserting,
         coverage.unused.found.items() if coverage.unused else (),

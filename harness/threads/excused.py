@@ -17,10 +17,12 @@ class Excused:
 
     Attributes:
         reasons: The description of each, by a name such as `pop raises KeyError in pop at cache.py:12`.
+        preconditions: The user's preconditions that have matched a failed assertion.
     """
 
     def __init__(self) -> None:
         self.reasons: dict[str, str] = {}
+        self.preconditions: set[str] = set()
 
     def add(self, run: StressRun, points: Points) -> None:
         errors = [(call.operation.action, call.error) for call in run.calls if call.error is not None]

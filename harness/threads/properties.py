@@ -79,13 +79,17 @@ def _is_swallowed(error: BaseException) -> bool:
 
 
 class Properties(NamedTuple):
-    """Checks the properties that `template` asks for. `definite` has the exceptions that the user declared."""
+    """Checks the properties that `template` asks for. `definite` has the exceptions that the user declared.
+
+    The preconditions that match a failed assertion are added to `matched`.
+    """
 
     template: StressPlan
     caller: Caller
     oracle: Oracle
     points: Points
     definite: tuple[type[BaseException], ...]
+    matched: set[str]
 
     def explain_invariant(self, run: StressRun) -> Refuted:
         when = "after these calls" if run.calls else "on a new object"
@@ -119,14 +123,15 @@ class Properties(NamedTuple):
         return self._refute(run, UNFINISHED, first, *lines)
 
     def _is_declared(self, failed: FailedAssertion) -> bool:
-        """Return whether a precondition names a function that the error passed through, or has its text."""
+        """Return whether a precondition is the error's message, a function that it passed through, or in its text."""
         error, place = failed.error, self.points.raised(failed.error)
         codes = (frame.f_code for frame, _ in traceback.walk_tb(error.__traceback__))
         names = {failed.action, *(code.co_name for code in codes if self.points.of(code) is not None)}
         text = f"{format_error(error)}\n{source_at(place)[1] if place else ''}"
-        return isinstance(error, self.definite) or any(
-            each in names if each.isidentifier() else each in text for each in self.template.preconditions
-        )
+        names.add(format_error(error).partition(": ")[2])
+        matches = {each for each in self.template.preconditions if each in (names if each.isidentifier() else text)}
+        self.matched.update(matches)
+        return bool(matches) or isinstance(error, self.definite)
 
     def _refute(self, run: StressRun, kind: str, first: str, *details: str) -> Refuted:
         return refutation(kind, first, [*list_calls(run, self.caller), *details], self.oracle.history(run))

@@ -170,7 +170,8 @@ class Testbed:
         return verdict
 
     def _check(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
-        properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite)
+        matched = self.excused.preconditions
+        properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite, matched)
         verdict = properties.explain_invariant(run) if run.broken_invariant else self._compare(plan, run)
         sequential_runs = self.oracle.sequential_runs
         if verdict is None and any(type(error) not in sequential_runs.errors for _, error in run.log.errors):

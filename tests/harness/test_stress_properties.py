@@ -228,6 +228,24 @@ def test_suggested_precondition_is_accepted_and_named():
     assert "pop raises AssertionError: pop needs an item" in excused(stress(Stack, preconditions=statement, runs=20))
 
 
+def test_precondition_matches_a_message_of_one_word_and_is_named_if_unused():
+    class Closed:
+        def read(self) -> int:
+            return 1
+
+        def write(self) -> None:
+            if self.read():
+                raise AssertionError("closed")
+
+    def check(*preconditions):
+        return stress(Closed, preconditions=preconditions, accept="write", runs=10).verdict
+
+    assert isinstance(check("close"), Refuted)
+    assert "--precondition 'close' matched no failed assertion" in check("close").notes
+    assert isinstance(verdict := check("closed", "full"), Upheld)
+    assert verdict.notes == ("--precondition 'full' matched no failed assertion",)
+
+
 @pytest.mark.slow
 def test_precondition_excuses_no_other_assertion_and_no_race():
     assert "too deep" in story(stress(TwiceCheckedStack, preconditions=["needs an item"], threads=1))
