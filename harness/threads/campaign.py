@@ -346,6 +346,8 @@ def search(
             verdict = replace(verdict, notes=(*verdict.notes, effect_note(actions)))
         if control.stopped_by:
             reason = f"{control.reason} after {coverage.runs:,} of {sampler.runs:,} runs, none of which failed"
+            if coverage.runs >= sampler.runs and coverage.calls_clock:
+                reason += "; it cut short the repetition of the first runs with the clock at the real time"
             verdict = Undecided(reason, **finding_fields(verdict))
         return StressResult(verdict=verdict, runs=coverage.runs)
     assert isinstance(failure.verdict, Refuted)
