@@ -26,7 +26,7 @@ from .clock_starts import repeat_at_real_time
 from .control.patching import REPLACEMENTS_BY_ID
 from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
-from .durations import draw_duration
+from .durations import WAKEUP_COUNTS, draw_idle_time
 from .execution import Invariant
 from .failures import minimize_and_confirm
 from .model_setup import levels_of
@@ -193,10 +193,12 @@ def stress(
 
     Clocks:
         The monotonic clock starts at two years. Without a model, the date starts in 2033, and some runs let up to 12
-        days pass before the threads start, so that they meet expired entries. If the object reads a clock and no run
-        fails, a quarter of the runs (at least 60) are repeated at the real time, in one process and without the bound
-        of `preemptions`. A failure there replays only while its entry has not expired, and is undecided if an earlier
-        run imported a module that read the clock.
+        days pass before the threads start, so that they meet entries that have expired or are about to. The object's
+        own threads and timers run meanwhile, and that time ends at their 100th wakeup at the latest.
+
+        If the object reads a clock and no run fails, a quarter of the runs (at least 60) are repeated at the real time,
+        in one process and without the bound of `preemptions`. A failure there replays only while its entry has not
+        expired, and is undecided if an earlier run imported a module that read the clock.
 
         Runs of threads also have up to four stalls, in which time passes while a thread is preempted. Tasks and
         state machines have none. A stall never ends a caller's wait with a timeout, and a call that polls may give up
@@ -426,5 +428,6 @@ def _draw(coverage: Coverage, rng: Rng, threads: int, operations: int) -> Progra
     program = coverage.programs.draw(rng, threads=threads, operations=operations)
     if coverage.testbed.model or not coverage.uses_clock or rng.below(3) == 0:
         return program
-    at, sleep_s = sum(each.first for each in program), draw_duration(rng, coverage.testbed.runner.durations)
-    return (*program[:at], ThreadOperation(0, SLEEP, None, sleep_s, first=True), *program[at:])
+    at, sleep_s = sum(each.first for each in program), draw_idle_time(rng, coverage.testbed.runner.durations)
+    sleep = ThreadOperation(0, SLEEP, None, sleep_s, first=True, wakeups=rng.choice(WAKEUP_COUNTS))
+    return (*program[:at], sleep, *program[at:])

@@ -27,6 +27,13 @@ ROUND_DURATIONS_S: Final = tuple(
     float(f"{digits}e{exponent}") for exponent in range(-3, 6) for digits in (1, 1.5, 2, 3, 5, 7)
 )
 
+SHORTFALLS_S: Final = (0, 0.005, 0.05, 0.5, 2, 10)
+"""The times that may be left, after an idle time, until one of the object's durations is over."""
+
+WAKEUPS_MAX: Final = 100
+WAKEUP_COUNTS: Final = (1, 1, 2, 5, WAKEUPS_MAX, WAKEUPS_MAX)
+"""The wakeups of the object at which an idle time may end. The work of the last one races with the calls."""
+
 DURATION_TYPES: Final = (int, float, timedelta)
 DURATION_NAME: Final = re.compile(
     r"ttl|time|expir|lease|life|(\b|_)age|period|interval|window|duration|second|delay|refresh|stale", re.IGNORECASE
@@ -41,6 +48,15 @@ def draw_duration(rng: Rng, hints: Sequence[float]) -> float:
     if hints and rng.below(5) < 3:
         return min(float(f"{rng.choice(hints) * rng.choice(FACTORS):.3g}"), DURATION_MAX_S)
     return rng.choice(JUMPS_S if rng.below(2) == 0 else ROUND_DURATIONS_S)
+
+
+def draw_idle_time(rng: Rng, hints: Sequence[float]) -> float:
+    """Return the seconds before the threads start. Some end just before an expiry, or before a margin ahead of it."""
+    if not hints or rng.below(5) < 3:
+        return draw_duration(rng, hints)
+    lifetime_s = max(rng.choice(hints), rng.choice(hints))
+    lifetime_s -= rng.choice([0, *(each for each in hints if each < lifetime_s)])
+    return round(lifetime_s - rng.choice([each for each in SHORTFALLS_S if each < lifetime_s]), 6)
 
 
 def find_durations(instance: object) -> list[float]:

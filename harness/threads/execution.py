@@ -35,6 +35,12 @@ Invariant: TypeAlias = Callable[[Any], object]
 
 MAIN: Final = Worker(0, is_main=True)
 
+DRIFT_MAX_S: Final = 0.001
+"""A wakeup that is this close to the end of an idle time counts as its end. Periodic timers drift by microseconds."""
+
+FINAL_WAKEUPS: Final = 3
+"""The number of wakeups that happen on time after the last call, before the clock jumps to all remaining timers."""
+
 
 @dataclass(kw_only=True)
 class Runner:
@@ -171,6 +177,7 @@ class Session:
         self.broken_invariant = ""
         self._instance: Instance | None = None
         self._problem: BaseException | None = None
+        self._sleep: CallRecord | None = None
 
     def try_create(self, argument: Value) -> Attempt:
         """Create the object under the scheduler, because it may start its own threads."""
@@ -236,7 +243,30 @@ class Session:
         is_finished = self.workers.run(workers, passes_time=passes_time)
         if self._problem is not None:
             raise self._problem
+        sleep, self._sleep = self._sleep, None
+        if sleep is not None:
+            is_complete = self._stay_idle(sleep.operation.argument, sleep.operation.wakeups)
+            sleep.end_us = self.scheduler.clock.now_us
+            if not is_complete:
+                sleep.outcome = Outcome(f"after {round((sleep.end_us - sleep.start_us) / 1e6, 3):.10g} s")
         return is_finished
+
+    def _stay_idle(self, duration_s: float, wakeups: int) -> bool:
+        """Let time pass while the object's background work runs on time. A wakeup at the end is left ready to run.
+
+        Return whether all of the time passed. It ends early at this number of wakeups, or if that work never waits.
+        """
+        clock = self.scheduler.clock
+        start_us = clock.now_us
+        for _ in range(wakeups):
+            self.settle()
+            if self.workers.has_background_work():
+                break
+            left_s, delay_s = duration_s - (clock.now_us - start_us) / 1e6, self.workers.until_wakeup_s()
+            clock.advance(left_s if delay_s > left_s + DRIFT_MAX_S else delay_s)
+            if delay_s >= left_s - DRIFT_MAX_S:
+                return True
+        return False
 
     def perform(self, indexed: Sequence[tuple[int, ThreadOperation]]) -> bool:
         """Run the operations, each in its worker. Return whether all workers finished."""
@@ -252,12 +282,25 @@ class Session:
         return not self.workers.has_background_work() or self.run([], passes_time=False)
 
     def finish_background_work(self) -> None:
-        """Let pending callbacks and timers run once, because they may raise."""
-        if isinstance(self.workers, TaskWorkers):
-            self.settle()
-            self.scheduler.clock.advance(DAY_S)
+        """Let pending callbacks and timers run once, because they may raise.
+
+        The jump of the clock makes them late. If the object can see that, only its assertions before the jump count.
+        """
+        if not isinstance(self.workers, TaskWorkers):
+            return
+        clock, log = self.scheduler.clock, self.scheduler.log
+        self.settle()
+        if reads_clock := clock.is_called:
+            self._stay_idle(DAY_S, FINAL_WAKEUPS)
             self.settle()
             self.workers.report_failed_tasks()
+        errors, assertions = len(log.errors), len(log.assertions)
+        clock.advance(DAY_S)
+        self.settle()
+        self.workers.report_failed_tasks()
+        if reads_clock:
+            log.errors[errors:] = [each for each in log.errors[errors:] if not isinstance(each[1], AssertionError)]
+            del log.assertions[assertions:]
 
     def _call_in_main(self, function: Callable[[], Any]) -> Attempt | None:
         attempts: list[Attempt] = []
@@ -280,7 +323,13 @@ class Session:
             self.calls.append(record)
             clock.readings[actor] = record.readings
             log.trace(actor, "invokes", operation=record.index)
-            return clock.advance(operation.argument) if operation.action == SLEEP else instance.perform(operation)
+            if operation.action != SLEEP:
+                return instance.perform(operation)
+            if operation.wakeups:
+                self._sleep = record  # `run` lets the time pass, so that the background work is not part of a call
+            else:
+                clock.advance(operation.argument)
+            return None
 
         def finish(result: Any, error: BaseException | None) -> bool:
             try:

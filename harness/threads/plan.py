@@ -24,6 +24,8 @@ class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
         action, key, argument: As in `specs.model.Call`.
         last: Whether it runs only after all threads have finished their other operations.
         first: Whether it runs before the threads start.
+        wakeups: For a sleep, the number of wakeups of the object's own threads and timers at which it ends early. If
+            0, the clock jumps and they do not run.
     """
 
     thread: int
@@ -32,6 +34,7 @@ class ThreadOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     argument: Any = None
     last: bool = False
     first: bool = False
+    wakeups: int = 0
 
     @property
     def is_concurrent(self) -> bool:

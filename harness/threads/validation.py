@@ -9,6 +9,7 @@ from typing import Final
 from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UsageError, no_such
 from .caller import CREATE, SLEEP
+from .durations import WAKEUPS_MAX
 from .methods import MethodCaller
 from .modeled.subject import Subject
 from .plan import UNSAVED, StressPlan
@@ -42,6 +43,8 @@ def _find_problems(plan: StressPlan) -> Iterator[str]:
             yield f"operations[{at}]: only the first operation can be {CREATE}"
         if each.action == SLEEP and not (type(each.argument) in {int, float} and 0 <= each.argument <= SLEEP_MAX_S):
             yield f"operations[{at}]: {SLEEP} takes 0 to {SLEEP_MAX_S:,} seconds, got {each.argument!r}"
+        if not 0 <= each.wakeups <= WAKEUPS_MAX:
+            yield f"operations[{at}]: wakeups must be from 0 to {WAKEUPS_MAX}, got {each.wakeups}"
     for at, switch in enumerate(plan.switches):
         if abs(switch.to) >= THREADS_MAX:
             yield f"switches[{at}]: there is no thread {switch.to}"

@@ -107,6 +107,11 @@ class Scheduler:
         """Return whether one of the object's threads can run now or, with `or_later`, when time passes."""
         return any(self.can_run(each) or (or_later and each.deadline_us is not None) for each in self._object_threads)
 
+    def until_wakeup_s(self) -> float:
+        """Return the time until the next sleep or timed wait of the object's threads ends, or infinity."""
+        deadlines = (each.deadline_us for each in self._object_threads if each.deadline_us is not None)
+        return (min(deadlines, default=inf) - self.clock.now_us) / 1e6
+
     def describe_stuck(self, clients: Sequence[Thread]) -> list[Stuck]:
         """Describe the clients that have not finished, and the object's threads that wait for a lock."""
         frames = sys._current_frames()  # noqa: SLF001  # as above

@@ -128,6 +128,9 @@ class TaskWorkers:
             or self._scheduler.has_background_work()
         )
 
+    def until_wakeup_s(self) -> float:
+        return min(self._until_timer_s(), self._scheduler.until_wakeup_s())
+
     def has_timed_out(self) -> bool:
         return self._has_timed_out
 

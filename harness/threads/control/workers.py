@@ -57,6 +57,9 @@ class Workers(Protocol):
     def has_background_work(self) -> bool:
         """Return whether threads, tasks or callbacks of the object are ready to run."""
 
+    def until_wakeup_s(self) -> float:
+        """Return the time until the next thread or timer of the object is due, or infinity."""
+
     def has_timed_out(self) -> bool:
         """Return whether a wait, as opposed to a sleep, ended by its timeout during the last call of `run`."""
 
@@ -107,6 +110,9 @@ class ThreadWorkers:
 
     def has_background_work(self) -> bool:
         return self._scheduler.has_background_work()
+
+    def until_wakeup_s(self) -> float:
+        return self._scheduler.until_wakeup_s()
 
     def has_timed_out(self) -> bool:
         return self._scheduler.has_timed_out
