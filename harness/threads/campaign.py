@@ -201,10 +201,9 @@ def stress(
         expired, and is undecided if an earlier run imported a module that read the clock.
 
         Runs of threads also have up to four stalls, in which time passes while a thread is preempted. Tasks and
-        state machines have none. A stall never ends a caller's wait with a timeout, and a call that polls may give up
-        at its deadline. A call that sees its own stall may raise `TimeoutError`, `RuntimeError` or an exception of its
-        own, but no error such as `KeyError` or `ValueError` that it does not raise alone. Durations are of all scales,
-        or fractions of the constants in your methods and of attributes with names such as `ttl`.
+        state machines have none. A stall never ends a caller's wait with a timeout, and a call that polls may give up.
+        A call that sees its own stall may raise an exception, but no `KeyError`, `ValueError` or the like that it does
+        not raise alone. Durations are of all scales, or fractions of your constants and of attributes such as `ttl`.
 
         An entry that a module made at import may have expired before the test begins, so make short-lived ones in the
         factory. A clock that native code has saved stays real, such as `default_factory=datetime.now` in msgspec or

@@ -166,17 +166,16 @@ class CheckBeforeCommit(Expiring):
             return was_fresh
 
 
-class UnlockedIfSlow(TimedLock):
-    """A slow call updates the count without the lock."""
+class StaleIfSlow(TimedLock):
+    """A slow call does not read the count again."""
 
     def add(self) -> int:
-        start = time.time()
+        start, count = time.time(), self._count
         with self._lock:
             if time.time() - start < LEASE_S:
-                self._count = count = self._count + 1
-                return count
-        self._count = count = abs(self._count) + 1
-        return count
+                count = self._count
+            self._count = count + 1
+            return count
 
 
 class TimedCounter:
@@ -255,7 +254,7 @@ def test_a_lease_expires_in_the_middle_of_a_call(tmp_path: Path) -> None:
         pytest.param(LeasedByTimer, {"threads": 2, "operations": 2}, Refuted, id="timer ends the lease"),
         pytest.param(RefreshAhead, {}, Refuted, id="race in the second half of a TTL"),
         pytest.param(CheckThenRead, {}, Refuted, id="entry expires between the check and the read"),
-        pytest.param(UnlockedIfSlow, {"threads": 2}, Refuted, id="race in a call that measures its stall"),
+        pytest.param(StaleIfSlow, {}, Refuted, id="race in a call that measures its stall"),
         pytest.param(ReadOnce, {}, Upheld, id="expired entry raises KeyError"),
         pytest.param(CheckBeforeCommit, {}, Upheld, id="call reports that its lease is lost"),
         pytest.param(SpinningLock, {}, Upheld, id="lock that spins until a deadline"),
