@@ -151,7 +151,7 @@ class Outcomes:
             return _claim_verdict(claim, "refuted"), f"{verb} by {origin}"
         blocking_reason = "" if claim.kind == "sometimes" else account.blocking_reason()
         reason = blocking_reason or self._undecided_reason(claim, campaign)
-        if reason := reason or account.unused_reason() or account.panic_reason():
+        if reason := reason or account.unused_reason() or account.panic_reason() or account.assertion_reason():
             return "undecided", reason
         return "upheld", f"no violation in {_runs(tally)}{_policy_note(tally)}{self._cut_short_note(campaign)}"
 

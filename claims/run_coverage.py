@@ -19,7 +19,7 @@ from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .conformance.exceptions import exception_claim, find_forbidden_exception
 from .registry import Registry
-from .services.coverage import by_relevance, untried_faults
+from .services.coverage import VANISHED, by_relevance, untried_faults
 
 ACCEPT_ADVICE: Final = (
     'To count such runs as failures and decide on the rest, pass --accept-undecided (in pytest, undecided="accept")'
@@ -102,6 +102,13 @@ class RunAccount:
                 found = f"native code panicked at {error.location}, first with seed {count.seed}"
                 return f"{found}\nTo count a panic as a crash of the node, pass --accept panic"
         return ""
+
+    def assertion_reason(self) -> str:
+        """Return the assertion of a service that keeps the claim from being upheld although it may be expected, or ""."""
+        found = [each.name for each in self.campaign.tallies[self.claim.id].entries.values() if each.code == VANISHED]
+        if not found or self.accepts("assertions"):
+            return ""
+        return f"{found[0]}\nIf it is expected, pass --accept assertions"
 
     def _unchecked_exception_reason(self) -> str:
         """Return the first exception in these runs if the suite's claim about exceptions did not check them, or ""."""

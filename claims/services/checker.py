@@ -14,7 +14,7 @@ from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.definition import Service
-from ...harness.services.diagnostics import INVARIANT_CALLED, describe_unreachable, describe_waiting
+from ...harness.services.diagnostics import ASSERTION_VANISHED, INVARIANT_CALLED, describe_unreachable, describe_waiting
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
 from ...harness.simulator.node_errors import first_programming_error
@@ -25,6 +25,7 @@ from ...histories.history import History
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
+from .coverage import VANISHED
 from .exceptions import find_violation
 from .recovery import (
     RECOVERY_ADVICE,
@@ -197,4 +198,7 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     silent = {each.node for each in final} - {each.node for each in final if each.outcome is Kind.OK}
     texts |= {f"not read: {node} served no final read" for node in silent}
     texts |= {describe_unreachable(evidence)} - {""}
-    return (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))
+    yield from (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))
+    for line in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}):
+        name = f"an assertion failed at {line}, and C code or a context manager caught it"
+        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=VANISHED)

@@ -12,6 +12,9 @@ from ...harness.services.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import POWER_LOSS, RESET, has_power_loss, has_resets
 from ...histories.coverage import CoverageEntry
 
+VANISHED: Final = "vanished-assertion"
+"""The code of the entry for a failed assertion that may or may not have been expected."""
+
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
 """Matches the names of the errors that faults are expected to cause."""
 

@@ -96,7 +96,7 @@ class Options:
     accepts_undecided: bool = False
 
     def __post_init__(self) -> None:
-        known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", "panic", *FAULTS)
+        known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", "panic", "assertions", *FAULTS)
         object.__setattr__(self, "accept", split_faults(self.accept, FAULTS))
         if self.faults is not None:
             object.__setattr__(self, "faults", ",".join(split_faults(self.faults, FAULTS)))

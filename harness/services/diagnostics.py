@@ -17,6 +17,9 @@ WAITING: Final = "waiting"
 INVARIANT_CALLED: Final = "invariant-called"
 """The fact is whether the call was skipped, because it would have waited."""
 
+ASSERTION_VANISHED: Final = "assertion-vanished"
+"""The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
+
 LINES_MAX: Final = 3
 
 ISOLATION_ADVICE: Final = (

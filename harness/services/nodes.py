@@ -24,7 +24,7 @@ from ..randomness import SeededRng, stream
 from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
-from .diagnostics import ATTEMPTED, INVARIANT_CALLED, WAITING
+from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -75,6 +75,8 @@ class ServiceNode:
             "raised": self._record_error,
             "attempted": partial(self._diagnose, ATTEMPTED),
             "invariant_called": partial(self._diagnose, INVARIANT_CALLED),
+            "assertion_vanished": partial(self._diagnose, ASSERTION_VANISHED),
+            "compiled": lambda file: current_run().server.is_warm or current_run().server.request("compile", file),
             "uses": lambda package: current_run().server.packages.update([package]),
             "imported": lambda names: current_run().server.request("import", names),
         }

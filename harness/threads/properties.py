@@ -8,7 +8,6 @@ from __future__ import annotations
 import traceback
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from ...checkers.verdict import Refuted, Undecided
@@ -16,6 +15,7 @@ from ...histories.coverage import ACCEPT_ALL
 from ...histories.errors import UsageError
 from ...histories.text import as_names
 from ...platforms import shell
+from ...usercode.handlers import names_any
 from ...usercode.naming import source_of
 from ...usercode.ownership import owner
 from .caller import Caller
@@ -73,9 +73,7 @@ def _is_swallowed(error: BaseException) -> bool:
     frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
     if not frames or owner(frames[-1].f_code.co_filename) != "user":
         return False
-    names = frames[0].f_code.co_names
-    aliases = (value for value in map(frames[0].f_globals.get, names) if isinstance(value, tuple))
-    return AssertionError.__name__ not in names and not any(each is AssertionError for each in chain(*aliases))
+    return not names_any(frames[0], [AssertionError])
 
 
 class Properties(NamedTuple):

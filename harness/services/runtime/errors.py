@@ -10,6 +10,7 @@ from traceback import walk_stack, walk_tb
 from types import FrameType
 from typing import Final, NoReturn
 
+from ....usercode.handlers import names_any
 from .imports import is_library_file, is_standard
 from .link import LINK
 
@@ -81,6 +82,13 @@ def find_assertion(error: BaseException | None) -> AssertionError | None:
     return error if isinstance(error, AssertionError) and not isinstance(error, LINK.declared_assertions) else None
 
 
+def expects(frame: FrameType, error: AssertionError) -> bool:
+    """Return whether the function names the error's class, or is a validator, whose assertions pydantic catches."""
+    caller = str(frame.f_back.f_globals.get("__name__")) if frame.f_back else ""
+    classes = [each for each in type(error).__mro__ if issubclass(each, AssertionError)]
+    return caller.partition(".")[0] == "pydantic" or names_any(frame, classes)
+
+
 def report_assertion(error: BaseException | None, occasion: str) -> bool:
     """Record a failed assertion, once. Return whether `error` is one."""
     if (assertion := find_assertion(error)) and not vars(assertion).get(IS_REPORTED):
@@ -101,10 +109,8 @@ def report(error: BaseException, occasion: str) -> None:
 def report_handled() -> None:
     """Record the exception that the program is handling, if any, because it logs an error."""
     error, occasion = sys.exception(), "in code that caught and logged it"
-    if isinstance(error, AssertionError) and error.__traceback__:
-        catcher = error.__traceback__.tb_frame.f_code
-        if is_library_file(catcher.co_filename) and AssertionError.__name__ in catcher.co_names:
-            return  # the library expects it
+    if isinstance(error, AssertionError) and error.__traceback__ and expects(error.__traceback__.tb_frame, error):
+        return
     if isinstance(error, Exception) and not report_assertion(error, occasion) and not vars(error).get(IS_REPORTED):
         vars(error)[IS_REPORTED] = True
         LINK.emit("raised", *describe(error), occasion, {"is_handled": True})

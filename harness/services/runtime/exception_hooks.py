@@ -15,7 +15,8 @@ from concurrent import futures
 from functools import wraps
 from typing import Any
 
-from .errors import report, report_assertion, report_handled
+from .assertions import keep_ended
+from .errors import report, report_handled
 from .patching import patch
 
 
@@ -53,7 +54,7 @@ def _watch_tasks() -> None:
         task: Any = getattr(self._callback, "__self__", None)
         run(self)
         if issubclass(type(task), asyncio.Task) and task._exception is not None:
-            report_assertion(task._exception, "in an asyncio task")
+            keep_ended(task._exception, "in an asyncio task")
 
     patch(asyncio.Handle, _run=run_and_inspect)
 
@@ -62,7 +63,7 @@ def install() -> None:
     _watch_tasks()
     _call_before(asyncio.BaseEventLoop, "default_exception_handler", _on_loop_error)
     _call_before(socketserver.BaseServer, "handle_error", _on_request_error)
-    _call_before(futures.Future, "set_exception", lambda _, error: report_assertion(error, "in an executor"))
+    _call_before(futures.Future, "set_exception", lambda _, error: keep_ended(error, "in an executor"))
     _call_before(logging.Logger, "isEnabledFor", _on_log)  # it is called even if logging is turned off
     for name in ("print_exception", "format_exception"):
         _call_before(traceback, name, lambda *_: report_handled())

@@ -29,6 +29,7 @@ PARTS: Final = (
     "hashing",
     "breakpoints",
     "output",
+    "assertions",
     "exception_hooks",
     "blocked",
     "refusals",
@@ -70,6 +71,9 @@ def _serve(descriptor: int, epoch_ns: int) -> None:
                 for name in argument:
                     with suppress(BaseException):  # a machine repeats the import, and reports the error
                         import_module(name)
+            elif request == "compile":
+                with suppress(Exception):  # as for an import
+                    _part("assertions").compile_file(argument)
             elif request == "kill":
                 children.remove(argument)
                 reply = _end(argument)

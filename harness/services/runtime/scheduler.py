@@ -74,6 +74,7 @@ class Scheduler:
     Attributes:
         current: The running thread.
         on_idle: Called when all threads wait in calls of the program's own, if it is set.
+        on_settled: Called before that. It does not wait for a spinning thread.
         has_refused_wait: Whether a call would have waited since the scheduler was last frozen.
     """
 
@@ -87,6 +88,7 @@ class Scheduler:
         self._now_ns = self._steps = self._waits = 0
         self._is_switching, self._is_frozen = True, False
         self.on_idle: Callable[[], object] | None = None
+        self.on_settled: Callable[[], object] = tuple
         self.has_refused_wait = False
         self._observer = Thread(OBSERVER_IDENT, None)
 
@@ -216,7 +218,10 @@ class Scheduler:
     def _choose(self) -> Thread:
         self._is_switching, threads = True, self._threads
         while not (ready := [each for each in threads if each.deadline_ns <= LINK.now_ns or each.is_ready()]):
-            if self.on_idle and not any(each.is_stalled for each in threads):
+            stalled = [each for each in threads if each.is_stalled]
+            if not stalled or all(each.busy_rounds > SPIN_ROUNDS for each in stalled):
+                self.on_settled()
+            if self.on_idle and not stalled:
                 self.on_idle()
             wake_ns = min([each.deadline_ns for each in threads])
             LINK.exchange(None if wake_ns == inf else int(wake_ns))

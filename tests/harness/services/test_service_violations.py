@@ -41,11 +41,18 @@ def decide(name, profile, seed):
         ("task", True, ["AssertionError"]),
         ("executor", True, ["AssertionError"]),
         ("logged", True, ["AssertionError"]),
-        ("named", True, ["AssertionError"]),
+        ("named", False, []),
         ("library", False, []),
         ("client", True, ["AssertionError"]),
         ("declared", False, []),
-        ("handled", False, []),
+        ("handled", True, ["AssertionError"]),
+        ("wrapped", True, ["AssertionError"]),
+        ("swallowed after a wait", True, ["AssertionError"]),
+        ("expected after a wait", False, []),
+        ("expected from a task", False, []),
+        ("expected from an executor", False, []),
+        ("validator", False, []),
+        ("vanished", False, []),
         ("other", False, ["KeyError"]),
     ],
 )
@@ -62,6 +69,14 @@ def test_an_assertion_counts_unless_the_program_expects_it(place, is_violation, 
     assert [error.type for _, error in evidence.raised] == types
     assert (find_violation(evidence) is not None) == is_violation
     assert isinstance(check_no_mistakes(evidence), Refuted if is_violation else Upheld)
+    if not is_violation:
+        assert any(note.kind == "assertion-vanished" for note in evidence.diagnostics) == (place == "vanished")
+
+
+def test_an_assertion_with_an_unknown_catcher_needs_to_be_accepted(upheld):
+    result = upheld("run", f"{FILE}:VANISHES", "--engine", "inline")
+    assert (result.status, "--accept assertions" in result.out) == (3, True)
+    assert upheld("run", f"{FILE}:VANISHES", "--engine", "inline", "--accept", "assertions").status == 0
 
 
 def test_an_assertion_in_the_main_thread_is_an_error_and_its_run_is_saved(upheld):

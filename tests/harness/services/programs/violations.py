@@ -99,7 +99,71 @@ def call_in_library(function):
     return FunctionType(function.__code__.replace(co_filename=str(file)), globals())()
 
 
+def check(value):
+    assert value, "out of stock"
+
+
+def wrap():
+    with suppress(RuntimeError):
+        rethrow()
+
+
+def rethrow():
+    try:
+        check(0)
+    except:  # noqa: E722
+        raise RuntimeError from None
+
+
+def clean_up():
+    try:
+        check(0)
+    finally:
+        time.sleep(0.01)
+
+
+def expect(function):
+    with suppress(AssertionError):
+        function()
+
+
+def swallow(function):
+    with suppress(Exception):
+        function()
+
+
+async def await_expected():
+    with suppress(AssertionError):
+        await asyncio.create_task(fail_in_task())
+
+
+class Silence:
+    def __enter__(self):
+        pass
+
+    def __exit__(self, *_):
+        return True
+
+
+def silence():
+    with Silence():
+        check(0)
+
+
+def call_from_pydantic():
+    """Stand in for pydantic, whose C code calls a validator and catches its assertion."""
+    scope = {"__name__": "pydantic.main", "silence": silence}
+    FunctionType((lambda: silence()).__code__, scope)()  # noqa: PLW0108
+
+
 PLACES = {
+    "wrapped": lambda _: wrap(),
+    "swallowed after a wait": lambda _: swallow(clean_up),
+    "expected after a wait": lambda _: expect(clean_up),
+    "expected from a task": lambda _: asyncio.run(await_expected()),
+    "expected from an executor": lambda _: expect(ThreadPoolExecutor().submit(fail).result),
+    "validator": lambda _: call_from_pydantic(),
+    "vanished": lambda _: silence(),
     "named": lambda _: catch_by_name(),
     "library": lambda _: call_in_library(catch_by_name),
     "thread": lambda _: threading.Thread(target=fail, args=[Broken]).start(),
@@ -142,6 +206,7 @@ def is_known(host):
 
 
 FAILS_IN_PROBE = replace(SHOP, perform=fail_if_alone, runs=2)
+VANISHES = replace(ASSERTING, settings={"place": "vanished"}, runs=1)
 FAILS_AT_START = replace(ASSERTING, settings={"place": "main"})
 
 
