@@ -184,8 +184,8 @@ def _suggest_suite(error: Exception) -> None:
     """After a usage error, point to `upheld conform` if the command line combines a built-in system with a file."""
     command_name, *words = sys.argv[1:] or [""]
     files = [word.rpartition("=")[2] for word in words[1:] if _names_file(word)]
-    is_own_system = bool(words) and _names_file(words[0])
-    if command_name in {"run", "verify"} and files and not is_own_system and not isinstance(error, NoClaims):
+    is_built_in = bool(words) and not (_names_file(words[0]) or words[0].startswith("-"))
+    if command_name in {"run", "verify"} and files and is_built_in and not isinstance(error, NoClaims):
         hint = f"to test your own implementation, run `upheld conform SUITE {shell.quote(files[0])}`; see `upheld list suites`"
         print_error(hint, prefix="note")
 

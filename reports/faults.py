@@ -93,7 +93,7 @@ def _format_target(value: Any) -> str:
         case str():
             return value
         case tuple() if all(isinstance(side, tuple) for side in value):
-            return " | ".join(_format_target(side) for side in value)
+            return " | ".join(_format_target(side) or "(none)" for side in value)
         case tuple():
             return " ".join(map(_format_target, value))
     return to_json(value)

@@ -12,7 +12,7 @@ from upheld.harness.plan import LEADER, Fault, Occurrence, PlannedOperation
 from upheld.harness.simulator.run import run_plan
 from upheld.histories.errors import UsageError
 from upheld.impl.node import MS
-from upheld.reports.faults import faults_in
+from upheld.reports.faults import ShownFault, faults_in
 
 toys = import_module("toys")
 
@@ -106,3 +106,7 @@ def test_the_leader_on_the_last_side_is_on_no_other() -> None:
 def test_invalid_fields_are_rejected(fault: Fault, problem: str) -> None:
     with pytest.raises(UsageError, match=problem):
         run_plan(toys.plan_of(fault), toys.COUNTERS)
+
+
+def test_an_empty_side_of_a_partition_is_named() -> None:
+    assert ShownFault("partition", ((), ("n1",)), 0).name == "partition (none) | n1"
