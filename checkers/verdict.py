@@ -108,7 +108,8 @@ class Undecided(Finding):
             a run out of its count, whereas any other undecided run keeps the claim from being upheld.
         until_ns: If the run was too short, the time until which it would have to continue. Otherwise 0.
         retries: The requests that their sessions must send again at `until_ns`. If none, the final phase is postponed.
-        timeout_ns: The time that each of these requests must be allowed to wait.
+        timeout_ns: The time that each of these requests must be allowed to wait. If there are none, it replaces the long
+            timeouts of the plan's own operations.
         pieces, roles: What `with_reason` joined into the reason. Read `parts` instead.
     """
 

@@ -65,7 +65,8 @@ class ServiceChecker:
         if crash_loop:
             reason = "a node keeps crashing, but the run ended before the deadline"
             return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
-        if (hang := check_calls_finish(self.service, evidence)) is not None:
+        may_block = isinstance(self.workload, LockWorkload | ContainerWorkload | None)
+        if (hang := check_calls_finish(self.service, evidence, may_block=may_block)) is not None:
             return hang
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             return verdict
@@ -94,24 +95,41 @@ class ServiceChecker:
     def _check_final_phase(self, evidence: Evidence, fields: dict[str, Any]) -> Verdict | None:
         """Return the verdict for a service that does not serve its final operations, or None if it does."""
         final = _split_at(evidence.history, "final")[1]
+        groups, nodes = self._find_unserved_clients(final), self.service.targets or evidence.trace.nodes
         if unserved := self._find_unserved(evidence.history, final):
-            problem, nodes = describe_unread(unserved), self.service.targets or evidence.trace.nodes
+            problem, groups = describe_unread(unserved), {**groups, unserved[0].session: unserved}
+        elif groups:
+            session, unserved = next(iter(groups.items()))
+            problem = f"for c{session}, {describe_unread(unserved)}"
         elif unserved := find_silent(final):
-            problem, nodes = describe_silent(unserved), [str(unserved[0].node)]
+            problem, groups, nodes = describe_silent(unserved), {None: unserved}, [str(unserved[0].node)]
         else:
             return None
-        if self.service.must_recover and (verdict := check_recovery(unserved, nodes, evidence)) is not None:
+        verdict = check_recovery(self.service, groups.values(), nodes, evidence) if self.service.must_recover else None
+        if verdict is not None:
             return verdict
         waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence))
         advice = RECOVERY_ADVICE if self.service.must_recover else f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}"
         reason = f"after all faults had ended, {problem}{waiting}. {advice}"
         return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
 
+    def _find_unserved_clients(self, final: Sequence[Operation]) -> dict[object, list[Operation]]:
+        """Return the final operations of each client that had to recover, and for which none of them succeeded."""
+        if self.workload is not None and not self.service.must_recover:
+            return {}
+        required = {*self.service.actions} if self.workload is None else set()  # an action may fail in some states
+        sent = {one.session: [each for each in final if each.session == one.session] for one in final}
+        return {
+            session: own
+            for session, own in sent.items()
+            if _unless_any_succeeded(own) and required <= {each.action for each in own}
+        }
+
     def _find_unserved(self, history: History, final: Sequence[Operation]) -> list[Operation]:
         """Return the final operations of one call, or of the writes, if none of them succeeded."""
         workload = self.workload
-        if workload is None:  # an action may fail in some states, so all must have been tried
-            return _unless_any_succeeded(final) if {*self.service.actions} <= {each.action for each in final} else []
+        if workload is None:
+            return []
         actions = plain_writes(workload) if self.service.must_recover and not self.service.workload else ()
         reads = [each for each in final if each.action not in actions]
         writes = [each for each in final if each.action in actions]
@@ -120,17 +138,22 @@ class ServiceChecker:
         return _unless_any_succeeded(writes)
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
-        if self.service.invariant and not _was_invariant_checked(evidence):
-            reason = "the invariant was never checked after the faults, because it would have waited or a node was busy"
+        if self.service.invariant and (unchecked := _find_unchecked(evidence)):
+            reason = (
+                f"the invariant was never checked on {min(unchecked)} after the faults, "
+                "because it would have waited, or the node was busy or still starting"
+            )
             return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
 
 
-def _was_invariant_checked(evidence: Evidence) -> bool:
-    """Return whether it was evaluated after the heal, on every node that called it then."""
-    heal_ns = Timeline(evidence).heal_ns or 0
-    calls = [note for note in evidence.diagnostics if note.kind == INVARIANT_CALLED and note.time >= heal_ns]
-    return bool(calls) and {note.node for note in calls} == {note.node for note in calls if not note.facts[0]}
+def _find_unchecked(evidence: Evidence) -> set[str]:
+    """Return the nodes that never evaluated the invariant or skipped all calls after the heal, or all if none had any."""
+    heal_ns, nodes = Timeline(evidence).heal_ns or 0, set(evidence.trace.nodes)
+    calls = [note for note in evidence.diagnostics if note.kind == INVARIANT_CALLED]
+    late = {note.node for note in calls if note.time >= heal_ns}
+    checked = {note.node for note in calls if not note.facts[0] and (note.time >= heal_ns or note.node not in late)}
+    return nodes - checked if late else nodes
 
 
 def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -19,8 +19,8 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import DEADLINE_FACTOR, Service, must_finish
-from ...harness.services.diagnostics import describe_waiting
+from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
+from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -30,7 +30,7 @@ CRASHES_MIN: Final = 3
 """The number of consecutive crashes with one exception after which a node counts as unable to run."""
 
 ATTEMPTS_MIN: Final = 5
-"""How often a call must fail on a node after the deadline. Each attempt may use up a connection that a fault broke."""
+"""How often a call must fail on a node after the deadline, at least. Each attempt may use up a connection that a fault broke."""
 
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
@@ -55,49 +55,76 @@ def later_deadline_ns(evidence: Evidence) -> int:
     return deadline.at_ns if deadline and final_ns is not None and final_ns < deadline.at_ns else 0
 
 
-def check_calls_finish(service: Service, evidence: Evidence) -> Refuted | None:
-    """Refute the run if a call that must finish got no outcome within the bound after the heal, or after its start."""
-    if not service.must_finish or (deadline := recovery_deadline(evidence, "calls-finish")) is None:
+def check_calls_finish(service: Service, evidence: Evidence, *, may_block: bool) -> Verdict | None:
+    """Refute the run if a call got no outcome within the bound after the heal, or after its start, although it had to.
+
+    That is so if it must finish, or if the service must recover and the client had to be killed, unless calls
+    `may_block` at a node. If the client waits for a timer of its own, ask for a run in which that expires.
+    """
+    if (deadline := recovery_deadline(evidence)) is None:
         return None
     for each in evidence.history.operations:
         own = replace(deadline, since_ns=max(deadline.since_ns, each.invoked_ns or 0))
-        if must_finish(service, each.action) and each.error == "timeout" and (each.completed_ns or 0) > own.at_ns:
-            headline = (
-                f"The faults ended at {format_time(deadline.since_ns)}, but a call of {each.action} from "
-                f"{format_time(each.invoked_ns or 0)} had not finished by {format_time(own.at_ns)}:"
-            )
-            return own.refuted("unfinished-call", _explain_operation(headline, each, evidence), operations=[each])
+        if each.error != "timeout" or (each.completed_ns or 0) <= own.at_ns:
+            continue
+        client = client_state(each, evidence)
+        if must_finish(service, each.action):
+            checker, kind = "calls-finish", "unfinished-call"
+        elif service.must_recover and kills_clients(service) and not (may_block and client.has_heard):
+            checker, kind = "recovers", "unavailable"
+        else:
+            continue
+        call = f"a call of {each.action} from {format_time(each.invoked_ns or 0)}"
+        if client.timer_ns and client.woken_ns <= own.at_ns:
+            reason = f"{call} waits for a timer at {format_time(client.timer_ns)}. {RECOVERY_ADVICE}"
+            timeout_ns = client.timer_ns - (each.invoked_ns or 0) + deadline.bound_ns
+            return Undecided(reason, until_ns=deadline.timeline.ended_ns, timeout_ns=timeout_ns)
+        headline = (
+            f"The faults ended at {format_time(deadline.since_ns)}, but {call} had not finished by "
+            f"{format_time(own.at_ns)}{', although its client has a timer pending' if client.timer_ns else ''}:"
+        )
+        explanation = _explain_operation(headline, each, evidence)
+        return replace(own, checker=checker).refuted(kind, explanation, operations=[each])
     return None
 
 
-def check_recovery(unserved: Sequence[Operation], nodes: Collection[str], evidence: Evidence) -> Verdict | None:
+def check_recovery(
+    service: Service, groups: Iterable[Sequence[Operation]], nodes: Collection[str], evidence: Evidence
+) -> Verdict | None:
     """Refute the run if a call keeps failing after the deadline, or ask for a run with more attempts at it.
 
     Args:
-        unserved: The final operations that show the problem, none of which succeeded.
+        service: The service.
+        groups: For some clients, the final operations that show the problem, none of which succeeded.
         nodes: The nodes on all of which each of their actions must fail.
         evidence: The run.
     """
     deadline = recovery_deadline(evidence, "recovers")
     if deadline is None or later_deadline_ns(evidence):
         return None
-    timeline, first = deadline.timeline, unserved[0]
-    failed = [
-        each
-        for each in unserved
-        if each.session == first.session and not is_cut_off(each, deadline.period_ns, timeline)
-    ]
-    attempts = Counter((each.action, as_sent(each, evidence).node) for each in failed)
-    retries = [
-        msgspec.structs.replace(each, node=node, session=first.session)
-        for action, each in {each.action: each for each in unserved}.items()
-        for node in nodes
-        for _ in range(ATTEMPTS_MIN - attempts[action, node])
-    ]
-    if retries:
-        reason = f"a final {first.action} failed, but too few times to show that the service does not recover"
-        timeout_ns = 2 * deadline.period_ns
-        return Undecided(reason, until_ns=timeline.ended_ns, retries=tuple(retries), timeout_ns=timeout_ns)
+    timeline, retries = deadline.timeline, list[Operation]()
+    for unserved in groups:
+        session = unserved[0].session
+        failed = [
+            each for each in unserved if each.session == session and not is_cut_off(each, deadline.period_ns, timeline)
+        ]
+        attempts = Counter((each.action, as_sent(each, evidence).node) for each in failed)
+        needed = max(ATTEMPTS_MIN, 1 + count_pooled(session, evidence, before_ns=deadline.at_ns))
+        missing = [
+            msgspec.structs.replace(each, node=node, session=session)
+            for action, each in {each.action: each for each in unserved}.items()
+            for node in nodes
+            for _ in range(needed - attempts[action, node])
+        ]
+        if not missing:
+            return _refute_recovery(failed, deadline, evidence)
+        retries += missing
+    reason = f"a final {retries[0].action} failed, but too few times to show that the service does not recover"
+    timeout_ns = deadline.bound_ns + 1 if kills_clients(service) else 2 * deadline.period_ns
+    return Undecided(reason, until_ns=timeline.ended_ns, retries=tuple(retries), timeout_ns=timeout_ns)
+
+
+def _refute_recovery(failed: Sequence[Operation], deadline: Deadline, evidence: Evidence) -> Refuted:
     headline = (
         f"The faults ended at {format_time(deadline.since_ns)}, but {len(failed)} attempts "
         f"after the deadline of {format_time(deadline.at_ns)} all failed:"

@@ -59,13 +59,17 @@ class Service:
             has the key "x" or "y" and an argument from 1 to 9, which `perform` may ignore.
         invariant: Takes a node's `Machine`, and is violated if it raises or returns a false value other than None. It is called
             whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
-            connection or datagram. It must be sync and must change nothing. If it would wait, as for a lock that a
-            thread holds, that call is skipped. A run does not count if a node skips all calls after the faults.
+            connection or datagram. On a node outside `targets`, the checks also begin when it first holds. It must be sync
+            and must change nothing. If it would wait, as for a lock that a thread holds, that call is skipped. A run
+            does not count if a node is never checked, or skips all calls after the faults.
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
-        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline. A call has
-            failed to recover after five attempts on each node. Without a model, any one action must succeed. With
-            eventual consistency or a `workload`, no final writes are added.
+            If the client has a timer pending at the deadline, such as a socket timeout, the call may wait for that.
+        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline, for every
+            client. A call has failed to recover after five attempts on each node, or one more than there were pooled
+            connections. So has a client that must be killed because a call after the faults misses the deadline, unless a
+            node holds the request and the action may block (with a lock, a queue or no model). Without a model, any one
+            action must succeed. With eventual consistency or a `workload`, no final writes are added.
         consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable. An isolation
             level needs the model `list-append` or `rw-register`.
         actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.
@@ -165,6 +169,11 @@ class Service:
 def is_async(service: Service) -> bool:
     """Return whether the service's clients need an event loop."""
     return _is_async(service.perform) or _is_async(service.connect)
+
+
+def kills_clients(service: Service) -> bool:
+    """Return whether a client is killed and replaced when its operation times out."""
+    return not (service.cancel and is_async(service))
 
 
 def must_finish(service: Service, action: str) -> bool:

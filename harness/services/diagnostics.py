@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import Final
+from typing import Any, Final, NamedTuple
 
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
@@ -15,7 +15,13 @@ WAITING: Final = "waiting"
 """The facts are the lines at which a machine waited when an operation timed out."""
 
 INVARIANT_CALLED: Final = "invariant-called"
-"""The fact is whether the call was skipped, because it would have waited."""
+"""The fact is whether the call was skipped, because it would have waited or the node was still starting."""
+
+TIMED_OUT: Final = "timed-out"
+"""A client's state when its operation timed out. The facts are the fields of `ClientState`."""
+
+CONNECTED: Final = "connected"
+"""The fact is the number of connections that a machine has open, when a new one of its own makes that the most so far."""
 
 ASSERTION_VANISHED: Final = "assertion-vanished"
 """The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
@@ -26,6 +32,34 @@ ISOLATION_ADVICE: Final = (
     "The network is simulated, so real servers are unreachable, also on localhost. "
     "Start a stand-in on a node and connect to its name, or test real servers with `upheld live`"
 )
+
+
+class ClientState(NamedTuple):
+    """The state of a client whose operation timed out.
+
+    Attributes:
+        has_heard: Whether it received anything during the operation, even an acknowledgement.
+        woken_ns: When one of its timers last expired, or 0.
+        timer_ns: When the next one is due, or 0 if it has none.
+    """
+
+    has_heard: bool = False
+    woken_ns: int = 0
+    timer_ns: int = 0
+
+
+def client_state(operation: Operation, evidence: Evidence) -> ClientState:
+    """Return the state of the client when the operation timed out."""
+    wanted = TIMED_OUT, f"c{operation.session}", operation.completed_ns
+    facts: Any = next((each.facts for each in evidence.diagnostics if (each.kind, each.node, each.time) == wanted), ())
+    return ClientState(*facts)
+
+
+def count_pooled(session: object, evidence: Evidence, *, before_ns: int) -> int:
+    """Return how many connections a client and a node that it calls may have had in their pools."""
+    notes: list[Any] = [each for each in evidence.diagnostics if each.kind == CONNECTED and each.time < before_ns]
+    groups = [f"c{session}"], evidence.trace.nodes
+    return sum(max((each.facts[0] for each in notes if each.node in machines), default=0) for machines in groups)
 
 
 def describe_unreachable(evidence: Evidence) -> str:

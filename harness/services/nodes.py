@@ -24,7 +24,7 @@ from ..randomness import SeededRng, stream
 from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
-from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, WAITING
+from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, TIMED_OUT, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -65,6 +65,7 @@ class ServiceNode:
         self.is_debugged = self._is_restarted = False
         self._debug: DebugSession | None = None
         self._wake_ns: int | None = None
+        self._woken_ns = self._heard_ns = 0
         self.transport = Transport(self)
         self._output: OutputRecorder | None = None
         self.effects: dict[str, Callable[..., object]] = {
@@ -73,9 +74,9 @@ class ServiceNode:
             "approximated": lambda text: self.out.note("approximated", text),
             "crashed": self._crash,
             "raised": self._record_error,
-            "attempted": partial(self._diagnose, ATTEMPTED),
-            "invariant_called": partial(self._diagnose, INVARIANT_CALLED),
-            "assertion_vanished": partial(self._diagnose, ASSERTION_VANISHED),
+            "attempted": partial(self.diagnose, ATTEMPTED),
+            "invariant_called": partial(self.diagnose, INVARIANT_CALLED),
+            "assertion_vanished": partial(self.diagnose, ASSERTION_VANISHED),
             "compiled": lambda file: current_run().server.is_warm or current_run().server.request("compile", file),
             "uses": lambda package: current_run().server.packages.update([package]),
             "imported": lambda names: current_run().server.request("import", names),
@@ -113,12 +114,12 @@ class ServiceNode:
 
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
         assert isinstance(message, Segment)
-        self.out = out  # a client may not have started yet
+        self.out, self._heard_ns = out, out.kernel.now  # a client may not have started yet
         self.transport.on_segment(sender, message)
 
     def on_timer(self, name: str, _: Any, /) -> None:
         if name == WAKE:
-            self._wake_ns = None
+            self._wake_ns, self._woken_ns = None, self.out.kernel.now
             self.deliver()
         else:
             self.transport.on_timer(name)
@@ -141,7 +142,7 @@ class ServiceNode:
         if self.process is not None:
             with suppress(EOFError, ConnectionError):  # its next event reports the exit
                 channel.send(self.process.descriptor, channel.QUERY)
-                self._diagnose(WAITING, *channel.receive(self.process.descriptor))
+                self.diagnose(WAITING, *channel.receive(self.process.descriptor))
 
     def kill(self) -> int:
         """End the process and its connections, and return its exit status."""
@@ -211,7 +212,7 @@ class ServiceNode:
         error = NodeError(self.name, kind, message, location, occasion, **flags)
         self.out.kernel.record_exception(self.name, self._reported(error), None)
 
-    def _diagnose(self, kind: str, *facts: Any) -> None:
+    def diagnose(self, kind: str, *facts: Any) -> None:
         self.out.kernel.diagnostics.append(Note(self.out.kernel.now, self.name, kind, facts))
 
 
@@ -222,7 +223,7 @@ class ServiceClient(ServiceNode):
         self, context: Context, current_run: Callable[[], ServiceRun], *, cancel: bool, model: Model[Any] | None
     ) -> None:
         super().__init__(context, current_run)
-        self._cancels, self._number = cancel, 0
+        self._cancels, self._number, self._invoked_ns = cancel, 0, 0
         self._model, self._action = model, ""
         self.effects.update(
             completed=self._complete, unencodable=self._complete_unencodable, failed=self._fail, stuck=self.kill
@@ -233,14 +234,16 @@ class ServiceClient(ServiceNode):
             self.on_start(out)
         node = invocation.node or self.context.rng.choice(self.context.peers)
         self._number += 1
-        self._action = invocation.action
+        self._action, self._invoked_ns = invocation.action, out.kernel.now
         call = [invocation.action, thaw(invocation.key), thaw(invocation.argument), node]
         self.deliver(("invoke", self._number, json.dumps(call)))
 
     def on_timeout(self, _: Any, /) -> None:
         self._number += 1
-        run = self._current_run()
-        if self.out.kernel.now >= run.plan.phases.final_ns:
+        run, now_ns = self._current_run(), self.out.kernel.now
+        if now_ns >= run.plan.phases.final_ns:
+            timer_ns = 0 if self._wake_ns is None else now_ns + self._wake_ns - self.context.clock.monotonic_ns()
+            self.diagnose(TIMED_OUT, self._heard_ns > self._invoked_ns, self._woken_ns, timer_ns)
             for machine in run.machines.values():
                 if machine is self or machine.name in run.plan.node_ids:
                     machine.record_waiting_lines()

@@ -19,6 +19,7 @@ from ...histories.trace import FRAMING, RESET
 from ...impl.node import MS, SECOND
 from ..randomness import stream
 from .channel import Entry
+from .diagnostics import CONNECTED
 from .segments import Segment, SegmentKind
 
 RETRANSMIT_MIN_NS: Final = 200 * MS
@@ -64,6 +65,8 @@ class Owner(Protocol):
 
     def deliver(self, *events: Entry) -> None: ...
 
+    def diagnose(self, kind: str, *facts: Any) -> None: ...
+
     def transport_of(self, machine: str) -> Transport: ...
 
 
@@ -89,6 +92,7 @@ class Transport:
         self.listeners: dict[int, bool] = {}
         self.timers: dict[str, Callable[[], None]] = {}
         self._connections: dict[int, Connection] = {}  # closed ones stay, so that a late duplicate cannot reopen them
+        self._open_max = 0
         self.effects: dict[str, Callable[..., object]] = {
             "listen": self.listeners.__setitem__,
             "unlisten": self.listeners.pop,
@@ -140,6 +144,10 @@ class Transport:
 
     def _connect(self, number: int, peer: str, source: int, target: int) -> None:
         self._connections[number] = Connection(self, peer, Segment("syn", source, target, number))
+        count = sum(each.state in {"connecting", "open"} for each in self._connections.values())
+        if count > self._open_max:
+            self._open_max = count
+            self.owner.diagnose(CONNECTED, count)
 
     def _call(self, number: int, method: str, *arguments: Any) -> None:
         if (connection := self._connections[number]).state != "reset":

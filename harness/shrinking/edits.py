@@ -119,6 +119,8 @@ def extend_until(plan: Plan, until_ns: int) -> Plan:
 
 def extend_for(plan: Plan, verdict: Undecided) -> Plan:
     """Return the longer plan that an undecided verdict asks for. Faults that last to the end of the run still do."""
+    if verdict.timeout_ns and not verdict.retries:
+        return _with_longer_timeouts(plan, verdict.timeout_ns)
     if not verdict.retries:
         return extend_until(plan, verdict.until_ns)
     retries = tuple(
@@ -138,6 +140,15 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
     lasts = phases.heal_ns >= phases.end_ns
     phases = Phases(end_ns, end_ns, end_ns, end_ns) if lasts else replace(phases, end_ns=end_ns)
     return replace(plan, operations=(*plan.operations, *retries), phases=phases)
+
+
+def _with_longer_timeouts(plan: Plan, timeout_ns: int) -> Plan:
+    """Return the plan with at least this timeout for the operations that may outlast the recovery phase."""
+    phases = plan.phases
+    period_ns = phases.quiet_ns - phases.heal_ns
+    longer = with_operations(plan, timeout_ns=lambda own_ns: max(own_ns, timeout_ns) if own_ns > period_ns else own_ns)
+    late = sum(each.at_ns >= phases.final_ns for each in plan.operations)
+    return replace(longer, phases=replace(phases, end_ns=phases.end_ns + (late + 2) * timeout_ns))
 
 
 def truncate_at(plan: Plan, end_ns: int) -> Plan:

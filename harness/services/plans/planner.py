@@ -19,7 +19,7 @@ from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...simulator.run import Run, run_plan
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import DEADLINE_FACTOR, Service, is_async, must_finish, targets_among
+from ..definition import DEADLINE_FACTOR, Service, kills_clients, must_finish, targets_among
 from ..host import ServiceHost
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
@@ -103,10 +103,12 @@ class Planner:
         faults = tuple(draw_service_faults(service, plan, kinds, clients=clients, begin_ns=begin_ns, scale_ns=scale_ns))
         moments = [each.at_ns + after_ns for each in faults if each.at_ns for after_ns in (0, each.undo_after_ns or 0)]
         operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, moments=moments)
+        if service.model is None or (service.must_recover and "acquire" not in self._actions):  # a lock has one holder
+            operations = _with_all_clients(operations, phases.final_ns)
         if service.workload is None and SeededRng(stream(plan.seed, "bursts")).happens(1, 3):
             operations = _in_bursts(operations, begin_ns, heal_ns)
             plan = replace(plan, links={"*": Link(Delay("constant", delay_ns, delay_ns))})
-        if service.cancel and is_async(service) and rng.happens(1, 2):
+        if not kills_clients(service) and rng.happens(1, 2):
             operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
         final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
         final_timeout_ns = 4 * max(timeout_min_ns, scale_ns)
@@ -123,7 +125,7 @@ class Planner:
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
             python=self._interpreter(),
         )
-        return _with_patience(plan, service) if service.must_finish else plan
+        return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
 
     def _interpreter(self) -> Interpreter:
         return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)))
@@ -207,13 +209,25 @@ def fault_settings(profile: str, seed: int) -> dict[str, bool]:
     return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
 
 
+def _with_all_clients(operations: Sequence[PlannedOperation], final_ns: int) -> list[PlannedOperation]:
+    """Let each client without final operations repeat those of another."""
+    final = [each for each in operations if each.at_ns == final_ns]
+    idle = sorted({each.client for each in operations} - {each.client for each in final})
+    copies = [replace(each, client=client) for client in idle for each in final if each.client == final[0].client]
+    return sorted([*operations, *copies], key=attrgetter("at_ns"))
+
+
 def _with_patience(plan: Plan, service: Service) -> Plan:
-    """Let the calls that must finish wait until after their deadline, except those that are cancelled on purpose."""
-    phases = plan.phases
+    """Let the calls that must finish wait until after their deadline, except those that are cancelled on purpose.
+
+    If the service must recover, so do the calls after the heal whose timeout would replace a broken client.
+    """
+    phases, hides_failure = plan.phases, service.must_recover and kills_clients(service)
     bound_ns = DEADLINE_FACTOR * (phases.quiet_ns - phases.heal_ns)
     operations = tuple(
         replace(each, timeout_ns=max(each.timeout_ns, max(0, phases.heal_ns - each.at_ns) + bound_ns + MS))
-        if must_finish(service, each.action) and (not each.timeout_ns or each.at_ns >= phases.heal_ns)
+        if (must_finish(service, each.action) and (not each.timeout_ns or each.at_ns >= phases.heal_ns))
+        or (hides_failure and each.at_ns >= phases.heal_ns)
         else each
         for each in plan.operations
     )

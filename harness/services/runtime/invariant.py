@@ -18,16 +18,21 @@ from .scheduler import SCHEDULER
 
 
 class InvariantMonitor:
-    """Checks the invariant from `begin`, or from the node's first connection or datagram, until it is violated."""
+    """Checks the invariant from `begin`, or from the node's first connection or datagram, until it is violated.
 
-    def __init__(self, invariant: Callable[[Machine], object], machine: Machine) -> None:
+    A node that clients do not contact may be a worker that only connects outward, and whose `start` never returns. Its
+    checks also begin when the invariant first holds.
+    """
+
+    def __init__(self, invariant: Callable[[Machine], object], machine: Machine, *, is_target: bool) -> None:
         self._invariant, self._machine = invariant, machine
-        self._has_held = self._is_violated = False
+        self._has_begun = self._has_held = self._is_violated = False
+        SCHEDULER.on_idle = None if is_target else self._check
         for kind in ("accept", "udp"):
             LINK.handlers[kind] = partial(self._begin_and_handle, LINK.handlers[kind])
 
     def begin(self) -> None:
-        SCHEDULER.on_idle = self._check
+        SCHEDULER.on_idle, self._has_begun = self._check, True
 
     def _begin_and_handle(self, handler: Callable[..., object], *arguments: Any) -> None:
         self.begin()
@@ -38,8 +43,10 @@ class InvariantMonitor:
             return
         with SCHEDULER.observing():
             violation = self._find_violation()
-        LINK.emit("invariant_called", SCHEDULER.has_refused_wait)
-        if SCHEDULER.has_refused_wait:
+        is_starting = not (self._has_begun or self._has_held)
+        is_skipped = SCHEDULER.has_refused_wait or (is_starting and violation is not None)
+        LINK.emit("invariant_called", is_skipped)
+        if is_skipped:
             return
         if violation:
             self._is_violated = True
@@ -59,7 +66,7 @@ class InvariantMonitor:
             return None
         code = getattr(self._invariant, "__code__", None)
         location = f"{Path(code.co_filename).name}:{code.co_firstlineno}" if code else "the invariant"
-        return "AssertionError", scrub(f"the invariant returned {result!r:.60}"), location, False
+        return "Violation", scrub(f"the invariant returned {result!r:.60}"), location, False
 
 
 def _is_false(result: object) -> bool:  # noqa: RET503  # `end` does not return

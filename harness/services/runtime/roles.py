@@ -56,7 +56,8 @@ def _new_loop() -> asyncio.AbstractEventLoop:
 def _run_node(service: Any, machine: Machine) -> NoReturn:
     """Start the node. If that returns, its threads and tasks continue, and the result stays referenced."""
     invariant = getattr(service, "invariant", None)
-    monitor = InvariantMonitor(invariant, machine) if invariant else None
+    is_target = machine.name in (getattr(service, "targets", ()) or machine.nodes)
+    monitor = InvariantMonitor(invariant, machine, is_target=is_target) if invariant else None
     result, loop = service.start(machine), None
     if inspect.isawaitable(result):
         loop = _new_loop()

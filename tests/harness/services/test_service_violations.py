@@ -97,19 +97,20 @@ def test_an_invariant_needs_no_model_and_its_violation_is_shrunk(upheld):
     result = upheld("run", f"{FILE}:OVERSELLS", "--engine", "inline")
     assert result.status == 1
     assert "The invariant is violated on n1" in result.out
+    assert "AssertionError" not in result.out
     assert len(json.loads(Path("runs/latest/plan.json").read_text())["operations"]) <= 8
     assert upheld("replay", "latest").status == 1
 
 
 def test_an_invariant_is_not_checked_while_its_lock_is_held():
     assert isinstance(decide("SHOP", "calm", 0), Upheld)
-    for name in ("NEVER_CHECKED", "CHECKED_AT_FIRST"):
+    for name in ("NEVER_CHECKED", "CHECKED_AT_FIRST", "WORKER_NEVER_CHECKED"):
         verdict = decide(name, "calm", 0)
         assert isinstance(verdict, Undecided)
         assert "never checked" in verdict.reason
 
 
-@pytest.mark.parametrize("name", ["RETURNS_ZERO", "RAISES_LATER", "EXITS"])
+@pytest.mark.parametrize("name", ["RETURNS_ZERO", "RAISES_LATER", "EXITS", "WORKER"])
 def test_a_false_value_or_any_exception_violates_an_invariant(name):
     assert decide(name, "calm", 0).anomaly.kind == "invariant"
 
@@ -128,6 +129,9 @@ def test_an_unusable_invariant_is_an_error(name, message):
     [
         ("HANGS", "unavailable", f"n1 waits at {line_of('the hanging line')}"),
         ("READ_ONLY", "unavailable", "PermissionError"),
+        ("BREAKS", "unavailable", "ConnectionError"),
+        ("BREAKS_WITHOUT_MODEL", "unavailable", "ConnectionError"),
+        ("LEAKS", "unavailable", f"waits at {line_of('the leaked slot')}"),
         ("NO_TIMEOUT", "unfinished-call", f"waits at {line_of('the blocked line')}"),
     ],
 )
@@ -138,12 +142,12 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
     assert text in "\n".join(anomaly.explanation)
 
 
-@pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT"])
+@pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
 
 
 def test_a_real_server_is_unreachable(upheld):
-    result = upheld("run", f"{FILE}:REAL_SERVER", "--engine", "inline")
-    assert result.status == 2
+    result = upheld("run", "--engine", "inline", f"{FILE}:REAL_SERVER")
+    assert (result.status, "conform" in result.err) == (2, False)
     assert "Nothing listens at 127.0.0.1:6379. The network is simulated" in " ".join(result.err.split())

@@ -241,3 +241,58 @@ CONVERGES = replace(RECOVERS, consistency="eventual")
 NO_TIMEOUT = replace(RECOVERS, must_finish=True)
 TIMES_OUT = replace(NO_TIMEOUT, settings={"timeout": 1})
 REAL_SERVER = replace(RECOVERS, start=lambda _: socket.create_connection(("localhost", 6379)))
+
+
+def perform_or_break(machine, call):
+    """After an error, every client but the first stays broken: it fails, or later waits for a slot in its pool."""
+    if "broken_at" in machine.state and machine.name != "c0":
+        if machine.settings["problem"] == "leak" and time.monotonic() > machine.state["broken_at"] + 2:
+            threading.Event().wait()  # the leaked slot
+        raise ConnectionError
+    try:
+        socket.setdefaulttimeout(0.1)
+        return perform(machine, call)
+    except OSError:
+        machine.state["broken_at"] = time.monotonic()
+        raise
+
+
+BREAKS = replace(RECOVERS, perform=perform_or_break, settings={"problem": "error"})
+BREAKS_WITHOUT_MODEL = replace(BREAKS, model=None, actions="read", invariant=bool)
+LEAKS = replace(BREAKS, settings={"problem": "leak"})
+TIMES_OUT_LATE = replace(NO_TIMEOUT, settings={"timeout": 30})
+
+
+async def start_echo(_):
+    async def echo(reader, writer):
+        while data := await reader.read(1):
+            writer.write(data)
+
+    return await asyncio.start_server(echo, port=80, host="0.0.0.0")  # it is simulated
+
+
+def perform_with_pool(pool, _):
+    """Use the oldest of 12 connections, and drop it if it is broken."""
+    pool += [] if pool else [socket.create_connection(("n1", 80), timeout=0.1) for _ in range(12)]
+    connection = pool.pop(0)
+    connection.sendall(b"x")
+    connection.recv(1)
+    pool.append(connection)
+
+
+STALE_POOL = replace(BREAKS_WITHOUT_MODEL, start=start_echo, perform=perform_with_pool, connect=lambda _: [])
+
+
+def start_worker(machine):
+    """Serve on n1. The other node never listens, sets up its state late, and then spends its credit."""
+    time.sleep(0.001)
+    machine.state["credit"] = 1
+    if machine.name == "n1":
+        serve(lambda *_: None)
+    while True:
+        time.sleep(0.5)
+        machine.state["credit"] -= 1
+
+
+WORKER = replace(SHOP, start=start_worker, nodes=2, targets="n1", invariant=lambda node: node.state["credit"] >= 0)
+WORKER_NEVER_CHECKED = replace(WORKER, invariant=lambda node: node.name == "n1")
