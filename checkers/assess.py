@@ -31,6 +31,7 @@ from .inference import InferenceResult, infer
 from .initial_state import (
     account_for_start,
     describe_start,
+    find_zero_start,
     is_start_assumed,
     note_given_start,
     validate_initial_by_key,
@@ -420,6 +421,10 @@ class _Assessor:
             self.models.found[source] = self._with_initial_state(
                 verdict, None if source == name == LINEARIZABLE else source
             )
+        is_guessed = question.model is None and self.recorded.header.model is None
+        if self.is_start_in_doubt and is_guessed and self.inferred.is_register_history:
+            rechecks = (partial(self._recheck, name) for name in question.ids)
+            assessment.coverage = assessment.coverage.with_entries(find_zero_start(self.history, rechecks))
 
     def _with_initial_state(self, verdict: Verdict, consistency: str | None) -> Verdict:
         recheck = partial(self._recheck, consistency)

@@ -6,7 +6,7 @@ another violation remains for every initial state, that one is reported instead.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Final, Protocol
 
@@ -105,6 +105,25 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
                 verdict, f"{_reversal('with --initial unknown', 'upheld')}; to give the values, pass --initial-by-key"
             )
     return _with_advice(verdict, _ASSUMES_EMPTY)
+
+
+def find_zero_start(history: History, rechecks: Iterable[Recheck]) -> Iterator[CoverageEntry]:
+    """Yield an entry that makes a refutation undecided, if every recheck upholds the history with the initial value 0.
+
+    A single register and the table of a transactional test often start with 0. The keys of a store start absent.
+    """
+    if (history.columns.key != ABSENT).any():
+        return
+    from_zero = with_initial_value(history, 0)
+    if all(isinstance(_without_errors(each)(from_zero, "nothing"), Upheld) for each in rechecks):
+        yield CoverageEntry(
+            kind="initial",
+            name="state",
+            treatment="unchecked",
+            reason="it is not recorded, and the history is upheld if registers start with 0",
+            remedy="if they do, pass --initial 0",
+            ambiguous_events=history.columns.index.tolist(),
+        )
 
 
 def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:

@@ -5,7 +5,17 @@ import random
 import pytest
 from msgspec.structs import replace
 
-from upheld import Map, Refuted, Upheld, UsageError, check_linearizability, parse, read_history, write_history
+from upheld import (
+    Map,
+    Refuted,
+    Undecided,
+    Upheld,
+    UsageError,
+    check_linearizability,
+    parse,
+    read_history,
+    write_history,
+)
 from upheld.checkers.assess import assess
 from upheld.checkers.linearizability.witness import find_witness_error
 from upheld.platforms.shell import quote
@@ -38,6 +48,25 @@ def test_a_violation_that_only_the_initial_state_causes_names_the_option(operati
     verdict = assess(history(*operations), consistency=consistency).verdict
     assert isinstance(verdict, Refuted)
     assert verdict.notes[0].startswith(f"this depends on the initial value: with {option}")
+
+
+@pytest.mark.parametrize(
+    "operations",
+    [
+        pytest.param(["read -> 0", "write 1", "read -> 1"], id="register"),
+        pytest.param(['txn [["r","x",null],["w","x",1]] -> [["r","x",0],["w","x",1]]'], id="transactions"),
+    ],
+)
+def test_a_guessed_register_may_start_with_zero(operations):
+    verdict = assess(history(*operations)).verdict
+    assert isinstance(verdict, Undecided)
+    assert "pass --initial 0" in verdict.reason
+    assert isinstance(assess(history(*operations), accept=["state"]).verdict, Refuted)
+
+
+def test_a_named_register_or_a_key_starts_absent():
+    assert isinstance(assess(history("read -> 0", "write 1"), model="register").verdict, Refuted)
+    assert isinstance(assess(history("read x: -> 0", "write x: 1")).verdict, Refuted)
 
 
 def test_a_violation_that_remains_for_every_initial_state_is_shown_instead():
