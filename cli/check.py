@@ -182,7 +182,8 @@ class _Session:
         """Check all files under these names as one history."""
         paths = [path for name in names for path in expand_path(name, self.reading.limit)]
         with self.output.progress(f"checking {len(paths)} files"):
-            self.check(" + ".join(names), is_in_folder=False, joined=paths)
+            subject = " + ".join(names) if len(names) <= 3 else f"{names[0]} and {len(names) - 1} more"
+            self.check(subject, is_in_folder=False, joined=paths)
         self.subject = ""
 
     def check(self, path: str, *, is_in_folder: bool, joined: list[str] | None = None) -> None:

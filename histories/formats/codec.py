@@ -105,6 +105,7 @@ class PartialHistory:
         uses_index: Whether events are sorted by their `index` field, if they have one, instead of by line.
         time_origin: The origin that is subtracted from all timestamps.
         time_units: The units in which a table's times were read, or `date` for dates and Unix times.
+        has_guessed_unit: Whether the name of a time column lacks its unit.
         is_part: Whether other files belong to the same history, so that a constant column may differ there.
         is_code_page: Whether the file was assumed to be in a legacy code page.
     """
@@ -131,7 +132,7 @@ class PartialHistory:
         self.anonymous, self.uses_index = False, True
         self.time_origin: int | None = None
         self.time_units: set[str | None] = set()
-        self.is_part = self.is_code_page = False
+        self.is_part = self.is_code_page = self.has_guessed_unit = False
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
         self._open: dict[Process, str | None] = {}

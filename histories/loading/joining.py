@@ -17,6 +17,7 @@ from ..coverage import NO_COVERAGE
 from ..errors import UsageError, input_error
 from ..event import Event
 from ..formats.codec import PartialHistory
+from ..formats.lookalikes import find_keys_of_two_types, find_lookalike_keys
 from ..header import EMPTY_HEADER, Header
 from ..history import History
 from ..tally import Tally
@@ -48,13 +49,19 @@ def join(parts: Sequence[Part]) -> History:
             for event in entry.ambiguous_events:
                 tally.add(entry, count=0, event=offset + event)
         offset += len(history)
+    columns = History.of_events(_events(parts)).columns
+    lines = [line for history in histories for line in history.lines]
+    lookalikes = (
+        *find_lookalike_keys(columns, lines, is_code_page=any(part.draft.is_code_page for part in parts)),
+        *find_keys_of_two_types(columns, lines),
+    )
     return History(
-        History.of_events(_events(parts)).columns,
+        columns,
         header=header,
         notes=[*dict.fromkeys(note for history in histories for note in history.notes)],
         path=histories[0].path if len(parts) == 1 else f"{histories[0].path} and {len(parts) - 1} more",
-        lines=[line for history in histories for line in history.lines],
-        coverage=NO_COVERAGE.with_entries(tally.entries()),
+        lines=lines,
+        coverage=NO_COVERAGE.with_entries((*tally.entries(), *lookalikes)),
     )
 
 
@@ -62,8 +69,11 @@ def _validate(parts: Sequence[Part]) -> None:
     for history, draft in parts:
         if draft.anonymous:
             raise input_error(history.path, "cannot be joined with other files, because it has no invocations")
-    if len({unit for part in parts for unit in part.draft.time_units}) > 1:
-        raise UsageError("the files' times seem to have different units or origins; name the columns like start_ms")
+    units = {unit for part in parts for unit in part.draft.time_units}
+    if len(units) > 1 and "date" in units:
+        raise UsageError("the files' times have different origins; record dates or Unix times in all of them")
+    if len(units) > 1 and any(part.draft.has_guessed_unit for part in parts):
+        raise UsageError("the files' times seem to have different units; name the columns like start_ms")
     if len({bool(part.draft.pairs) for part in parts if part.history.clients}) > 1:
         raise UsageError("only some files seem to have [key value] pairs; concatenate them, and pass --order time")
 

@@ -163,6 +163,24 @@ def test_joined_files_keep_their_differences(tmp_path: Path) -> None:
         read_history(paths)
 
 
+@pytest.mark.parametrize(
+    ("key", "other", "expected"),
+    [("7", 7, "undecided"), ("a-1", "a\u20131", "undecided"), (7, 7, "refuted"), ("7", 8, "upheld")],
+)
+def test_lookalike_keys_in_joined_files_are_unchecked(tmp_path: Path, key: Any, other: Any, expected: str) -> None:
+    paths = [tmp_path / "a", tmp_path / "b"]
+    paths[0].write_text(lines(put(1, key=key, start=1, end=2), get(1, key=key, start=5, end=6)))
+    paths[1].write_text(lines(put(2, key=other, start=3, end=4)))
+    assert verdict(read_history(paths)) == expected
+
+
+@pytest.mark.parametrize(("start_us", "status"), [(500, 0), (5000, 1)])
+def test_named_units_of_joined_files_are_converted(upheld: Any, start_us: int, status: int) -> None:
+    Path("a.csv").write_text("client,op,value,result,start_ms,end_ms\na,write,1,,1,2\na,read,,1,3,4\n")
+    Path("b.csv").write_text(f"client,op,value,result,start_us,end_us\nb,read,,null,{start_us},{start_us + 1}\n")
+    assert upheld("check", "--join", "a.csv", "b.csv").status == status
+
+
 # --- damaged logs
 
 LOGS = {
@@ -223,10 +241,10 @@ def test_a_key_in_two_code_pages_is_unchecked() -> None:
     assert (verdict(read(text, "cp1252")), verdict(read(text))) == ("undecided", "upheld")
 
 
-ROWS = [json.loads(line) for line in lines(get(0), put(1), get(1)).splitlines()]
+ROWS = [json.loads(line) for line in lines(get(7), put(1), get(1)).splitlines()]
 EVENTS = [
     {"process": 0, "type": kind, "f": action, "value": value}
-    for action, asked, result in (("read", None, 0), ("write", 1, 1), ("read", None, 1))
+    for action, asked, result in (("read", None, 7), ("write", 1, 1), ("read", None, 1))
     for kind, value in (("invoke", asked), ("ok", result))
 ]
 
@@ -236,12 +254,12 @@ EVENTS = [
 @pytest.mark.parametrize(
     ("fields", "expected"),
     [
-        pytest.param({"initial": 0, "version": 2}, "upheld", id="initial value"),
+        pytest.param({"initial": 7, "version": 2}, "upheld", id="initial value"),
         pytest.param({"initialValue": 5}, "refuted", id="other initial value"),
         pytest.param({"run": 3, "initial": None, "init_time": 7}, "refuted", id="no initial value"),
-        pytest.param({"initial": {"x": 0}}, "undecided", id="object as the initial value"),
-        pytest.param({"config": {"initial": 0}}, "undecided", id="nested initial value"),
-        pytest.param({"initial": 0, "ttl_ms": 5}, "undecided", id="expiry"),
+        pytest.param({"initial": {"x": 7}}, "undecided", id="object as the initial value"),
+        pytest.param({"config": {"initial": 7}}, "undecided", id="nested initial value"),
+        pytest.param({"initial": 7, "ttl_ms": 5}, "undecided", id="expiry"),
     ],
 )
 def test_fields_of_an_enclosing_object(*, records: Any, is_before: bool, fields: dict[str, Any], expected: str) -> None:
@@ -261,8 +279,8 @@ def test_initial_value_of_an_enclosing_edn_map(layout: str) -> None:
 
 def test_an_option_replaces_unclear_initial_values(tmp_path: Path) -> None:
     path = tmp_path / "history.json"
-    path.write_text(json.dumps({"initial": {"x": 0}, "history": ROWS}))
-    assert verdict(read_history(path, initial_by_key={"x": 0})) == "upheld"
+    path.write_text(json.dumps({"initial": {"x": 7}, "history": ROWS}))
+    assert verdict(read_history(path, initial_by_key={"x": 7})) == "upheld"
     assert verdict(read_history(path, initial=5)) == "refuted"
 
 

@@ -47,7 +47,7 @@ def test_each_syntax_is_decided_and_skipped_records_are_counted(
     code, out, _ = astuple(upheld("check", "history", "--parse", "mine.py", "--json"))
     entries = json.loads(out)["histories"][0]["verdicts"][0]["coverage"]["entries"]
     counts = {entry["name"]: entry["count"] for entry in entries}
-    assert (code, counts["records"], counts["skipped records"]) == (status, 3, 1)
+    assert (code, counts["records"], counts["skipped"]) == (status, 3, 1)
 
 
 def test_other_commands_take_the_function(upheld: Any) -> None:

@@ -38,7 +38,7 @@ from .decoding import DECODERS, Records, choose_syntax
 _LAST_WORD: Final = re.compile(r"(?<!\w)\w*+$")
 _FORMS: Final = 'Return an operation with "f" and "start", an event with "process", "type" and "f", several, or None'
 _SKIPPED: Final = CoverageEntry(
-    kind="line", name="skipped records", treatment="accepted", reason="the parse function returned nothing for them"
+    kind="line", name="skipped", treatment="accepted", reason="the parse function returned nothing"
 )
 
 
@@ -129,8 +129,10 @@ def _add(fields: Any, line: int, table: RecordTable, draft: PartialHistory) -> N
 
 def _as_row(operation: Mapping[str, Any]) -> dict[str, Any]:
     """Return an operation as a row. A table would ignore a `type` beside `f`, so it becomes the status."""
-    if not isinstance(operation.get("f"), str | int):
-        raise MalformedHistory(f"{operation.get('f')!r:.60} is not the name of an action", field="f")
+    if "f" not in operation:
+        raise MalformedHistory("missing", field="f", hint='Return the action, such as get, under the name "f"')
+    if not isinstance(operation["f"], str | int):
+        raise MalformedHistory(f"{operation['f']!r:.60} is not the name of an action", field="f")
     row = {"end": None, **operation}
     if "type" in row and "status" not in row:
         row["status"] = row.pop("type")

@@ -106,7 +106,7 @@ def kind_of(name: Any) -> Kind:
         raise MalformedHistory(
             "missing" if name is MISSING else f"unknown type {abbreviate(name)}",
             field="type",
-            hint="Use one of invoke, ok, fail, info",
+            hint="Use one of invoke, ok, fail, info" + ", or pass --lenient to skip this line" * (name is MISSING),
         )
     return kind
 

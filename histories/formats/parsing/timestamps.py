@@ -46,6 +46,7 @@ class TimestampParser:
     Attributes:
         note: A description of the inferred format, for the user.
         unit: The unit of numeric timestamps; None for dates.
+        is_unit_named: Whether the column's name gives the unit, which is otherwise guessed.
         is_absolute: Whether the timestamps are Unix times. A history's times are relative to its start.
     """
 
@@ -54,7 +55,7 @@ class TimestampParser:
     ) -> None:
         all_cells, cells = chain(cells, others), cells[:: len(cells) // _SAMPLE_SIZE + 1]
         self._seconds: dict[str, int] = {}
-        self.unit = unit
+        self.unit, self.is_unit_named = unit, unit is not None
         self._digits = 0
         self._separator = next((match[1] for cell in cells if (match := _THOUSANDS.fullmatch(str(cell).strip()))), "")
         cells = [self._strip_separator(cell) for cell in cells] if self._separator else cells

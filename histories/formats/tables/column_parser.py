@@ -85,6 +85,7 @@ class ColumnParser:
         for role, parser in time_columns.by_role.items():
             by_role[role] = parser.parse_column(self._rows.columns[role]) or self.read(role, parser, None)
             self._rows.columns[role] = []  # free the strings, which are large and all distinct
+        self._draft.has_guessed_unit |= not all(parser.is_unit_named for parser in time_columns.by_role.values())
         if time_columns.are_absolute:
             self._draft.lower_time_origin(time for column in by_role.values() for time in column if time is not None)
             self._draft.time_units.add("date")
