@@ -88,7 +88,12 @@ def other_fields(recorded: Value, *roles: tuple[str, ...]) -> Iterator[Field]:
 
 
 def account_for_fields(
-    view: OperationView, rows: Mask, message: Message, unused: Callable[[Value, Value], Iterable[Field]]
+    view: OperationView,
+    rows: Mask,
+    message: Message,
+    unused: Callable[[Value, Value], Iterable[Field]],
+    *,
+    may_be_result: bool = False,
 ) -> None:
     """Record each unused field of the recorded requests or responses in `rows` as ignored or unchecked.
 
@@ -97,6 +102,7 @@ def account_for_fields(
         rows: The operations whose messages were unwrapped.
         message: Which message to account for.
         unused: Given a recorded message and what was extracted from it, yields the fields that were not used.
+        may_be_result: Whether no result was found beside these fields, so that an unchecked one may hold it.
     """
     is_request = message == "request"
     messages = view.raw_argument if is_request else view.raw_result
@@ -118,7 +124,7 @@ def account_for_fields(
     for (path, reason), group in groups.items():
         decision = Decision("field", f"{message}.{path}", "ignored", reason)
         if reason in _REMEDIES:
-            is_ambiguous = is_request or reason != _UNKNOWN
+            is_ambiguous = is_request or may_be_result or reason != _UNKNOWN
             decision = decision._replace(treatment="unchecked", remedy=_REMEDIES[reason], is_ambiguous=is_ambiguous)
         view.apply(decision, np.array(group))
 

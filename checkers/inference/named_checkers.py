@@ -62,7 +62,8 @@ def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> Kn
     from ..invariants import INVARIANTS  # noqa: PLC0415  # slow to import
 
     named = NAMED_CHECKERS[name]
-    if unknown := sorted(view.actions - {*named.actions}):
+    is_broadcast = named.invariant in {"set", "set-full"} and view.actions - {"read"} == {"broadcast"}
+    if not is_broadcast and (unknown := sorted(view.actions - {*named.actions})):
         problem = (
             f"the checker {name} has the actions {', '.join(named.actions)}, but not {', '.join(unknown)}; "
             f"pass --actions {unknown[0]}=ACTION, or {unknown[0]}=ignore if it changes nothing"
@@ -70,4 +71,6 @@ def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> Kn
         return KnownWorkload(name, problem=problem)
     if guessed.problem and guessed.name != "register":  # only the doubt whether reads are of a register is settled
         return KnownWorkload(name, problem=guessed.problem)
-    return KnownWorkload(name, checker=INVARIANTS[named.invariant](), is_transactional=guessed.is_transactional)
+    options = {"adds": ("broadcast",)} if is_broadcast else {}
+    checker = INVARIANTS[named.invariant](**options)
+    return KnownWorkload(name, checker=checker, is_transactional=guessed.is_transactional)

@@ -195,6 +195,7 @@ def normalize_steps(view: OperationView) -> None:
         rows = view.among(view.result, new)
         view.apply(interpreted("result", reason, remedy), rows, result=view.translate(view.result, new))
         account_for_fields(view, rows, "response", _fields_beside_steps)
+        account_for_fields(view, rows, "response", _fields_of_steps_without_value, may_be_result=True)
     without_result = view.is_ok & ~view.has_value(view.result)
     writing = [code for code, each in view.distinct(view.argument[without_result]).items() if _only_writes(each)]
     decision = interpreted("result", "a transaction that only writes is treated as returning its argument")
@@ -210,6 +211,12 @@ def _normalized(view: OperationView, codes: Codes) -> dict[int, Value]:
 def _fields_beside_steps(recorded: Value, _steps: Value) -> Iterator[Field]:
     for step in recorded if isinstance(recorded, tuple) else ():
         yield from other_fields(step, _ACTION_FIELDS, KEY, VALUE)
+
+
+def _fields_of_steps_without_value(recorded: Value, _steps: Value) -> Iterator[Field]:
+    for step in recorded if isinstance(recorded, tuple) else ():
+        if isinstance(step, Map) and not any(name.lower() in VALUE for name in step):
+            yield from other_fields(step, _ACTION_FIELDS, KEY)
 
 
 def has_empty_results(view: OperationView) -> bool:

@@ -41,7 +41,7 @@ __all__ = [
     "WriteOrder",
 ]
 
-INVARIANTS: Final[Mapping[str, Callable[[], Invariant]]] = {
+INVARIANTS: Final[Mapping[str, Callable[..., Invariant]]] = {
     checker.name: checker
     for checker in (
         Bank,

@@ -5,6 +5,8 @@ A committed value is lost if no poll returned it although one returned a higher 
 *Final polls* follow a seek to the beginning that is invoked after the last send. They have reached the end of a log if
 the consumer that got furthest in it ends with an empty poll. That must not be its first poll, which Kafka often answers
 before it has fetched anything. If they stop earlier, or a poll's result is not recorded, they prove no loss.
+
+Jepsen's text logs do not record the seek. There, polls that visibly start over may be final, but prove no loss either.
 """
 
 from __future__ import annotations
@@ -24,6 +26,7 @@ from .log_records import (
     TopicLog,
     assigned_logs,
     is_seek,
+    logs_of,
     proof_of_commit,
 )
 
@@ -49,15 +52,31 @@ class _FinalConsumer:
         return self.highest.get(key, -1), self.empty_poll is not None
 
 
-def final_seeks(history: History, txns: Sequence[LogTransaction]) -> list[Operation]:
-    """Return the seeks to the beginning that were invoked after the last send, and name a log as its sends do.
+def _final_assigns(history: History, txns: Sequence[LogTransaction]) -> list[Operation]:
+    """Return the assigns that were invoked after the last send, and name a log as its sends do.
 
     Some versions of Maelstrom send to the log "8" and finally assign the log 8, which their servers need not equate.
     """
     last_send = max((each.operation.began for each in txns if each.sent), default=-1)
-    seeks = [each for each in history.operations if each.began > last_send and is_seek(each, history)]
-    keys = {identity(sent.recorded_key) for each in txns for sent in each.sent} if seeks else set()
-    return [each for each in seeks if isinstance(each.argument, tuple) and keys & {*map(identity, each.argument)}]
+    assigns = [each for each in history.operations if each.began > last_send and each.action == "assign"]
+    keys = {identity(sent.recorded_key) for each in txns for sent in each.sent} if assigns else set()
+    return [each for each in assigns if isinstance(each.argument, tuple) and keys & {*map(identity, each.argument)}]
+
+
+def may_have_final_polls(history: History, txns: Sequence[LogTransaction]) -> bool:
+    """Return whether a seek follows the last send, or an assign after which a consumer starts over."""
+    assigns = _final_assigns(history, txns)
+    logs = logs_of(txns) if assigns else {}
+    return any(is_seek(each, history) or _starts_over(each, txns, logs) for each in assigns)
+
+
+def _starts_over(assign: Operation, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> bool:
+    """Return whether the next values of this consumer begin their logs, and one of them had been polled before."""
+    later = (each for each in txns if each.operation.process == assign.process and assign.precedes(each.operation))
+    polled = next((each.polled for each in later if each.polled), ())
+    firsts = {each.key: each for each in reversed(polled)}.values()
+    is_repeated = any(logs[each.key].polled[identity(each.value)].by.precedes(assign) for each in firsts)
+    return is_repeated and all(logs[each.key].rank[each.offset] == 0 for each in firsts)
 
 
 class _FinalPolls:
@@ -66,7 +85,8 @@ class _FinalPolls:
     def __init__(self, history: History, txns: Sequence[LogTransaction]) -> None:
         self._polled: set[tuple[str, Hashable]] = set()
         self._furthest: dict[str, _FinalConsumer] = {}
-        if history.header.has_real_time and (seeks := final_seeks(history, txns)):
+        seeks = [each for each in _final_assigns(history, txns) if is_seek(each, history)]
+        if history.header.has_real_time and seeks:
             for consumer in self._follow(history, txns, seeks):
                 for key in assigned_logs(consumer.seek):
                     if consumer.progress(key) > self._furthest.setdefault(key, consumer).progress(key):

@@ -15,7 +15,7 @@ from ...histories.values import identity, to_json
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult
 from .log_cycles import cycle_violations
-from .log_losses import final_seeks, loss_violations
+from .log_losses import loss_violations, may_have_final_polls
 from .log_order import order_violations
 from .log_records import REBALANCES, SEEK, LogTransaction, LogViolation, TopicLog, logs_of, transactions
 
@@ -77,14 +77,19 @@ class Logs(Invariant):
         sent = sum(len(transaction.sent) for transaction in txns)
         evidence = {"sent": sent, **{kind: counts[kind] for kind in KINDS if counts[kind]}}
         coverage = _used_fields(history)
-        if "unseen" in anomalies and final_seeks(history, txns):
-            coverage.append(_unreached_sends(history, anomalies["unseen"].operations[0], counts["unseen"]))
         has_groups = self.may_rebalance and any(each.action == "subscribe" for each in history.operations)
+        notes = [_REBALANCE_NOTE] if has_groups else []
+        if "unseen" in anomalies and may_have_final_polls(history, txns):
+            coverage.append(_unreached_sends(history, anomalies["unseen"].operations[0], counts["unseen"]))
+        elif "unseen" in anomalies and not forbidden:
+            notes.append(
+                f"no poll returned {counts['unseen']:,} of the acknowledged messages, so their loss would not be noticed"
+            )
         return ScanResult(
             anomaly=anomalies[forbidden[0]] if forbidden else None,
             checked=checked,
             evidence=evidence,
-            notes=(_REBALANCE_NOTE,) if has_groups else (),
+            notes=tuple(notes),
             coverage=coverage,
         )
 

@@ -228,6 +228,11 @@ class Set(SetInvariant):
         )
 
 
+_DUPLICATES_NOTE: Final = (
+    "reads have duplicates, which a broadcast allows; as a set (--actions broadcast=add) the history is refuted"
+)
+
+
 @dataclass(frozen=True, kw_only=True)
 class SetFull(SetInvariant):
     """Tracks each element at each node, like Jepsen's `set-full`, and checks that no element is lost.
@@ -260,7 +265,8 @@ class SetFull(SetInvariant):
             if self.linearizable
             else self._find_loss(sets, history) or self._find_regression(sets, history)
         )
-        violation = violation or (None if self._allows_duplicates else self._find_duplicate(sets, history))
+        duplicate = None if violation else self._find_duplicate(sets, history)
+        violation = violation or (None if self._allows_duplicates else duplicate)
         if violation := violation or self._scan_unexpected(sets, history) or self._scan_initial(sets, history):
             return violation
         return ScanResult(
@@ -268,6 +274,7 @@ class SetFull(SetInvariant):
             undecided_reason="" if self.linearizable else self._why_unconfirmed(sets, history),
             vacuous=_why_vacuous(sets),
             evidence=summarize([timeline for each in sets for timeline in timelines(each.adds, each.reads)]),
+            notes=(_DUPLICATES_NOTE,) if duplicate else (),
         )
 
     def shows(self, history: History, kind: str) -> bool:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
-from upheld import History, Refuted, Upheld, parse
+from upheld import History, Refuted, Undecided, Upheld, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.inference.named_checkers import NAMED_CHECKERS
 from upheld.testing.traces import outcome
@@ -49,6 +50,35 @@ def test_a_named_checker_does_not_pass_over_other_actions() -> None:
     verdict = assess(history("add 1 > 1; remove 1 > 1; read > [1]"), model="set-full").verdict
     assert outcome(verdict) == "undecided"
     assert "but not remove" in str(verdict)
+
+
+@pytest.mark.parametrize("model", [None, "set-full"])
+def test_a_broadcast_with_duplicates_gives_both_verdicts(model: str | None) -> None:
+    duplicated = history("broadcast 1 > 1; read > [1,1]; broadcast 2 > 2; read > [1,2]")
+    verdict = assess(duplicated, model=model).verdict
+    assert isinstance(verdict, Upheld)
+    assert any("(--actions broadcast=add) the history is refuted" in note for note in verdict.notes)
+    assert isinstance(assess(duplicated, model=model, actions={"broadcast": "add"}).verdict, Refuted)
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"), [(',"items":[1]', Undecided), ("", Refuted), (',"value":null,"version":3', Refuted)]
+)
+def test_a_step_whose_result_may_be_in_an_unknown_field_does_not_refute(fields: str, expected: type) -> None:
+    append, read = '[{"f":"append","key":"x","value":1}]', '[{"f":"r","key":"x"%s}]'
+    verdict = assess(history(f"txn {append} > {append}; txn {read % ''} > {read % fields}")).verdict
+    assert isinstance(verdict, expected)
+
+
+@pytest.mark.parametrize(("offset", "expected"), [(0, "undecided"), (1, "upheld")], ids=["starts over", "continues"])
+def test_unseen_messages_after_an_assign_without_a_recorded_seek(offset: int, expected: str) -> None:
+    sends = [f'send [["send","k",{at}]] > [["send","k",[{at},{at}]]]' for at in range(3)]
+    poll = 'poll [["poll"]] > [["poll",{{"k":[[{0},{0}]]}}]]'
+    events = [*history(";".join([*sends, poll.format(0), 'assign ["k"] > ["k"]', poll.format(offset)]))]
+    events[-4:] = [replace(each, process=9) for each in events[-4:]]
+    verdict = assess(History.of_events(events)).verdict
+    assert outcome(verdict) == expected
+    assert any(note.startswith("no poll returned 1 of") for note in verdict.notes) == (expected == "upheld")
 
 
 WRITTEN = "write [0,[null,4]] > [0,[1,4]]; write [1,[null,2]] > [1,[1,2]];"
