@@ -75,7 +75,7 @@ class Bench(NamedTuple):
     folder: Path
     sizes: tuple[int, int]
     repeat: int
-    against: str | None
+    against: str | None = None
 
     def generate(self, operations: int, *options: str) -> Path:
         """Return a file with a generated history that has no header and no peeks, so that its model is inferred."""
