@@ -85,3 +85,16 @@ def test_a_race_inside_the_library_is_shown_below_the_line_that_calls_it(
     _, text = refute("Wrapper", 0, tmp_path, monkeypatch)
     assert text.index("self._cell.increment()") < text.index("abs(self.value) + 1") < text.index("-- preempted in incr")
     assert "self._cell.increment()  (resumed)" in text
+
+
+def test_the_called_method_is_shown_if_the_library_is_not_installed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    steps = "".join(f"        self.last = {number}\n" for number in range(20))
+    (tmp_path / "copied_library.py").write_text(LIBRARY.replace("        self.prepare()\n", steps))
+    (tmp_path / "copy_user.py").write_text(APPLICATION.replace("cell_library", "copied_library"))
+    monkeypatch.syspath_prepend(tmp_path)
+    verdict = stress(f"{tmp_path / 'copy_user.py'}:Wrapper", threads=2, operations=1).verdict
+    assert isinstance(verdict, Refuted)
+    text = "\n".join(verdict.anomaly.explanation)
+    assert text.index("self._cell.increment()") < text.index("-- preempted in increment")

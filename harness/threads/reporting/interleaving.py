@@ -133,6 +133,7 @@ class Interleaving:
     def _select(self, lines: Sequence[int]) -> list[Row]:
         ranks, rows = self._ranks, list(_mark_resumed(self._rows, self._libraries))
         kept = {*lines, *(at for at in ranks if ranks[at] is Rank.AT_SWITCH)}
+        kept |= {*_find_calling_lines(rows, kept)}
         for at in kept:
             rows[at] = replace(rows[at], is_key=ranks[at] <= Rank.WRITES_SAME_DATA)
         is_complete = True  # the fold of a loop refers to the rows above it
@@ -263,6 +264,20 @@ class Interleaving:
                             break
                         distances[index] = min(distance, distances.get(index, distance))
         return distances
+
+
+def _find_calling_lines(rows: Sequence[Row], kept: Collection[int]) -> Iterator[int]:
+    """Yield, for each kept line of a call, the last line that it ran in the file of the method that was called."""
+    latest: dict[str, int | None] = {}
+    for at, row in enumerate(rows):
+        if row.kind == "call":
+            latest[row.actor] = None
+        elif row.kind == "line" and row.actor in latest:
+            caller = latest[row.actor]
+            if caller is None or rows[caller].place.rpartition(":")[0] == row.place.rpartition(":")[0]:
+                latest[row.actor] = at
+            elif at in kept:
+                yield caller
 
 
 def _mark_resumed(rows: Sequence[Row], library_places: Collection[str]) -> Iterator[Row]:
