@@ -13,6 +13,7 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
+from ...harness.services.debugging import format_time
 from ...harness.services.definition import Service
 from ...harness.services.diagnostics import ASSERTION_VANISHED, INVARIANT_CALLED, describe_unreachable, describe_waiting
 from ...harness.services.folders import KEPT_WHOLE
@@ -35,6 +36,7 @@ from .recovery import (
     find_crash_loop,
     find_silent,
     later_deadline_ns,
+    recovery_deadline,
 )
 
 FAILED_WRITES_MIN: Final = 3
@@ -139,21 +141,25 @@ class ServiceChecker:
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
         if self.service.invariant and (unchecked := _find_unchecked(evidence)):
+            node, deadline = min(unchecked, key=unchecked.__getitem__), recovery_deadline(evidence)
             reason = (
-                f"the invariant was never checked on {min(unchecked)} after the faults, "
+                f"the invariant was never checked on {node} after {format_time(unchecked[node])}, "
                 "because it would have waited, or the node was busy or still starting"
             )
-            return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
+            is_brief = deadline is None or deadline.timeline.ended_ns - unchecked[node] < deadline.period_ns
+            return Undecided(reason, is_vacuous=is_brief, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
 
 
-def _find_unchecked(evidence: Evidence) -> set[str]:
-    """Return the nodes that never evaluated the invariant or skipped all calls after the heal, or all if none had any."""
-    heal_ns, nodes = Timeline(evidence).heal_ns or 0, set(evidence.trace.nodes)
-    calls = [note for note in evidence.diagnostics if note.kind == INVARIANT_CALLED]
-    late = {note.node for note in calls if note.time >= heal_ns}
-    checked = {note.node for note in calls if not note.facts[0] and (note.time >= heal_ns or note.node not in late)}
-    return nodes - checked if late else nodes
+def _find_unchecked(evidence: Evidence) -> dict[str, int]:
+    """Return the nodes whose invariant was not checked at the end of the run, with the time since when it was not."""
+    since_ns = dict.fromkeys(evidence.trace.nodes, 0)
+    for note in evidence.diagnostics:
+        if note.kind == INVARIANT_CALLED and note.facts[0]:
+            since_ns.setdefault(note.node, note.time)
+        elif note.kind == INVARIANT_CALLED:
+            since_ns.pop(note.node, None)
+    return since_ns
 
 
 def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:

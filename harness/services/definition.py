@@ -61,7 +61,8 @@ class Service:
             whenever all threads and tasks of the node wait, once `start` has returned or the node has received a
             connection or datagram. On a node outside `targets`, the checks also begin when it first holds. It must be sync
             and must change nothing. If it would wait, as for a lock that a thread holds, that call is skipped. A run
-            does not count if a node is never checked, or skips all calls after the faults.
+            does not count if a node skips its last call, and is undecided if it has skipped all calls for 2 time scales by then,
+            or was never checked.
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
             If the client has a timer pending at the deadline, such as a socket timeout, the call may wait for that.

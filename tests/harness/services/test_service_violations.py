@@ -108,6 +108,7 @@ def test_an_invariant_is_not_checked_while_its_lock_is_held():
         verdict = decide(name, "calm", 0)
         assert isinstance(verdict, Undecided)
         assert "never checked" in verdict.reason
+        assert not verdict.is_vacuous
 
 
 @pytest.mark.parametrize("name", ["RETURNS_ZERO", "RAISES_LATER", "EXITS", "WORKER"])
