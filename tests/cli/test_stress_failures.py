@@ -44,7 +44,7 @@ def _imports(upheld, monkeypatch):
 def write_code(source, file="hits.py"):
     Path(file).write_text(source)
     linecache.checkcache()
-    for name in [name for name in sys.modules if name.startswith("hits_")]:
+    for name in [name for name in sys.modules if name.partition("_")[0] == "hits"]:
         del sys.modules[name]
 
 
