@@ -265,13 +265,13 @@ def _from_fresh_process(
     cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "snapshot"]
 ) -> bytes:
     """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
-    overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+    overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
     references = [reference for _, reference in cases]
     has_program = any(
         program_of(each.rpartition(":")[0]) for each in references
     )  # its toolchain may need the real home
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
-        [sys.executable, "-m", __name__, request, *references],
+        [sys.executable, "-P", "-m", __name__, request, *references],
         input=msgspec.msgpack.encode([write_plan(plan) for plan, _ in cases]),
         capture_output=True,
         env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},

@@ -66,6 +66,15 @@ def test_a_deterministic_system_passes_with_a_plan_of_any_faults() -> None:
     assert check_determinism(plan, "toys:COUNTERS").digest == run_plan(plan, COUNTERS).digest
 
 
+@pytest.mark.slow
+def test_a_fresh_process_ignores_a_module_of_the_same_name_in_the_working_directory(tmp_path, monkeypatch) -> None:
+    (tmp_path / "toys.py").write_text("raise ImportError('this is another module')")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("PYTHONSAFEPATH", raising=False)
+    monkeypatch.setattr(sys, "path", [each for each in sys.path if each])
+    assert check_determinism(PLAN, "toys:COUNTERS").digest == run_plan(PLAN, COUNTERS).digest
+
+
 @pytest.mark.parametrize(
     ("options", "hash_seed"),
     [
