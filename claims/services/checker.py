@@ -119,6 +119,10 @@ class ServiceChecker:
         """Return the final operations of each client that had to recover, and for which none of them succeeded."""
         if self.workload is not None and not self.service.must_recover:
             return {}
+        if isinstance(self.workload, ContainerWorkload):
+            removals = [each for each in final if each.action not in self.workload.write_actions]
+            if not any(each.outcome is Kind.OK and each.result is None for each in removals):
+                return {}  # a removal from an empty container may raise or block
         required = {*self.service.actions} if self.workload is None else set()  # an action may fail in some states
         sent = {one.session: [each for each in final if each.session == one.session] for one in final}
         return {

@@ -122,7 +122,8 @@ def install() -> None:
     get_code = SourceFileLoader.get_code
 
     def get_wrapped_code(self: SourceFileLoader, name: str) -> CodeType | None:
-        if owner(self.path) != "user" or is_library_file(self.path):
+        is_import_hook = type(self).source_to_code is not SourceFileLoader.source_to_code
+        if is_import_hook or owner(self.path) != "user" or is_library_file(self.path):
             return get_code(self, name)
         LINK.emit("compiled", self.path)
         return compile_file(self.path)

@@ -46,6 +46,8 @@ def decide(name, profile, seed):
         ("client", True, ["AssertionError"]),
         ("declared", False, []),
         ("handled", True, ["AssertionError"]),
+        ("raised and swallowed", True, ["AssertionError"]),
+        ("import hook", False, []),
         ("wrapped", True, ["AssertionError"]),
         ("swallowed after a wait", True, ["AssertionError"]),
         ("expected after a wait", False, []),
@@ -146,6 +148,10 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
 @pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
+
+
+def test_a_client_that_finds_a_queue_empty_has_recovered():
+    assert all(isinstance(decide("RAISES_IF_EMPTY", "calm", seed), Upheld) for seed in (7, 16, 18))
 
 
 def test_a_real_server_is_unreachable(upheld):

@@ -10,6 +10,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
+from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from types import FunctionType
 
@@ -94,6 +95,24 @@ def catch_by_name():
         logging.getLogger().exception("rejected")
 
 
+def raise_and_swallow():
+    with suppress(Exception):
+        raise AssertionError("out of stock")
+
+
+class Translator(SourceFileLoader):
+    def path_stats(self, _path):
+        raise OSError  # so that no bytecode is cached
+
+    def source_to_code(self, _data, path):
+        return compile("", path, "exec")
+
+
+def load_with_hook():
+    if Translator("translated", __file__).get_code("translated").co_names:
+        threading.Thread(target=fail).start()
+
+
 def call_in_library(function):
     file = Path(sysconfig.get_path("purelib"), "library.py")
     return FunctionType(function.__code__.replace(co_filename=str(file)), globals())()
@@ -157,6 +176,8 @@ def call_from_pydantic():
 
 
 PLACES = {
+    "raised and swallowed": lambda _: raise_and_swallow(),
+    "import hook": lambda _: load_with_hook(),
     "wrapped": lambda _: wrap(),
     "swallowed after a wait": lambda _: swallow(clean_up),
     "expected after a wait": lambda _: expect(clean_up),
@@ -261,6 +282,22 @@ BREAKS = replace(RECOVERS, perform=perform_or_break, settings={"problem": "error
 BREAKS_WITHOUT_MODEL = replace(BREAKS, model=None, actions="read", invariant=bool)
 LEAKS = replace(BREAKS, settings={"problem": "leak"})
 TIMES_OUT_LATE = replace(NO_TIMEOUT, settings={"timeout": 30})
+
+
+def start_queue(_):
+    items = []
+
+    def handle(action, _key, value):
+        if action == "enqueue":
+            return items.append(value)
+        return items.pop(0) if items else "refused"
+
+    serve(handle)
+
+
+RAISES_IF_EMPTY = replace(
+    RECOVERS, start=start_queue, model="queue", actions=["enqueue", "dequeue"], definite=PermissionError
+)
 
 
 async def start_echo(_):
