@@ -27,6 +27,7 @@ class Excused:
     def add(self, run: StressRun, points: Points) -> None:
         errors = [(call.operation.action, call.error) for call in run.calls if call.error is not None]
         errors += [(f"a {source} of the object", error) for source, error in run.log.errors]
+        errors += [("a timer that was run late, after the last call,", error) for error in run.log.late_assertions]
         errors += [("the object", each.error) for each in find_assertions(run) if not each.action]
         for actor, error in {id(error): (actor, error) for actor, error in reversed(errors)}.values():
             where = f" {format_place(place)}" if (place := points.raised(error)) else ""

@@ -299,6 +299,7 @@ class Session:
         self.settle()
         self.workers.report_failed_tasks()
         if reads_clock:
+            log.late_assertions += [error for _, error in log.errors[errors:] if isinstance(error, AssertionError)]
             log.errors[errors:] = [each for each in log.errors[errors:] if not isinstance(each[1], AssertionError)]
             del log.assertions[assertions:]
 

@@ -109,6 +109,29 @@ def test_verdicts_with_idle_time(factory: type, options: dict[str, Any], expecte
     assert isinstance(stress(factory, runs=runs, **options).verdict, expected)
 
 
+class Audited:
+    """The audit is due after more heartbeats than any idle time has."""
+
+    def __init__(self) -> None:
+        self._beat()
+        asyncio.get_running_loop().call_later(300, self._audit)
+
+    def _beat(self) -> None:
+        self._beaten = time.time()
+        asyncio.get_running_loop().call_later(1, self._beat)
+
+    def _audit(self) -> None:
+        assert not self._beaten
+
+    async def use(self) -> int:
+        return 1
+
+
+@pytest.mark.slow
+def test_an_assertion_in_the_final_jump_is_named() -> None:
+    assert "run late, after the last call, raises AssertionError" in repr(stress(Audited, runs=4).verdict.coverage)
+
+
 def test_a_saved_sleep_without_wakeups_is_a_jump() -> None:
     sleep, use = ThreadOperation(0, "time.sleep", None, 1000, first=True), ThreadOperation(0, "use")
 

@@ -49,6 +49,7 @@ class RunLog:
         stalls: The stalls of those moves.
         errors: The exceptions that no operation received, each with its source: `thread`, `task` or `callback`.
         assertions: The failed assertions in the object's code, including those that it caught.
+        late_assertions: The assertions that do not count, because they failed only in the final jump of the clock.
         external_block: Where a thread blocked outside the scheduler's control, or "".
         locked_at: For each operation, the logical time at which it last acquired a lock.
         points: The number of switch points passed.
@@ -60,6 +61,7 @@ class RunLog:
     stalls: list[Stall] = field(default_factory=list)
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
     assertions: list[AssertionError] = field(default_factory=list)
+    late_assertions: list[AssertionError] = field(default_factory=list)
     external_block: str = ""
     locked_at: dict[int, int] = field(default_factory=dict)
     points: int = 0
