@@ -11,6 +11,7 @@ Jepsen's text logs do not record the seek. There, polls that visibly start over 
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
@@ -67,13 +68,17 @@ def may_have_final_polls(history: History, txns: Sequence[LogTransaction]) -> bo
     """Return whether a seek follows the last send, or an assign after which a consumer starts over."""
     assigns = _final_assigns(history, txns)
     logs = logs_of(txns) if assigns else {}
-    return any(is_seek(each, history) or _starts_over(each, txns, logs) for each in assigns)
+    polls: dict[Process, list[LogTransaction]] = {each.process: [] for each in assigns}
+    for txn in txns:
+        if txn.polled and txn.operation.process in polls:
+            polls[txn.operation.process].append(txn)
+    return any(is_seek(each, history) or _starts_over(each, polls[each.process], logs) for each in assigns)
 
 
-def _starts_over(assign: Operation, txns: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> bool:
+def _starts_over(assign: Operation, polls: Sequence[LogTransaction], logs: Mapping[str, TopicLog]) -> bool:
     """Return whether the next values of this consumer begin their logs, and one of them had been polled before."""
-    later = (each for each in txns if each.operation.process == assign.process and assign.precedes(each.operation))
-    polled = next((each.polled for each in later if each.polled), ())
+    at = bisect_left(polls, True, key=lambda each: assign.precedes(each.operation))
+    polled = polls[at].polled if at < len(polls) else ()
     firsts = {each.key: each for each in reversed(polled)}.values()
     is_repeated = any(logs[each.key].polled[identity(each.value)].by.precedes(assign) for each in firsts)
     return is_repeated and all(logs[each.key].rank[each.offset] == 0 for each in firsts)

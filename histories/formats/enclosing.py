@@ -25,7 +25,7 @@ _SETTINGS: Final = vocabulary("capacity clocks clockerrorns clockskew defaultval
 def account_for_enclosing(fields: Mapping[str, Any], draft: PartialHistory) -> None:
     """Use the initial value among `fields`, and record the others that could change the verdict on the events read."""
     draft.tally.add(_IGNORED, count=0)
-    for name, is_nested in _names(fields):
+    for name, is_nested in dict.fromkeys(_names(fields)):
         if plain_name(name) in _INITIAL_NAMES and not is_nested and not isinstance(fields[name], _COLLECTIONS):
             initial = frozen_field(fields, name, draft.limits.depth_max)
             draft.header = msgspec.structs.replace(draft.header, initial=initial)
