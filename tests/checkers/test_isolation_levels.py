@@ -171,10 +171,10 @@ def test_many_repeated_values_out_of_order():
 def test_time_limit_keeps_the_levels_decided_so_far(monkeypatch):
     attempt = IsolationCheck._attempt
 
-    def until_time_is_up(self, level):
+    def until_time_is_up(self, level, steps_max):
         if not level.has_real_time:
             raise TimeUp
-        return attempt(self, level)
+        return attempt(self, level, steps_max)
 
     monkeypatch.setattr(IsolationCheck, "_attempt", until_time_is_up)
     assessment = assess(concurrent(SKEW), timeout_s=600)

@@ -94,7 +94,7 @@ def test_a_builtin_model_is_one_file_and_one_line(upheld, monkeypatch) -> None:
     Path("unnamed.txt").write_text("0 invoke trip\n0 ok trip null\n1 invoke isOpen\n1 ok isOpen false\n")
     guessed = upheld("check", "unnamed.txt", "--json")
     assert guessed.status == 1
-    assert "the model latch was guessed from the actions probe, trip" in guessed.out
+    assert "the model latch was guessed from the actions isOpen, trip" in guessed.out
 
 
 def test_builtin_models_have_distinct_names() -> None:

@@ -192,7 +192,7 @@ BAD = {
     ),
     "a missing type": (
         '{"process":0,"f":"read"}\n',
-        "{path}, line 1, field 'type': missing. Use one of invoke, ok, fail, info",
+        "{path}, line 1, field 'type': missing. Use one of invoke, ok, fail, info, or pass --lenient to skip this line",
     ),
     "a missing f": (
         '{"process":0,"type":"invoke"}\n',

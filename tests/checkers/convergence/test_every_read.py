@@ -198,7 +198,7 @@ def test_a_refutation_of_linearizability_says_if_the_final_reads_converge(
     assert any(f"--consistency {VISIBILITY}" in note for note in verdict.notes) is has_note
 
 
-@pytest.mark.parametrize(("text", "update"), [("r0 +1 f1", "write"), ("r[9] +1 f[1,9]", "add")])
+@pytest.mark.parametrize(("text", "update"), [("r9 +1 f1", "write"), ("r[9] +1 f[1,9]", "add")])
 def test_an_unwritten_value_that_may_be_initial_names_the_option(text: str, update: str) -> None:
     verdict = assess(build(text, update), consistency=VISIBILITY).verdict
     assert isinstance(verdict, Refuted)
