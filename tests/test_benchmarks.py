@@ -22,7 +22,6 @@ PRINTS = {
     "servers.py --connections 5 --idle 5": "during a fault",
     "isolation.py --help": "--adya",
     "mutants.py --help": "--histories",
-    "interrupts.py --help": "--moments",
     "verify_cost.py --help": "--repeat",
 }
 
