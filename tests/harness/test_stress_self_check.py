@@ -180,7 +180,7 @@ class Stopwatch:
         (Tickets, "not-linearizable", 2),
         (StructuredTickets, "not-linearizable", 2),
         (Registry, "not-linearizable", 2),
-        (ExpiringMap, "exception", 3),
+        (ExpiringMap, "exception", 2),  # the entry expires in a stall
         (StolenWakeup, "exception", 3),
         (LostWakeup, "hang", 2),
         (LockOrder, "hang", 2 if SWITCHES_BETWEEN_LOCKS else 3),

@@ -28,7 +28,7 @@ def test_a_lost_addition_is_found_by_whatever_way_the_object_comes_to_it(way: st
 def test_what_the_standard_library_gives_to_a_class_is_a_part_of_it() -> None:
     found = stress(ways.Pile, "stack", runs=100)
     assert isinstance(found.verdict, Refuted)
-    assert "... in library code" in str(found.verdict.anomaly)  # the steps of the mixins, folded
+    assert "_collections_abc" in str(found.verdict.anomaly)
 
 
 def test_only_the_standard_library_and_upheld_are_left_alone() -> None:
