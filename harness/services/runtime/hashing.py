@@ -40,14 +40,14 @@ def _hash(self: object) -> int:
 
 @contextmanager
 def unnumbered() -> Iterator[None]:
-    """Take back the numbers that objects get within the block, which belongs to the debugger and not to the run."""
-    global _numbers  # noqa: PLW0603
+    """Take back the numbers that objects get within the block, which belongs to upheld and not to the run."""
+    global _numbers
     first = next(_numbers)
     try:
         yield
     finally:
-        _numbers = count(first)
-        for address in [address for address, (number, _) in _known.items() if number > first]:
+        taken, _numbers = range(first, next(_numbers)), count(first)  # older functions keep their larger hashes
+        for address in [address for address, (number, _) in _known.items() if number in taken]:
             _known.pop(address, None)
 
 

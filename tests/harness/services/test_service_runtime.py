@@ -41,6 +41,10 @@ def test_waiting_for_futures_does_not_depend_on_their_addresses():
     assert results(run("futures_in_lock_order")) == [tuple(range(20))]
 
 
+def test_functions_from_before_the_simulation_keep_their_hashes():
+    assert results(run("has_old_hash")) == [True]
+
+
 def test_machines_and_runs_share_no_module_state():
     operations = [PlannedOperation(client, at, "count_calls") for at, client in enumerate((0, 0, 1))]
     assert results(run(*operations)) == results(run(*operations)) == [(1, 1), (2, 2), (1, 1)]

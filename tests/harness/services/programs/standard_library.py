@@ -25,6 +25,10 @@ def count_calls():
     return len(CALLS), queue.calls
 
 
+def has_old_hash():
+    return hash(os.makedirs) > 1_000_000  # not a serial number
+
+
 def clocks():
     class Holder:
         clock = time.time
