@@ -15,10 +15,11 @@ from typing import Any, Final, NamedTuple
 
 NAMED_BY_DATA: Final = {
     "anomalies", "bounds", "calls", "faults", "findings", "operations", "tiers", "undecided", "unproven", "verdicts",
+    "items", "notes", "selections", "synced", "timers", "unsynced",
 }  # fmt: skip
 """Objects whose members are called as data says."""
 
-DATA: Final = {"evidence", "extra", "facts", "graph", "settings"}
+DATA: Final = {"evidence", "extra", "facts", "graph", "settings", "stored"}
 """What is in there is a matter of each checker, system or history."""
 
 OF_ANY_KIND: Final = {"key", "process", "value"}

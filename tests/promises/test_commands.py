@@ -7,6 +7,7 @@ runs, and the results of a campaign.
 from __future__ import annotations
 
 import json
+import platform
 import re
 import shlex
 import shutil
@@ -23,6 +24,8 @@ PLATFORM_MARKS = {
     r"live .*documented/|replay \S+/(live|maelstrom|file-store-service)/": pytest.mark.linux(
         "runs servers or uses virtual time"
     ),
+    r"replay (--all --store f4be5e64|\S+/file_store-as-)": pytest.mark.linux("simulates a service"),
+    r".*python3 bridge/|replay \S+/(nodes|replicas)-as-": pytest.mark.posix("starts python3"),
 }
 """The marker of the commands that start with each pattern."""
 
@@ -39,6 +42,9 @@ COMMANDS = [
 ]
 FIELDS = read((HERE / "fields.txt").read_text())
 
+VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step"}
+"""The option with which a command prints other fields."""
+
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -47,6 +53,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "store").rename(tmp_path / "runs")
     shutil.copytree(HERE / "programs", tmp_path, dirs_exist_ok=True)
     monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.delenv("PYTHONSAFEPATH", raising=False)  # a program imports its neighbors
 
 
 @pytest.mark.parametrize(("status", "command"), COMMANDS)
@@ -60,7 +67,26 @@ def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..
 def name_of(command: str) -> str:
     """What the fields of its JSON begin with."""
     name, *rest = command.split()
-    if rest[0].startswith("saved/"):  # the fields of a replay depend on the world
+    if name in VARIANTS and VARIANTS[name] in rest:
+        return f"{name} {VARIANTS[name]}"
+    if rest[0].startswith(("saved/", "f4be5e64/")):  # the fields of a replay depend on the world
         world = json.loads(Path(rest[0], "world.json").read_text())["world"]
         return f"{name} {world if name == 'replay' else 'saved'}"
     return f"{name} {rest[0]}" if name in {"list", "spec"} else name
+
+
+@pytest.mark.parametrize(
+    "folder_name",
+    [
+        pytest.param(name, marks=marks_of(f"replay {name}", is_slow="file_store" in name))
+        for path in sorted(HERE.glob("kept/f4be5e64/*/*/plan.json"))
+        if (name := path.parent.relative_to(HERE / "kept").as_posix())
+    ],
+)
+def test_a_saved_run_replays_with_its_digest_and_anomaly(folder_name: str, upheld: Callable[..., Any]) -> None:
+    plan = json.loads(Path(folder_name, "plan.json").read_text())
+    if "python" in plan and plan["python"]["versions"]["python"] != platform.python_version():
+        pytest.skip("the run of a service depends on the version of Python")
+    replayed = json.loads(upheld("replay", folder_name, "--exact", "--json").out)
+    assert {claim["id"]: claim["anomaly"] for claim in replayed["claims"]} == plan["expect"]["anomaly"]
+    assert replayed["digest"] == plan["expect"]["digest"]

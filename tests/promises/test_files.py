@@ -76,7 +76,7 @@ def test_a_plan_is_run_and_judged(path: Path, upheld: Callable[..., Any]) -> Non
     assert [claim["id"] for claim in json.loads(done.out)["claims"]] == json.loads(path.read_text())["claims"]
 
 
-RESULTS = KEPT / "results.jsonl"
+RESULTS = sorted(KEPT.rglob("results.jsonl"))
 PAIR = KEPT.parent / "programs" / "pair.py"
 CAMPAIGN = ("run", PAIR, "--variant", "as-written", "--runs", 4, "--keep-going", "--no-shrink", "--engine", "inline")
 
@@ -87,20 +87,24 @@ def test_a_saved_run_keeps_its_digest(upheld: Callable[..., Any]) -> None:
     assert json.loads(done.out)["digest"] == json.loads(path.read_text())["expect"]["digest"]
 
 
-def test_results_are_told_as_they_were(upheld: Callable[..., Any], tmp_path: Path) -> None:
+@pytest.mark.parametrize("results", RESULTS, ids=name_of)
+def test_results_are_told_as_they_were(results: Path, upheld: Callable[..., Any], tmp_path: Path) -> None:
     def fields_of(path: Path) -> dict[str, Field]:
         first, *seeds = map(json.loads, path.read_text().splitlines())
         return fields([("first", first), *(("seed", each) for each in seeds)])
 
     upheld(*CAMPAIGN, "--results", "new.jsonl")
-    assert not list(broken(fields_of(RESULTS), fields_of(tmp_path / "new.jsonl")))
+    assert not list(broken(fields_of(results), fields_of(tmp_path / "new.jsonl")))
 
 
+@pytest.mark.parametrize("results", RESULTS, ids=name_of)
 def test_results_of_other_code_are_left_alone_and_nothing_else_differs(
-    upheld: Callable[..., Any], tmp_path: Path
+    results: Path, upheld: Callable[..., Any], tmp_path: Path
 ) -> None:
-    shutil.copy(RESULTS, tmp_path)
-    done = upheld(*CAMPAIGN, "--results", "results.jsonl")
+    shutil.copy(results, tmp_path)
+    edited = tmp_path / PAIR.name  # the code differs even for the upheld that wrote the results
+    edited.write_text(f"{PAIR.read_text()}\nEDITED = True\n")
+    done = upheld("run", edited, *CAMPAIGN[2:], "--results", "results.jsonl")
     assert done.status == 2, done
     assert "holds results of another campaign: code is" in " ".join(done.err.split())
-    assert (tmp_path / RESULTS.name).read_bytes() == RESULTS.read_bytes()
+    assert (tmp_path / results.name).read_bytes() == results.read_bytes()

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import inspect
 import tomllib
+from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 from spellings import current_options
@@ -53,8 +55,19 @@ def test_the_pytest_options_are_kept() -> None:
         ("check_service", "service runs faults nodes jobs expect undecided"),
         ("conform", "suite implementation tier claims skip runs faults nodes mutant determinism jobs expect undecided"),
         ("spec_test", "specification driver expect"),
+        ("conform", "suite bin"),
+        ("replay_all", "store exact"),
     ],
 )
 def test_a_fixture_keeps_its_keywords(fixture: str, keywords: str, request: pytest.FixtureRequest) -> None:
     """`names.txt` has the marker's keywords, and those that a fixture passes on to a function."""
     inspect.signature(request.getfixturevalue(fixture)).bind(**dict.fromkeys(keywords.split()))
+
+
+@pytest.mark.slow
+def test_conform_takes_the_shared_keywords(conform: Callable[..., Any], tmp_path: Path) -> None:
+    """The fixture collects them with `**`, so its signature does not show them."""
+    shared = {"seed": 0, "runs": 10, "faults": "partition", "jobs": 1, "keep_going": True, "accept": "all"}
+    source = str(HERE / "programs" / "documented" / "overwriting_counter.py")
+    conform("crdt-counter", source, claims="exactly_once", expect="refuted", max_time="5m", store=tmp_path, **shared)
+    assert list(tmp_path.glob("*/*/plan.json"))
