@@ -26,7 +26,7 @@ from unittest.mock import patch
 from msgspec.structs import replace
 
 from upheld import Context, Message, Outbox, System, Variant
-from upheld.claims.fingerprints import CORPUS
+from upheld.claims.groups import CORPUS
 from upheld.claims.registry import open_registry
 from upheld.claims.replay import ReplayResult
 from upheld.claims.worlds import SimulatorWorld

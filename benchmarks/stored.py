@@ -1,13 +1,12 @@
 """Recompute the results that ship with upheld, and compare them with the stored files.
 
-    python benchmarks/stored.py [--write] [--jobs N] [--only exhaustive|kills|fingerprints] [SYSTEM ...]
+    python benchmarks/stored.py [--write] [--jobs N] [--only exhaustive|kills] [SYSTEM ...]
 
 The results are those of model checking the built-in scopes (claims/exhaustive/results.json) and those of mutation
 testing (claims/kills/). Exits with 1 if a result differs from the stored one, if a scope is not upheld, or if a claim
 fails to kill a mutant that it must kill. A stale digest alone is reported, but is not a difference.
 
-With --write, the new results and digests are stored, and differences are not errors. It also rewrites
-claims/fingerprints.json, which any edit of the package outdates; `--write --only fingerprints` does nothing else.
+With --write, the new results and digests are stored, and differences are not errors.
 """
 
 from __future__ import annotations
@@ -24,12 +23,11 @@ import msgspec
 
 from upheld.claims.exhaustive.builtin_scopes import SCOPES
 from upheld.claims.exhaustive.recompute import search_scope
-from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, search_digest, write_searches
-from upheld.claims.fingerprints import PRECOMPUTED, sources_digest
+from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, write_searches
 from upheld.claims.matrix import collect_kills, kill_jobs, store_kills, weaknesses, with_provenance
 from upheld.claims.mutant_search import run_jobs
 from upheld.claims.registry import BUILT_IN, Registry, load
-from upheld.claims.stored_kills import KILLS, Kills, kills_digest, read_kills
+from upheld.claims.stored_kills import KILLS, Kills, read_kills
 from upheld.harness.campaigns.executors import Job, Local
 from upheld.histories.errors import UsageError
 
@@ -89,16 +87,6 @@ def check_kills(registry: Registry, measured: Mapping[str, Kills], *, write: boo
     return failed
 
 
-def store_fingerprints(registry: Registry) -> None:
-    """Store the fingerprints of the current code, so that `upheld verify` need not compute them."""
-    fingerprints = {
-        "kills": {system: kills_digest(system, registry) for system in registry.systems if read_kills(system)},
-        "exhaustive": {system: search_digest(system, registry) for system in SCOPES},
-    }
-    text = msgspec.json.format(msgspec.json.encode({sources_digest(): fingerprints}))
-    (CLAIMS / PRECOMPUTED.name).write_bytes(text + b"\n")
-
-
 def main() -> int:
     """Run the command line, and return the exit status."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -106,9 +94,7 @@ def main() -> int:
     parser.add_argument(
         "--jobs", type=int, default=os.cpu_count() or 1, help="worker processes (default: one per core)"
     )
-    parser.add_argument(
-        "--only", choices=("exhaustive", "kills", "fingerprints"), help="recompute only one kind of result"
-    )
+    parser.add_argument("--only", choices=("exhaustive", "kills"), help="recompute only one kind of result")
     parser.add_argument("--write", action="store_true", help="store the new results and digests")
     options = parser.parse_args()
     if options.jobs < 1:
@@ -118,13 +104,6 @@ def main() -> int:
         systems = list(dict.fromkeys(registry.system(name).name for name in options.systems or registry.systems))
     except UsageError as error:
         parser.error(str(error))
-    if options.write:  # the Rust core or a dependency may have changed, which the file does not notice
-        (CLAIMS / PRECOMPUTED.name).unlink(missing_ok=True)
-    if options.only == "fingerprints":
-        if not options.write:
-            parser.error("--only fingerprints needs --write")
-        store_fingerprints(registry)
-        return 0
     searches = [
         Job(f"{system} scope {scope.name}", partial(search_scope, system, scope.name), (0,))
         for system in (systems if options.only != "kills" else ())
@@ -141,7 +120,6 @@ def main() -> int:
     failed = check_searches([results.pop(job.key)[0] for job in searches], write=options.write)
     failed |= check_kills(registry, collect_kills(registry, mutated, results), write=options.write)
     if options.write:
-        store_fingerprints(registry)
         print(f"stored in {CLAIMS}")
     return int(failed)
 

@@ -35,8 +35,8 @@ def file_digest(path: Path) -> str:
         return ""
 
 
-def implementation_digests(variants: Iterable[Variant]) -> list[str]:
-    """Return the syntax digests of the modules in `impl/` that define these variants, and of all that those import."""
+def implementation_digest(variants: Iterable[Variant]) -> str:
+    """Return one syntax digest of the modules in `impl/` that define these variants, and of all that those import."""
     parts = [part for each in variants for part in (each.nodes, each.client, each.operator, *each.mutants, *each.masks)]
     stack = [part.__module__ for part in parts if part is not None]
     sources: dict[str, bytes] = {}
@@ -47,7 +47,8 @@ def implementation_digests(variants: Iterable[Variant]) -> list[str]:
             package = name if path.stem == "__init__" else name.rpartition(".")[0]
             for imported in (resolve_name(each, package) for each in imported_names(sources[name])):
                 stack += (imported, imported.rpartition(".")[0])  # a submodule, or a name in a module
-    return sorted(map(_syntax_digest, sources.values()))
+    digests = sorted(map(_syntax_digest, sources.values()))
+    return blake2b(" ".join(digests).encode(), digest_size=16).hexdigest()
 
 
 def _path_of(name: str) -> Path | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, Final
 
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import require_verdict
@@ -19,9 +19,12 @@ from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
-from .fingerprints import CORPUS
+from .digests import PACKAGE_PATH
 from .registry import Registry, load
 from .stored_kills import vagueness
+
+CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
+"""The regression corpus: shrunk failing plans by system."""
 
 
 def run_groups(claims: Iterable[Claim], registry: Registry, options: Options) -> list[RunGroup]:

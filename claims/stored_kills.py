@@ -1,13 +1,13 @@
 """Stored mutation testing results: the mutants of its system's reference that each claim kills (refutes).
 
 A claim that kills no mutant is *untested*: it might be upheld whatever the system does. `benchmarks/stored.py` computes
-the results and writes one file per system to `kills/`, with their fingerprint. A stale one changes only how the
-results are labeled. They still rank failures (`vagueness`), so an edit elsewhere never changes which failure is shrunk.
+the results and writes one file per system to `kills/`, with a digest of the reference. If that is stale, only the label
+changes. The results still rank failures (`vagueness`), so an edit never changes which failure is shrunk.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cache
 from pathlib import Path
 from typing import Any, Final, TypeAlias
@@ -15,19 +15,12 @@ from typing import Any, Final, TypeAlias
 import msgspec
 from msgspec.structs import replace
 
-from ..checkers.verdict import verdict_name
-from ..harness.campaigns.run_group import RunGroup
-from ..harness.system import System
-from .claim import Claim, Examination, Trials
-from .digests import implementation_digests
-from .fingerprints import fingerprint, mutant_runs, verdicts_on
+from .claim import Claim
+from .digests import implementation_digest
 from .registry import BUILT_IN, Registry
 from .results import ClaimResult
 
 KILLS: Final = Path(__file__).with_name("kills")
-
-PROBED_PLANS: Final = 4
-"""The number of plans of each run group that the fingerprint covers. Only the first one is run."""
 
 Kills: TypeAlias = Mapping[str, Mapping[str, int]]
 """The number of seeds that a claim needed to kill a mutant, by mutant (with its masks: `a+b`) and claim."""
@@ -81,29 +74,10 @@ def vagueness(claim: Claim, system: str, mutants: Collection[str]) -> int:
 
 
 def kills_digest(system: str, registry: Registry) -> str:
-    """Return the fingerprint of a built-in reference, its mutants, its claims, their checkers and the simulator."""
-    return fingerprint("kills", _probe, system) if registry.origin_of(system) in BUILT_IN else ""
-
-
-def _probe(system: System, registry: Registry) -> Iterator[object]:
-    """Yield the code and the claims, the first plans of each run group, and the digests and verdicts of a few runs."""
-    reference = system.variant("reference")
-    claims = [each for each in registry.claims_of(system.name) if registry.is_about(each, "reference")]
-    claims = [each for each in claims if each.kind != "sometimes"]
-    yield implementation_digests([reference]), reference.runs, {each.id: each.must_kill for each in claims}
-    yield from ((run.digest, verdicts_on(run, claims)) for run in mutant_runs(system))
-    groups: dict[tuple[Any, ...], list[Claim]] = {}
-    for claim in claims:
-        if isinstance(by := claim.by, Trials):
-            groups.setdefault((by.workload, by.faults, by.nodes, *sorted(by.settings.items())), []).append(claim)
-        elif isinstance(by, Examination):
-            yield [verdict_name(by.examine("reference", [mutant])) for mutant in claim.must_kill]
-    for (workload, faults, nodes, *settings), members in groups.items():
-        setup = {"workload": workload, "profile": faults, "nodes": nodes, "settings": tuple(settings)}
-        group = RunGroup(system=system, properties=(), variant="reference", **setup)
-        plans = [group.plan(seed) for seed in range(PROBED_PLANS)]
-        run = group.run(plans[0])
-        yield [(plan.operations, plan.faults, plan.settings) for plan in plans], run.digest, verdicts_on(run, members)
+    """Return the digest of a built-in reference and its mutants, or "" for any other system."""
+    if registry.origin_of(system) not in BUILT_IN:
+        return ""
+    return implementation_digest([registry.system(system).variant("reference")])
 
 
 def kills_provenance(system: str, registry: Registry) -> dict[str, Any] | None:

@@ -5,7 +5,7 @@ The results for the built-in scopes ship with the package. A user's results are 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -14,16 +14,10 @@ from msgspec.structs import replace
 
 from ...harness.campaigns.source import code_digest, load_user_code
 from ...harness.campaigns.store import Store, write_atomically
-from ...harness.exhaustive.schedule import ScheduledPlan
-from ...harness.exhaustive.search import SearchOptions, search
-from ...harness.system import System
-from ...usercode.stopping import RunControl
-from ..digests import file_digest, implementation_digests
-from ..fingerprints import fingerprint, mutant_runs, verdicts_on
+from ..digests import file_digest, implementation_digest
 from ..registry import BUILT_IN, Registry
 from ..results import ClaimResult
 from .builtin_scopes import SCOPES
-from .scoping import claims_about, resolve_scope, trials_of
 
 SHIPPED: Final = Path(__file__).with_name("results.json")
 FILE_NAME: Final = "exhausted.json"
@@ -31,15 +25,12 @@ FILE_NAME: Final = "exhausted.json"
 STORED_MAX: Final = 100
 """Maximum number of results per system in a store; the oldest are dropped."""
 
-PROBED_STATES: Final = 500
-"""The number of states of each built-in scope that the fingerprint covers."""
-
 
 class SearchedCode(msgspec.Struct, frozen=True):
     """Digests of the code that was searched.
 
     Attributes:
-        code: For a system with built-in scopes, its fingerprint (see `claims.fingerprints`). For any other system,
+        code: For a system with built-in scopes, the `implementation_digest` of its variants. For any other system,
             digests of the installed upheld and of the module that defines the system.
         files: The syntax digest of each imported file of the user, by path.
     """
@@ -90,23 +81,7 @@ def search_digest(system: str, registry: Registry) -> str:
         # Two files may define systems of the same name, and one may import the other.
         module = file_digest(Path(origin)) if origin.endswith(".py") else origin
         return " ".join((code_digest(()), module, *map("=".join, load_user_code([origin]).versions.items())))
-    return fingerprint("exhaustive", _probe, system)
-
-
-def _probe(system: System, registry: Registry) -> Iterator[object]:
-    """Yield the code, the verdicts of the safety claims on a few runs, each scope, and the start of its search."""
-    yield implementation_digests(system.variants.values())
-    claims = [each for each in claims_about(system.name, "reference", registry).values() if each.kind == "always"]
-    for run in mutant_runs(system):
-        yield verdicts_on(run, claims)
-    for scope in SCOPES[system.name]:
-        problem = resolve_scope(ScheduledPlan(system=system.name, schedule=()), registry, scope.name)
-        checkers = {each.id: trials_of(each).checker for each in problem.claims}
-        with RunControl() as control:  # raises if the search is interrupted
-            options = SearchOptions(states_max=PROBED_STATES, control=control)
-            explored = search(problem.plan, system, problem.bounds, checkers, options)
-        yield scope.name, problem.all_bounds, problem.plan.operations, problem.plan.settings, problem.plan.claims
-        yield explored.states, explored.steps, explored.depth, explored.is_refuted
+    return implementation_digest(registry.system(system).variants.values())
 
 
 def _user_files(origin: str) -> dict[str, str]:

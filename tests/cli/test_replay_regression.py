@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from upheld.checkers.verdict import verdict_name
 from upheld.claims import nearby
 from upheld.claims.exhaustive import nearby as schedules
-from upheld.claims.fingerprints import CORPUS
+from upheld.claims.groups import CORPUS
 from upheld.harness.campaigns.nearby import SearchBudget, slowed, stretched
 from upheld.harness.maelstrom import world as maelstrom
 from upheld.harness.maelstrom.plans import Setup, draw_original

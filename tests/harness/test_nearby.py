@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from upheld import Anomaly, Budget, Refuted, Undecided, Upheld
 from upheld.checkers.verdict import Verdict
-from upheld.claims.fingerprints import CORPUS
+from upheld.claims.groups import CORPUS
 from upheld.claims.nearby import _Search, depends_on_times, group_of
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.nearby import (

@@ -10,7 +10,7 @@ import pytest
 
 from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from upheld.claims import nearby
-from upheld.claims.fingerprints import CORPUS
+from upheld.claims.groups import CORPUS
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.failures import Reproduction
 from upheld.harness.campaigns.run_group import Property, RunGroup
