@@ -54,6 +54,7 @@ nav:
       - Nodes: node.md
       - Suites:
           - conformance.md
+          - failures.md
           - suites/consensus.md
           - suites/stores.md
           - suites/sharding.md

@@ -23,7 +23,7 @@ A failed assertion or invariant refutes `no_exceptions`. So does an unhandled bu
 an `OSError`, `EOFError`, `ValueError` or exception group, which faults can cause.
 
 `linearizable-store` and `available-store` also run the CAP experiment, and print `CP`, `AP` or `neither`. It has 20 runs,
-whatever `--runs` says; `--skip 'cap.*'` omits it. A suite first calibrates the service with several runs per cluster
+whatever `--runs` says; `--skip 'cap.*'` omits it. A suite also calibrates the service with several runs per cluster
 size, and repeats a run to check determinism, which can take 45 s on a busy machine. `time_scale` omits the calibration
 runs with a crash.
 

@@ -89,6 +89,7 @@ class Claim:
         variants: The variants that it applies to. A statement that no implementation can satisfy uses only `as-stated`.
         required: Whether the reference must satisfy it.
         must_kill: The mutants of the reference that this claim must refute. Also accepted as `killers`.
+        is_composite: Whether it combines the checks of other claims. Its failure is then named after the check.
     """
 
     id: str
@@ -103,6 +104,7 @@ class Claim:
     variants: tuple[str, ...] = ("reference", "as-written")
     required: bool = True
     must_kill: tuple[str, ...] = ()
+    is_composite: bool = False
 
 
 def ids_matching(name: str, ids: Iterable[str]) -> list[str]:

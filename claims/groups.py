@@ -19,6 +19,7 @@ from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
+from .conformance.suite import needed_notes, needs_requests
 from .digests import PACKAGE_PATH
 from .registry import Registry, load
 from .stored_kills import vagueness
@@ -27,8 +28,13 @@ CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
 """The regression corpus: shrunk failing plans by system."""
 
 
-def run_groups(claims: Iterable[Claim], registry: Registry, options: Options) -> list[RunGroup]:
-    """Return the run groups of these claims for one variant, ordered by their first claims."""
+def run_groups(
+    claims: Iterable[Claim], registry: Registry, options: Options, everywhere: Sequence[str] = ()
+) -> list[RunGroup]:
+    """Return the run groups of these claims for one variant, ordered by their first claims.
+
+    The claims `everywhere` can also be refuted by the runs of the other groups.
+    """
     members: dict[tuple[Any, ...], list[str]] = {}
     for claim in claims:
         if isinstance(by := claim.by, Trials):
@@ -39,7 +45,11 @@ def run_groups(claims: Iterable[Claim], registry: Registry, options: Options) ->
                 "nodes": options.nodes or by.nodes,
             }
             members.setdefault((by.system, *setup.items()), []).append(claim.id)
-    return [_group(registry, system, names, options, **dict(setup)) for (system, *setup), names in members.items()]
+    groups = []
+    for (system, *fields), names in members.items():
+        auxiliary = tuple(each for each in everywhere if each not in names)
+        groups.append(_group(registry, system, [*names, *auxiliary], options, auxiliary=auxiliary, **dict(fields)))
+    return groups
 
 
 def _group(registry: Registry, name: str, claims: Sequence[str], options: Options, **setup: Any) -> RunGroup:
@@ -60,6 +70,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         mutants=tuple(options.mutants),
         beyond_budget=options.beyond_budget,
         fences=options.fences,
+        first_seed=options.seed,
         store=options.store.root if options.store else None,
         records_lines=records_lines and not names_service(origin) and bool(user_sources(origin)),
         **setup,
@@ -91,6 +102,10 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
         is_sometimes=claim.kind == "sometimes",
         nodes=claim.by.nodes,
         vagueness=vagueness(claim, system, mutants),
+        notes=needed_notes(claim),
+        needs_requests=needs_requests(claim),
+        is_required=claim.required,
+        is_composite=claim.is_composite,
     )
 
 

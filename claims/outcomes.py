@@ -18,15 +18,28 @@ from msgspec.structs import replace
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
 from ..harness.campaigns.campaign import Campaign, ClaimTally
 from ..harness.campaigns.checking import require_verdict
+from ..harness.campaigns.distinct import DistinctFailures
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.runner import Runner
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
+from ..histories.text import counted
 from ..usercode.blame import blaming
+from .applicability import find_not_applicable
 from .claim import Claim, Derived, Examination
+from .code_coverage import code_coverage
 from .failure_rate import failure_rate_bound
 from .registry import Registry, variant_to_run
-from .results import ClaimResult, FailureResult, GroupResult, describe_policies, failures_of, result_of_group
+from .results import (
+    ClaimResult,
+    FailureResult,
+    GroupResult,
+    SystemResult,
+    describe_policies,
+    failures_of,
+    result_of_distinct,
+    result_of_group,
+)
 from .run_coverage import RunAccount, unfired_advice
 from .stored_kills import killed_by, vagueness
 
@@ -52,6 +65,24 @@ class Outcomes:
     registry: Registry
     campaigns: Sequence[Campaign]
     examined: Mapping[tuple[str, str], Verdict] = field(default_factory=dict)
+
+    def summarize(self, claims: Sequence[Claim], variants: Sequence[str]) -> SystemResult:
+        """Return the results of the claims that apply, of the run groups and of the distinct failures."""
+        others = find_not_applicable(claims, self.campaigns)
+        tested = [(claim, variant) for claim in claims for variant in variants if claim.id not in others]
+        distinct = next((each.distinct for each in self.campaigns if each.distinct), DistinctFailures())
+        failures = [
+            result_of_distinct(each, self.registry.command_line_origin(each.first.group.system.name))
+            for each in sorted(distinct.by_id.values(), key=lambda each: each.is_known)
+        ]
+        return SystemResult(
+            claims=[self.result(*each) for each in tested if self.registry.is_about(*each)],
+            groups=self.groups(),
+            code=code_coverage([each for each in self.campaigns if not each.group.saved_plans]),
+            not_applicable=list(others.values()),
+            failures=failures,
+            known_absent=distinct.known_absent if all(each.is_over for each in self.campaigns) else [],
+        )
 
     def result(self, claim: Claim, variant: str) -> ClaimResult:
         """Return the result of a claim for a variant."""
@@ -95,6 +126,7 @@ class Outcomes:
     def _of_runs(self, claim: Claim, variant: str) -> ClaimResult:
         """Build a result from the last campaign in which the claim failed, or else from its last campaign."""
         campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
+        campaigns.sort(key=lambda each: claim.id not in each.group.auxiliary)
         campaign = next((each for each in reversed(campaigns) if each.tallies[claim.id].failures), campaigns[-1])
         system, tally = campaign.group.system.name, campaign.tallies[claim.id]
         account = RunAccount(
@@ -109,7 +141,10 @@ class Outcomes:
         if outcome == "upheld" and (cause := self.runner.why_unchecked(campaign.group)):
             outcome, reason = "undecided", f"the determinism check did not finish: {cause}"
         failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))
-        has_rate_bound, unresolved = claim.kind == "always" and outcome == "upheld", account.unresolved
+        known, unresolved = sum(each.tallies[claim.id].known for each in campaigns), account.unresolved
+        has_rate_bound = claim.kind == "always" and outcome == "upheld" and not known
+        if known and outcome == "upheld":
+            reason += f", apart from {counted(known, 'run')} with a known failure"
         return _row(
             claim,
             system,
@@ -119,6 +154,7 @@ class Outcomes:
             runs=tally.runs,
             runs_undecided=unresolved,
             runs_vacuous=tally.vacuous.runs,
+            runs_known=known,
             at_risk=tally.at_risk,
             operations=tally.operations,
             series=tuple(tally.series),
@@ -145,7 +181,8 @@ class Outcomes:
     def _decide(self, claim: Claim, campaign: Campaign, account: RunAccount) -> tuple[str, str]:
         """Return the verdict of the claim as stated, and its reason."""
         tally, from_corpus = campaign.tallies[claim.id], campaign.group.saved_plans
-        if failed := tally.refuted.total():
+        if tally.failures:
+            failed = max(1, tally.refuted.total())
             origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
             verb = "witnessed" if claim.kind == "sometimes" else "refuted"
             return _claim_verdict(claim, "refuted"), f"{verb} by {origin}"
@@ -259,10 +296,12 @@ def _policy_note(tally: ClaimTally) -> str:
 def _evidence(claim: Claim, campaign: Campaign) -> dict[str, Any]:
     evidence: dict[str, Any] = {"seeds": campaign.taken}
     tally = campaign.tallies[claim.id]
-    if minimal := campaign.minimal.get((claim.id, next(iter(tally.failures), ""))):
-        evidence["replays"] = minimal.replays
-    if tally.failures and not campaign.group.saved_plans:
-        evidence["failed_in_run"] = 1 + campaign.seeds.index(min(tally.failures.values()))
+    distinct = [each.first for each in campaign.distinct.new] if campaign.distinct else []
+    failing = [each for each in (*distinct, *campaign.failing.values()) if each.claim == claim.id]
+    if failing and failing[0].shrunk:
+        evidence["replays"] = failing[0].shrunk.replays
+    if failing and not campaign.group.saved_plans:
+        evidence["failed_in_run"] = max(1, min(each.number for each in failing))
     if campaign.findings:
         evidence["findings"] = dict(sorted(campaign.findings.items())[:5])
     if tally.reasons:

@@ -9,9 +9,12 @@ import msgspec
 
 from ..checkers.traces.reached import StatesReached
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.distinct import DistinctFailure
+from ..harness.campaigns.failures import FailingRun
 from ..harness.faults import kinds_of
 from ..histories.coverage import NO_COVERAGE, Coverage
 from ..platforms import shell
+from .applicability import NotApplicable
 from .code_coverage import CodeCoverage
 
 
@@ -20,7 +23,7 @@ class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         anomaly: The anomaly kind.
-        runs: The number of runs that failed this way. It exceeds 1 only with `--keep-going`.
+        runs: The number of runs that failed this way. It exceeds 1 only in a suite or with `--keep-going`.
         seed: The lowest failing seed, or None for a corpus plan that was not shrunk.
         story: The explanation of the shrunk run. This and the following fields are as in `ClaimResult`, and are empty
             if the failure was not shrunk.
@@ -44,6 +47,26 @@ class FailureResult(msgspec.Struct, frozen=True, kw_only=True):
     replay: str | None = None
 
 
+class DistinctResult(FailureResult, frozen=True, kw_only=True):
+    """A distinct failure: the runs with the same first violation. The inherited fields describe the first run.
+
+    Attributes:
+        id: The name of the failure, for `--known`.
+        claim: The claim that is violated first.
+        check: The check that failed, if that claim is composite, or else "".
+        found_in: The first run: `run 3`, `a saved run` or `a calibration run`.
+        consequences: For each claim that these runs refute later, the first line of its first explanation.
+        is_known: Whether the user named it as known. It then has no saved run.
+    """
+
+    id: str
+    claim: str
+    check: str = ""
+    found_in: str = ""
+    consequences: dict[str, str] = {}
+    is_known: bool = False
+
+
 class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of one claim for one variant of a system.
 
@@ -61,6 +84,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         runs: The number of conclusive runs: those that were decided and put the claim at risk.
         runs_undecided: The number of runs that were undecided or killed, and so may have failed.
         runs_vacuous: The number of runs that could not have refuted the claim.
+        runs_known: The number of runs with a known failure that refuted the claim. The verdict is about the others.
         at_risk: The sum of the antecedent over the conclusive runs.
         operations: The number of operations checked.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
@@ -99,6 +123,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     runs: int = 0
     runs_undecided: int = 0
     runs_vacuous: int = 0
+    runs_known: int = 0
     at_risk: int = 0
     operations: int = 0
     series: tuple[tuple[str, int], ...] = ()
@@ -170,12 +195,18 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
         groups: One result per run group.
         states: Coverage of the specification's states, or None if there is no specification or it was not measured.
         code: Coverage of the user's code, or None for a built-in system or a service.
+        not_applicable: The claims of a suite that do not apply. They are not among `claims`.
+        failures: The distinct failures in the order in which they were found, known ones last, if they were grouped.
+        known_absent: The known failures that did not occur.
     """
 
     claims: list[ClaimResult]
     groups: list[GroupResult]
     states: StatesReached | None = None
     code: CodeCoverage | None = None
+    not_applicable: list[NotApplicable] = []
+    failures: list[DistinctResult] = []
+    known_absent: list[str] = []
 
 
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
@@ -206,20 +237,44 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
 
 
 def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureResult, ...]:
-    """Return each kind of failure of a claim, lowest seed first. `module` is appended to the replay commands."""
-    return tuple(_failure(claim, campaign, kind, module) for kind in campaign.tallies[claim].failures)
+    """Return each kind of failure of a claim, those with a run of their own first. `module` ends the replay commands."""
+    distinct = campaign.distinct.new if campaign.distinct else []
+    leading = {each.first.kind: each.first for each in reversed(distinct) if each.first.claim == claim}
+    cause = next((each for each in distinct if claim in each.consequences), None)
+    tally, results = campaign.tallies[claim], []
+    for kind in sorted(tally.failures, key=lambda kind: kind not in leading):
+        result = _failure(leading.get(kind) or campaign.failing[claim, kind], tally.refuted[kind], module)
+        if cause and kind not in leading and kind == cause.consequences[claim].kind:
+            story = cause.consequences[claim].headline, f"It follows the failure {cause.violation.failure}."
+            saved = _failure(cause.first, result.runs, module)
+            result = msgspec.structs.replace(saved, anomaly=kind, seed=result.seed, story=story)
+        results.append(result)
+    return tuple(results)
 
 
-def _failure(claim: str, campaign: Campaign, kind: str, module: str) -> FailureResult:
-    tally, shrunk = campaign.tallies[claim], campaign.minimal.get((claim, kind))
+def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
+    """Return the result of a distinct failure. `module` ends its replay command."""
+    violation, first = failure.violation, _failure(failure.first, failure.runs, module)
+    return DistinctResult(
+        **{**msgspec.structs.asdict(first), "story": first.story or (violation.headline,)},
+        id=violation.failure,
+        claim=violation.claim,
+        check=violation.check,
+        found_in=failure.found_in,
+        consequences={claim: each.headline for claim, each in failure.consequences.items()},
+        is_known=failure.is_known,
+    )
+
+
+def _failure(failing: FailingRun, seeds: int, module: str) -> FailureResult:
+    kind, shrunk, runs = failing.kind, failing.shrunk, max(1, seeds)  # an extra plan is not among the seeds
     if shrunk is None:
-        seed = None if campaign.group.saved_plans else tally.failures[kind]
-        return FailureResult(anomaly=kind, runs=tally.refuted[kind], seed=seed)
+        return FailureResult(anomaly=kind, runs=runs, seed=None if failing.group.saved_plans else failing.original_seed)
     folder = shrunk.folder
     plan = None if folder is None else str(folder / "plan.json")
     return FailureResult(
         anomaly=kind,
-        runs=tally.refuted[kind],
+        runs=runs,
         seed=shrunk.seed,
         story=shrunk.story,
         plan_operations=shrunk.operations,

@@ -9,7 +9,7 @@ from typing import Final
 
 import msgspec
 
-from ..harness.campaigns.campaign import Campaign, RunCount
+from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, RunCount
 from ..harness.modules import names_service, names_suite
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
@@ -18,6 +18,7 @@ from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
 from .conformance.exceptions import exception_claim, find_forbidden_exception
+from .conformance.suite import needs_requests
 from .registry import Registry
 from .services.coverage import VANISHED, by_relevance, untried_faults
 
@@ -59,6 +60,7 @@ class RunAccount:
         entries = [
             _runs_entry("conclusive", "checked", tally.runs, "decided, with the claim at risk"),
             _runs_entry("vacuous", "ignored", vacuous.runs, f"the first, with seed {vacuous.seed}: {vacuous.reason}"),
+            _runs_entry("known", "ignored", tally.reasons[KNOWN_FAILURE], KNOWN_FAILURE),
             _runs_entry("rechecked", "checked", tally.rechecked, rechecked),
             *self._unresolved_entries(),
         ]
@@ -124,7 +126,7 @@ class RunAccount:
 
     def _feature_entries(self) -> Iterator[CoverageEntry]:
         """Yield an entry for each action of the workload that never succeeded, and for each feature of the claim."""
-        if self.claim.kind == "sometimes":
+        if self.claim.kind == "sometimes" or not needs_requests(self.claim):
             return
         for action in sorted(name for name in self.campaign.successes if name not in self.successful):
             yield CoverageEntry(

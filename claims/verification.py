@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Sequence
+from collections import defaultdict
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from math import ceil
 from typing import Final
 
+from msgspec import structs
+
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.distinct import DistinctFailures
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.campaigns.runner import Runner, SelectFailures, running
+from ..harness.campaigns.runner import Runner, running
 from ..harness.faults import kinds_of
 from ..harness.modules import names_built_in, names_service, names_suite
 from ..harness.ordered_links import DISORDERING_FAULTS
@@ -21,8 +25,10 @@ from ..harness.swarm import kinds_within
 from ..harness.system import System
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.errors import UsageError
+from .applicability import find_not_applicable, lacks_feature
 from .claim import Claim, Examination, Trials
-from .code_coverage import code_coverage
+from .conformance.exceptions import exception_claim
+from .conformance.timers import check_timers, has_elections
 from .groups import corpus_groups, examine, run_groups
 from .outcomes import SEEDS_PER_RUN, Outcomes
 from .provenance import provenance
@@ -54,7 +60,8 @@ def verify_claims(
     options: Options,
     variants: Sequence[str] = ("reference",),
     *,
-    select: SelectFailures | None = None,
+    groups_failures: bool = False,
+    shrinks_witnesses: bool = True,
 ) -> SystemResult:
     """Test each claim on each of the variants that it applies to.
 
@@ -63,7 +70,8 @@ def verify_claims(
         registry: The registry of their systems.
         options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
         variants: Any of `reference`, `as-written`, `as-meant` and `as-stated`.
-        select: Chooses the refuted claims whose failures are shrunk and saved. Default: all.
+        groups_failures: Whether to report distinct failures, and not the first of each claim. `options.known` implies it.
+        shrinks_witnesses: Whether to shrink and save the witnesses of *sometimes* claims.
 
     Returns:
         One result per claim and variant, ordered by claim and then by variant, and one per run group. Results do not
@@ -73,33 +81,37 @@ def verify_claims(
         NondeterministicRun: A system is not deterministic.
         UsageError: None of `options.faults` is within the fault budget of a system.
     """
-    by_variant = _with_premises(claims, variants, registry)
+    by_variant = _with_premises([each for each in claims if not lacks_feature(each)], variants, registry)
     groups = [group for variant, tested in by_variant.items() for group in _groups(tested, registry, options, variant)]
-    regressions = [] if options.faults else list(map(_corpus_campaign, corpus_groups(groups)))
-    campaigns = [_campaign_until_decided(group, set(), options) for group in groups]
+    distinct = DistinctFailures(options.known) if groups_failures or options.known else None
+    create = partial(_campaign_until_decided, options=options, distinct=distinct, notes=defaultdict(set))
+    regressions = [] if options.faults or distinct else list(map(_corpus_campaign, corpus_groups(groups)))
+    campaigns = [create(group, set()) for group in groups]
     examined: dict[tuple[str, str], Verdict] = {}
     with running(options) as runner:
+        _check_timers(runner, groups)
         for claim, tested in ((claim, variant) for variant in by_variant for claim in by_variant[variant]):
             if isinstance(claim.by, Examination):
                 work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
                 then = partial(examined.__setitem__, (claim.id, tested))
-                runner.submit(f"examining {claim.id} ({tested})", work, 0, then)
+                runner.jobs.submit(f"examining {claim.id} ({tested})", work, 0, then, is_needed=True)
         runner.run(regressions)
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
         if not options.keeps_going:
             broken = {(each.group.origin, each.group.variant) for each in regressions if each.refuted}
-            campaigns = [
-                _campaign_until_decided(group, failed, options, is_broken=(group.origin, group.variant) in broken)
-                for group in groups
-            ]
-        runner.run(campaigns, select)
+            campaigns = [create(group, failed, is_broken=(group.origin, group.variant) in broken) for group in groups]
+        runner.run(campaigns, shrinks_witnesses=shrinks_witnesses)
         runner.finish_checks(campaigns)
     _note_unknown_accepts(runner, campaigns)
-    outcomes = Outcomes(runner, registry, [*regressions, *campaigns], examined)
-    rows = [
-        outcomes.result(claim, variant) for claim in claims for variant in variants if registry.is_about(claim, variant)
-    ]
-    return SystemResult(claims=rows, groups=outcomes.groups(), code=code_coverage(campaigns))
+    return Outcomes(runner, registry, [*regressions, *campaigns], examined).summarize(claims, variants)
+
+
+def _check_timers(runner: Runner, groups: Sequence[RunGroup]) -> None:
+    """Compare the election timeouts of each implementation in a suite with its settings, by which plans are timed."""
+    electing = {each.origin: each for each in reversed(groups) if names_suite(each.origin) and has_elections(each)}
+    for group in electing.values():
+        runner.jobs.submit(f"measuring the timeouts of {group.subject}", partial(check_timers, group), 0)
+        runner.finish()
 
 
 def _note_unknown_accepts(runner: Runner, campaigns: Sequence[Campaign]) -> None:
@@ -116,10 +128,12 @@ def _groups(claims: Sequence[Claim], registry: Registry, options: Options, varia
     """Return the run groups of a variant. `options.faults` does not apply to the claims about fault-free runs."""
     options = replace(options, variant=variant)
     calm = [claim for claim in claims if options.faults and isinstance(claim.by, Trials) and claim.by.faults == "calm"]
-    groups = run_groups([claim for claim in claims if claim not in calm], registry, options)
+    exceptions = exception_claim(claims) if len({registry.system_of(each) for each in claims}) == 1 else None
+    everywhere = [exceptions.id] if exceptions else []
+    groups = run_groups([claim for claim in claims if claim not in calm], registry, options, everywhere)
     for group in groups:
         check_fault_budget(group.system, options)
-    groups += run_groups(calm, registry, replace(options, faults=None))
+    groups += run_groups(calm, registry, replace(options, faults=None), everywhere)
     # Only a killed run needs the history that is written as it happens, and built-in nodes do not kill their process.
     return [replace(group, store=None) if names_built_in(group.origin) else group for group in groups]
 
@@ -130,7 +144,13 @@ def _corpus_campaign(group: RunGroup) -> Campaign:
 
 
 def _campaign_until_decided(
-    group: RunGroup, failed: Container[tuple[str, str]], options: Options, *, is_broken: bool = False
+    group: RunGroup,
+    failed: Container[tuple[str, str]],
+    *,
+    options: Options,
+    distinct: DistinctFailures | None,
+    notes: Mapping[str, set[str]],
+    is_broken: bool = False,
 ) -> Campaign:
     """Return a campaign that runs until each claim that has not already failed has enough runs.
 
@@ -146,7 +166,16 @@ def _campaign_until_decided(
     killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts("killed") else None
     until: Final = "enough" if options.keeps_going else "decided"
     return Campaign(
-        group, claims, seeds, needed=needed, until=until, first=1, fault_wait_min=fault_wait, killed_max=killed_max
+        group,
+        claims,
+        seeds,
+        needed=needed,
+        until=until,
+        first=1,
+        fault_wait_min=fault_wait,
+        killed_max=killed_max,
+        distinct=distinct,
+        notes=notes[group.origin],
     )
 
 
@@ -199,11 +228,21 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
         checked = [claim for claim in checked if _applies_to(claim, options)] or checked
     check_fault_budget(system, options)
     options = replace(options, records_lines=True)
-    groups = [with_state_coverage(group, registry, options) for group in run_groups(checked, registry, options)]
-    runs = system.variant(options.variant).runs if names_service(groups[0].origin) else RUNS
+    tested = [claim for claim in checked if not lacks_feature(claim)]
+    groups = [with_state_coverage(group, registry, options) for group in run_groups(tested, registry, options)]
+    if not groups:
+        return SystemResult(claims=[], groups=[], not_applicable=list(find_not_applicable(checked, ()).values()))
+    needed = system.variant(options.variant).runs
+    runs = needed if names_service(groups[0].origin) else RUNS
     seeds = range(options.seed, options.seed + (options.runs or runs))
-    campaigns = [_campaign_over_seeds(seeds, group, options) for group in groups]
+    until: Final = "end" if options.keeps_going else "failed"
+    distinct, notes = DistinctFailures(options.known) if options.keeps_going else None, set[str]()
+    campaigns = [
+        Campaign(each, each.claims, seeds, needed=needed, until=until, distinct=distinct, notes=notes)
+        for each in groups
+    ]
     with running(options) as runner:
+        _check_timers(runner, groups)
         if not options.keeps_going:
             runner.run_until_failure(campaigns)
         elif options.results is None:
@@ -212,13 +251,8 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
             with open_results_file(options.results, provenance(groups, registry, seeds), seeds) as journal:
                 runner.run_to_end(campaigns, journal)
     _note_unknown_accepts(runner, campaigns)
-    outcomes = Outcomes(runner, registry, campaigns)
-    return SystemResult(
-        claims=[outcomes.result(claim, options.variant) for claim in checked],
-        groups=outcomes.groups(),
-        states=state_coverage(campaigns, registry),
-        code=code_coverage(campaigns),
-    )
+    result = Outcomes(runner, registry, campaigns).summarize(checked, [options.variant])
+    return structs.replace(result, states=state_coverage(campaigns, registry))
 
 
 def _applies_to(claim: Claim, options: Options) -> bool:
@@ -229,12 +263,6 @@ def _applies_to(claim: Claim, options: Options) -> bool:
     assert isinstance(claim.by, Trials)
     is_calm = claim.by.faults == "calm" and options.faults not in {None, "calm"}
     return not is_calm and options.nodes in {None, claim.by.nodes or options.nodes}
-
-
-def _campaign_over_seeds(seeds: range, group: RunGroup, options: Options) -> Campaign:
-    """Return a campaign over all of these seeds, however few its claims need."""
-    needed = group.system.variant(group.variant).runs
-    return Campaign(group, group.claims, seeds, needed=needed, until="end" if options.keeps_going else "failed")
 
 
 def check_fault_budget(system: System, options: Options) -> None:

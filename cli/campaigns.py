@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from time import monotonic
-from typing import TYPE_CHECKING, Annotated, Any, Final, cast, get_args
+from typing import TYPE_CHECKING, Annotated, Any, Final, TypeAlias, cast, get_args
 
 from ..histories.sizes import parse_size
 from .output import Output, one_of
@@ -32,6 +32,11 @@ CAMPAIGN_USES: Final = {
     ),
 }
 """What the three commands say about the shared options."""
+
+KnownOption: TypeAlias = Annotated[
+    list[str] | None,
+    Option(metavar="ID", help="Set aside the runs with this failure: its id, or a pattern with *. Repeatable."),
+]
 
 
 @dataclass(frozen=True, kw_only=True)

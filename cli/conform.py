@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Annotated
 
-from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, show_extra_runs, show_unreached_code
+from .campaigns import CAMPAIGN_USES, CampaignOptions, KnownOption, conclude, show_extra_runs, show_unreached_code
 from .options import name_completer
 from .output import Output, print_error
 from .parameters import Argument, Option
@@ -14,8 +14,7 @@ from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.claim import Claim
-    from ..claims.registry import Registry
-    from ..harness.campaigns.options import Options
+    from ..claims.results import SystemResult
 
 
 @takes_shared_options(
@@ -53,6 +52,8 @@ def conform(
     skip: Annotated[list[str] | None, Option(metavar="CLAIM", help="Leave out this claim. Repeatable.")] = None,
     nodes: Annotated[int | None, Option(min=1, help="Cluster size. Default: random for each run.")] = None,
     mutant: Annotated[str | None, Option(metavar="A+B", help="Mutants (planted bugs) to apply.")] = None,
+    exitfirst: Annotated[bool, Option("--exitfirst", "-x", help="Stop after the first failure is explained.")] = False,
+    known: KnownOption = None,
     options: CampaignOptions,
     shared: SharedOptions,
 ) -> Status:
@@ -64,13 +65,14 @@ def conform(
     `upheld examples` writes a skeleton for each suite, and the hosts for programs in other languages.
 
     The suite runs until every claim has a verdict, or until two runs hang or kill their process. It makes more runs
-    than --runs until every kind of fault has had an effect. It shrinks three failures from both tiers, or those of the
-    claims that you name, and explains the simplest: an exception first, safety before liveness, and then the smallest
-    run.
+    than --runs until every kind of fault has had an effect.
+
+    Failing runs are grouped by their first violation. The first failure is shrunk and printed when it is found. Unless
+    you pass --seed, the saved failures of the implementation are tried first.
 
     Exits with 0 if every applicable claim is upheld, 1 if one is refuted and 3 if one is undecided. If --claim or
     --tier leaves out no_exceptions, an exception makes the other claims undecided, unless you pass --skip
-    no_exceptions. Notes are looked for in up to 20 runs beforehand; if one of those is killed, their claims are
+    no_exceptions. Notes are looked for in the first 20 runs; if one of those is killed, their claims are
     undecided.
     """
     from msgspec.structs import asdict
@@ -79,6 +81,7 @@ def conform(
     from ..claims.conformance.loading import program_origin, skeleton_hint, suite_origin
     from ..claims.suite_runs import run_suite
     from ..histories.errors import UsageError
+    from ..histories.text import as_names
     from ..reports.conformance import render_suite
     from ..reports.tables import claims_table
 
@@ -94,7 +97,16 @@ def conform(
     origin = suite_origin(chosen, source or chosen.reference) if command is None else program_origin(chosen, command)
     mutants = mutant.split("+") if mutant else []
     with output.progress(f"running the suite {suite}") as line:
-        settings = options.to_options(output, shared, line, mutants=mutants, nodes=nodes)
+        settings = options.to_options(
+            output,
+            shared,
+            line,
+            mutants=mutants,
+            nodes=nodes,
+            exits_first=exitfirst,
+            known=as_names(known or ()),
+            tries_saved=output.seed is None,
+        )
         result = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier)
     output.show(lambda: render_suite(result, has_hints=not options.details))
     show_extra_runs(output, result.groups, shared.runs)
@@ -105,22 +117,28 @@ def conform(
     return conclude(output, [result.verdict], asdict(result))
 
 
-def applicable_claims(
-    claims: Sequence[Claim], registry: Registry, options: Options, named: Collection[str]
-) -> Sequence[Claim]:
-    """Return the claims that apply, and name the others, for `upheld run FILE@SUITE` and `upheld verify FILE@SUITE`.
+def report_not_applicable(result: SystemResult, named: Collection[str]) -> None:
+    """Name the claims that do not apply, for `upheld run FILE@SUITE` and `upheld verify FILE@SUITE`.
 
     Raises:
-        UsageError: None of the claims applies, or one whose id is among `named` does not, or it is unknown
-            whether one applies.
+        UsageError: Nothing is refuted, and none of the claims applies, or one whose id is among `named` does not, or
+            it is unknown whether one applies.
     """
-    from ..claims.applicability import split_applicable
     from ..histories.errors import UsageError
 
-    applicable, others = split_applicable(claims, registry, options)
+    others, is_refuted = result.not_applicable, any(row.verdict == "refuted" for row in result.claims)
     for each in others:
-        if each.is_undecided or each.id in named or not applicable:
+        if not is_refuted and (each.is_undecided or each.id in named or not result.claims):
             raise UsageError(f"{each.id} is not applicable; {each.reason}")
     if others:
         print_error(f"not applicable: {', '.join(each.id for each in others)}", prefix="note")
-    return applicable
+
+
+def require_features(claims: Sequence[Claim], named: Collection[str]) -> None:
+    """Raise a UsageError if a claim whose id is among `named` needs a feature that the implementation lacks."""
+    from ..claims.applicability import find_not_applicable
+    from ..histories.errors import UsageError
+
+    for each in find_not_applicable(claims, ()).values():
+        if each.id in named:
+            raise UsageError(f"{each.id} is not applicable; {each.reason}")

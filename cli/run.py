@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, show_extra_runs, show_unreached_code
-from .conform import applicable_claims
+from .campaigns import CAMPAIGN_USES, CampaignOptions, KnownOption, conclude, show_extra_runs, show_unreached_code
+from .conform import report_not_applicable, require_features
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
@@ -48,7 +48,7 @@ def run(
         Path | None,
         Option(metavar="FILE", help="With --keep-going: record each seed's result; resume if FILE exists."),
     ] = None,
-    shrink: Annotated[bool, Option(help="With --keep-going: shrink the first failure of each kind.")] = True,
+    shrink: Annotated[bool, Option(help="With --keep-going: save and shrink the distinct failures.")] = True,
     require_share: Annotated[
         float,
         Option(
@@ -67,6 +67,7 @@ def run(
             "protocol specification.",
         ),
     ] = None,
+    known: KnownOption = None,
     options: CampaignOptions,
     shared: SharedOptions,
 ) -> Status:
@@ -74,21 +75,24 @@ def run(
 
     The output ends with a command that replays the failure.
 
-    With --keep-going, all seeds are run, even after a run was killed. --details then shows how many runs completed
-    enough operations during faults, why the others were vacuous, how often each fault fired, and after how many runs
-    and why the campaign stopped early. If you add --results, repeating the command resumes an interrupted campaign, and
-    the finished file is byte-identical to that of an uninterrupted one.
+    With --keep-going, all seeds are run, even after a run was killed, and failing runs are grouped by their first
+    violation. --details then shows how many runs completed enough operations during faults, why the others were
+    vacuous, how often each fault fired, and after how many runs and why the campaign stopped early. If you add
+    --results, repeating the command resumes an interrupted campaign, and the finished file is byte-identical to that
+    of an uninterrupted one.
     """
     from ..claims import verification
     from ..claims.stored_kills import with_kills_provenance
     from ..harness.modules import names_suite
     from ..histories.errors import UsageError
+    from ..histories.text import as_names
+    from ..reports.distinct import render_distinct_run
     from ..reports.reached import render_coverage
-    from ..reports.summaries import leading_refutation, render_run
+    from ..reports.summaries import leading_refutation
     from ..reports.tables import claims_table, groups_table
 
-    if not shared.keep_going and (results or require_share or not shrink):
-        raise UsageError("--results, --no-shrink and --require-share require --keep-going")
+    if not shared.keep_going and (known or results or require_share or not shrink):
+        raise UsageError("--known, --results, --no-shrink and --require-share require --keep-going")
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
     claims: Sequence[Claim] = registry.select(claim) if claim else ()
@@ -103,14 +107,17 @@ def run(
             nodes=nodes,
             results=results,
             shrinks=shrink,
+            known=as_names(known or ()),
             share_min=require_share,
             counts_states=options.details,
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         if names_suite(system):
-            claims = applicable_claims(claims or registry.select(), registry, settings, claim or ())
+            claims = claims or registry.select()
+            require_features(claims, claim or ())
         result = verification.run_system(system, registry, settings, claims)
-    output.show(lambda: render_run(result, has_details=options.details))
+    report_not_applicable(result, claim or ())
+    output.show(lambda: render_distinct_run(result, has_details=options.details))
     show_extra_runs(output, result.groups, shared.runs)
     if options.details:
         rows = with_kills_provenance(result.claims, registry)
@@ -121,4 +128,5 @@ def run(
         show_unreached_code(output, result.code)
     fields: dict[str, object] = {"claims": result.claims, "groups": result.groups, "code": result.code}
     fields |= {"states": result.states} if result.states else {}
+    fields |= {"failures": result.failures, "known_absent": result.known_absent} if shared.keep_going else {}
     return conclude(output, (row.verdict for row in result.claims if row.required), fields)

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
 from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, show_extra_runs
-from .conform import applicable_claims
+from .conform import report_not_applicable, require_features
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
@@ -71,8 +71,10 @@ def verify(
             raise UsageError(f"no claim of {name} applies to the variant {variant}; see `upheld list claims`")
     with output.progress("verifying") as line:
         settings = options.to_options(output, shared, line)
-        claims = applicable_claims(registry.select(names or ()), registry, settings, names or ())
+        claims = registry.select(names or ())
+        require_features(claims, names or ())
         verified = verification.verify_claims(claims, registry, settings, variants)
+    report_not_applicable(verified, names or ())
     results = verified.claims
     with output.control.stoppable(enforces_limit=False):
         results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)

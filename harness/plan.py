@@ -225,12 +225,29 @@ class Phases(msgspec.Struct, frozen=True):
     end_ns: int = 0
 
 
+class Discovery(msgspec.Struct, frozen=True, omit_defaults=True):
+    """How a campaign found a failure, so that a later one can try its plan first (`campaigns.saved_plans`).
+
+    Attributes:
+        drawn: The digest of what the original seed generates.
+        nodes: The cluster size that the command asked for, or None.
+        notes: The kinds of note in the saved run.
+        is_shrunk: Whether shrinking had ended.
+    """
+
+    drawn: str
+    nodes: int | None = None
+    notes: tuple[str, ...] = ()
+    is_shrunk: bool = False
+
+
 class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result that a replay must reproduce: the run's digest, and the kind of anomaly for each claim.
 
     `source` is the digest of the code that ran (`campaigns.source`). The run must be identical only if the code is.
     `original_seed` is the seed of the plan before shrinking, or None if that is the plan's own seed.
     `setup` holds the options of `upheld maelstrom`, with which that plan can be drawn again.
+    `found` is set for the distinct failures of a campaign.
     """
 
     digest: str = ""
@@ -238,6 +255,7 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     source: str = ""
     original_seed: int | None = None
     setup: dict[str, Any] = {}
+    found: Discovery | None = None
 
 
 class Program(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -1,4 +1,4 @@
-"""The output of `upheld conform`: the verdict, the easiest failure, and the claims of each tier."""
+"""The output of `upheld conform`: the verdict, the distinct failures, and the claims of each tier."""
 
 from __future__ import annotations
 
@@ -12,42 +12,55 @@ from ..claims.applicability import NotApplicable, describe_missing
 from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
-from ..claims.results import ClaimResult, describe_policies
+from ..claims.results import describe_policies
 from ..claims.suite_runs import SuiteResult
+from ..harness.campaigns.runner import EXITED_FIRST
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_in_program, unreached_lines
+from .distinct import render_distinct
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
-from .summaries import failure_kinds, format_names, render_failure, replay_command, run_argument
-from .text import SIGNS, STYLES, Headed, Indented, StyledLine, indented, tally, verdict_word
+from .summaries import format_names, run_argument
+from .text import SIGNS, STYLES, Headed, Indented, indented, tally, verdict_word
 
 
 def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableType:
     """Render the result of a suite. `has_hints` adds a line with the commands that show more."""
-    first = next((row for row in result.claims if row.verdict == "refuted"), None)
+    first = next((each for each in result.failures if not each.is_known), None)
+    has_exited = any(group.cut_short == EXITED_FIRST for group in result.groups)
     counts = tally(row.verdict for row in result.claims) if result.claims else "no claim tested"
     counts += f", {len(result.not_applicable)} not applicable" if result.not_applicable else ""
     subject = result.implementation if result.is_program else display_path(result.implementation)
     head = Text.assemble(verdict_word(result.verdict), "  ", (escape(subject), "bold"))
-    parts: list[RenderableType] = [Headed(head, f"suite {result.suite}: {counts}")]
-    if first is not None:
-        parts += [indented([f"{first.id}: {first.statement}"]), *render_failure(first, is_whole=True)]
-        parts += [*failure_kinds(first), Text()]
-    for tier in TIERS:
-        parts += _tier(tier, result, first if first and first.story else None)
+    parts: list[RenderableType] = [
+        Headed(head, f"suite {result.suite}: {'stopped at the first failure' if has_exited else counts}"),
+        *render_distinct(result, result.notes),
+    ]
+    if caution := _describe_reliance_on_notes(result):
+        parts.append(Text(escape(caution), style="yellow"))
+    if not has_exited:
+        parts += _render_claims(result, has_advice=first is None)  # it would distract from a failure
+    if has_hints:
+        show = (
+            f"`upheld show {run_argument(Path(first.plan).parent)}` explains the run; " if first and first.plan else ""
+        )
+        parts.append(Text(escape(f"next: {show}--details shows the evidence for each claim"), style="dim"))
+    return Group(*parts)
+
+
+def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableType]:
+    parts = [part for tier in TIERS for part in _tier(tier, result)]
     for row in result.claims:
         if row.verdict == "upheld" and "policies" in row.evidence:
             parts.append(Text(escape(f"{row.id}: {describe_policies(row.evidence['policies'])}")))
         if row.verdict == "upheld" and row.id.startswith(CLAIM_PREFIX):
             parts.append(Text(f"CAP experiment: {row.evidence['class']} in {row.evidence['partitions']} partitions"))
-    if caution := _describe_reliance_on_notes(result):
-        parts.append(Text(escape(caution), style="yellow"))
     undecided = [row for row in result.claims if row.verdict == "undecided"]
     for reason, rows in group_by_reason(undecided).items():
         opening, *rest = reason.split("\n")
         parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
-        parts += [indented(rest)] if rest and first is None else []  # the advice would distract from the failure
+        parts += [indented(rest)] if rest and has_advice else []
     parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
     if result.verdict == "upheld":
         suite = suite_named(result.suite)
@@ -62,12 +75,7 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
         parts.append(Text(f"skipped: {format_names(result.skipped)}", style="dim"))
     if faults := sorted({kind for row in result.claims for kind, count in row.faults.items() if count}):
         parts.append(Text(f"faults injected: {', '.join(faults)}", style="dim"))
-    if has_hints:
-        show = (
-            f"`upheld show {run_argument(Path(first.plan).parent)}` explains the run; " if first and first.plan else ""
-        )
-        parts.append(Text(escape(f"next: {show}--details shows the evidence for each claim"), style="dim"))
-    return Group(*parts)
+    return parts
 
 
 def _describe_reliance_on_notes(result: SuiteResult) -> str:
@@ -76,7 +84,7 @@ def _describe_reliance_on_notes(result: SuiteResult) -> str:
     if not refuted or not all(name in result.notes for name in refuted):
         return ""
     kinds = dict.fromkeys(f"`{kind}`" for name in refuted for kind in result.notes[name])
-    has_black_box = any(row.id not in result.notes for row in result.claims)
+    has_black_box = any(row.id not in result.notes and row.runs for row in result.claims)
     opening = "Clients saw nothing wrong in these runs, so the" if has_black_box else "The"
     return (
         f"{opening} verdict rests on the note{'s' * (len(kinds) > 1)} {', '.join(kinds)}. A missing or wrong note "
@@ -84,21 +92,16 @@ def _describe_reliance_on_notes(result: SuiteResult) -> str:
     )
 
 
-def _tier(tier: str, result: SuiteResult, shown: ClaimResult | None) -> Iterator[RenderableType]:
+def _tier(tier: str, result: SuiteResult) -> Iterator[RenderableType]:
     rows = [row for row in result.claims if result.tiers[row.id] == tier]
     others = [each for each in result.not_applicable if each.tier == tier]
     if rows or others:
         yield Text(f"{tier} tier", style="bold")
-    refuted = [row for row in rows if row.verdict == "refuted"]
-    for row in refuted:
-        if row is shown or row.plan:
-            detail = "above" if row is shown else replay_command(row)
-            yield StyledLine(
-                (f"  {SIGNS['refuted']} {escape(f'{row.id}: {detail}')}", STYLES["refuted"]), is_whole=True
-            )
-    if unshrunk := [row.id for row in refuted if row is not shown and not row.plan]:
-        yield _line("refuted", f"{', '.join(unshrunk)}: not shrunk; select one with --claim to see why", indent=2)
-    if upheld := [row for row in rows if row.verdict == "upheld"]:
+    if refuted := [row.id for row in rows if row.verdict == "refuted"]:
+        yield _line("refuted", ", ".join(refuted), indent=2)
+    if excused := [row.id for row in rows if row.verdict == "upheld" and row.runs_known]:
+        yield Indented([f"! {', '.join(excused)}: refuted only in runs with a known failure"], "yellow", by=2)
+    if upheld := [row for row in rows if row.verdict == "upheld" and not row.runs_known]:
         runs = min((row.runs for row in upheld if row.runs and row.kind != "sometimes"), default=0)
         evidence = f" (at least {counted(runs, 'run')} each)" if runs else ""
         yield _line("upheld", ", ".join(row.id for row in upheld) + evidence, indent=2)

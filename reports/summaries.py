@@ -76,7 +76,6 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
             _head(first, result),
             indented([f"Claim: {first.statement}"]),
             *render_failure(first),
-            *failure_kinds(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
             Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),

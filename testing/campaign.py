@@ -13,12 +13,13 @@ from rich.console import Group
 from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
 from ..claims.results import ClaimResult
-from ..claims.verification import verify
+from ..claims.verification import verify_claims
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
+from ..histories.text import as_names
 from ..platforms import shell
 from ..reports.tables import claim_row
-from .keywords import Keywords, conclude, render_text
+from .keywords import Keywords, conclude, render_text, warn_of_absent
 
 __all__ = [
     "Asked",
@@ -57,6 +58,7 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
         fences: The determinism guard mode. Use `virtual` for nodes that call the system clock or RNG.
         undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes. With
             `accept`, a claim may be upheld although some of its runs were undecided or killed.
+        known: The ids of known failures, or patterns, as `upheld run --keep-going` prints them. Their runs are set aside.
         seed, faults, time_limit, max_time, jobs, keep_going, accept, store: See `upheld.testing.keywords.Keywords`.
     """
 
@@ -76,6 +78,7 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     keep_going: bool = False
     accept: str | tuple[str, ...] = ()
     store: Any = None
+    known: str | tuple[str, ...] = ()
 
 
 def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) -> MarkerArguments:
@@ -144,10 +147,19 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
     with shared.control() as control:
         undecided = "accept" if arguments.undecided == "accept" else "fail"
         options = shared.simulator_options(
-            control, undecided, arguments.mutant, variant=arguments.variant, fences=arguments.fences
+            control,
+            undecided,
+            arguments.mutant,
+            variant=arguments.variant,
+            fences=arguments.fences,
+            known=as_names(arguments.known),
         )
         registry.system(arguments.system).variant(arguments.variant, options.mutants)
-        rows = verify(registry.select(requested or [arguments.system]), registry, options, (arguments.variant,))
+        result = verify_claims(
+            registry.select(requested or [arguments.system]), registry, options, (arguments.variant,)
+        )
+        rows = result.claims
+        warn_of_absent(result.known_absent)
         conclude(control, "", lambda: Group(*map(claim_row, rows)))
     results = [row for row in rows if requested or row.required]
     inapplicable = {name for name in requested if name in registry.claims} - {row.id for row in results}

@@ -16,7 +16,7 @@ from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..reports.conformance import render_suite
 from ..usercode.naming import source_of
-from .keywords import CampaignFixture
+from .keywords import CampaignFixture, warn_of_absent
 from .saved_failures import SavedFailures
 
 __all__ = ["Conform"]
@@ -42,6 +42,8 @@ class Conform(CampaignFixture):
         mutant: str = "",
         determinism: Fences = "strict",
         undecided: str = "fail",
+        known: str | Collection[str] = (),
+        exitfirst: bool = False,
         **keywords: Any,
     ) -> SuiteResult:
         """Run a suite, and fail the test unless its verdict is the expected one.
@@ -58,6 +60,8 @@ class Conform(CampaignFixture):
             mutant: The name of a mutant to apply, or several joined by `+`.
             determinism: `strict`, or `virtual` for code that calls the system clock or RNG.
             undecided: `accept` is the same as `accept="all"`.
+            known: The ids of known failures, or patterns. Their runs are set aside.
+            exitfirst: Whether to stop at the first failure.
             **keywords: The fields of `upheld.testing.keywords.Keywords`. `runs` counts the conclusive runs of a claim.
 
         Returns:
@@ -71,14 +75,23 @@ class Conform(CampaignFixture):
                 origin = suite_origin(suite_named(suite), _source_of(implementation), self._folder)
             else:
                 origin = program_origin(suite_named(suite), [str(bin)] if isinstance(bin, Path) else bin, self._folder)
-            options = shared.simulator_options(control, undecided, mutant, nodes=nodes, fences=determinism)
-            saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism)
+            options = shared.simulator_options(
+                control,
+                undecided,
+                mutant,
+                nodes=nodes,
+                fences=determinism,
+                known=as_names(known),
+                exits_first=exitfirst,
+            )
+            saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism, *options.known)
             try:
                 saved.replay(control)
                 result = run_suite(origin, options, only=as_names(claims), skip=as_names(skip), tier=tier)
             finally:
                 close_servers()
             saved.add_claims(result.claims)
+            warn_of_absent(result.known_absent)
             shared.conclude(control, result.verdict, lambda: render_suite(result, has_hints=False))
         return result
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import warnings
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -144,6 +145,12 @@ def conclude(control: RunControl, problem: str, render: Callable[[], RenderableT
         raise KeyboardInterrupt(f"the result so far:\n{render_text([render()])}")
     if problem or control.store_error:
         pytest.fail("\n".join(filter(None, (problem, render_text([render()]), control.store_error))), pytrace=False)
+
+
+def warn_of_absent(known: Iterable[str]) -> None:
+    """Name the known failures that did not occur. pytest would hide the output of a passing test."""
+    for name in known:
+        warnings.warn(f"the known failure {name} did not occur; remove it from `known` if it is fixed", stacklevel=3)
 
 
 def check_choice(name: str, value: object, choices: Collection[str]) -> None:

@@ -59,7 +59,7 @@ FOLDER: Final = pytest.StashKey[Path]()
 
 MARKER: Final = (
     "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided, seed, faults, time_limit, max_time, "
-    "keep_going, accept, store): check claims in the simulator before running the test body; "
+    "keep_going, accept, store, known): check claims in the simulator before running the test body; "
     "see upheld.testing.campaign.MarkerArguments"
 )
 
@@ -144,7 +144,7 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
         arguments = parse_markers(marks, item.path, runs)
         shared = keywords_of(arguments, seed=seed, store=_folder(item))
         tested = (arguments.system, arguments.claims, arguments.variant, arguments.mutant, arguments.fences)
-        saved = SavedFailures(shared, *tested)
+        saved = SavedFailures(shared, *tested, *arguments.known)
         with shared.control() as control:
             saved.replay(control, rerun)
         rows = find_unexpected_results(arguments, seed=seed, store=_folder(item))

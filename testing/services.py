@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -13,9 +14,10 @@ from ..harness.modules import origin_of_file
 from ..harness.services.definition import Service
 from ..harness.services.host import close_servers
 from ..histories.errors import UsageError
-from ..reports.summaries import render_run
+from ..histories.text import as_names
+from ..reports.distinct import render_distinct_run
 from ..usercode.naming import source_of
-from .keywords import CampaignFixture
+from .keywords import CampaignFixture, warn_of_absent
 from .saved_failures import SavedFailures
 
 __all__ = ["CheckService"]
@@ -29,7 +31,13 @@ class CheckService(CampaignFixture):
         self._folder = Path(module.__file__ or "").parent
 
     def __call__(
-        self, service: Service | str | Path, *, nodes: int | None = None, undecided: str = "fail", **keywords: Any
+        self,
+        service: Service | str | Path,
+        *,
+        nodes: int | None = None,
+        undecided: str = "fail",
+        known: str | Collection[str] = (),
+        **keywords: Any,
     ) -> ClaimResult:
         """Do what `upheld run` does, and fail the test unless the verdict is the expected one.
 
@@ -38,20 +46,22 @@ class CheckService(CampaignFixture):
                 `module:NAME`, relative to the test's directory.
             nodes: Overrides the service's number of nodes.
             undecided: `accept` is the same as `accept="all"`.
+            known: The ids of known failures, or patterns. Their runs are set aside. It implies `keep_going`.
             **keywords: The fields of `upheld.testing.keywords.Keywords`. `runs` and `faults` override the service's.
         """
         __tracebackhide__ = True
-        with self._testing(keywords) as (shared, control):
-            options = shared.simulator_options(control, undecided, nodes=nodes)
+        with self._testing({**keywords, "keep_going": True} if known else keywords) as (shared, control):
+            options = shared.simulator_options(control, undecided, nodes=nodes, known=as_names(known))
             try:
                 module = load(self._origin_of(service))
-                saved = SavedFailures(shared, module.origin, nodes)
+                saved = SavedFailures(shared, module.origin, nodes, *options.known)
                 saved.replay(control)
                 result = run_system(module.origin, Registry((module,)), options)
                 saved.add_claims(result.claims)
             finally:
                 close_servers()
-            shared.conclude(control, result.claims[0].verdict, lambda: render_run(result, has_details=True))
+            warn_of_absent(result.known_absent)
+            shared.conclude(control, result.claims[0].verdict, lambda: render_distinct_run(result, has_details=True))
         return result.claims[0]
 
     def _origin_of(self, service: object) -> str:

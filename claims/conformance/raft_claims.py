@@ -34,6 +34,7 @@ from ...checkers.runs.final_phase import ServesAfterHeal
 from ...checkers.runs.progress import Progress
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import RunChecker, Shared, Undecided, Upheld, Verdict, all_of, is_vacuous, on_history
+from ...harness.campaigns.notes import FOLLOWER_COMMITS
 from ...histories.evidence import Evidence
 from ...histories.trace import Trace
 from ...specs.objects.kv import KeyValue
@@ -43,7 +44,7 @@ from . import raft_risks as risks
 from .raft_plans import partition_timeout_ns, recovery_bound_ns
 from .stores.availability import IfKeysReadable
 from .stores.reads import check_durable_writes
-from .suite import FOLLOWER_COMMITS, SuiteClaim
+from .suite import SuiteClaim
 
 GUIDE: Final = "guide, chapter 2, Consensus Algorithms"
 RAFT_PAPER: Final = "Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm (extended version)"
@@ -269,6 +270,7 @@ def raft_claims(
         by=trials(_safe_and_live((*checked, linearizable), available)),
         antecedent=None if sparse else risks.installed_snapshots,
         features=(SNAPSHOTS,),
+        is_composite=True,
     )
     yield SuiteClaim(
         id="raft.membership",
@@ -277,6 +279,7 @@ def raft_claims(
         by=trials(_safe_and_live((*checked, linearizable), available, *changes)),
         antecedent=risks.acknowledged_changes if sparse else risks.changes_under_faults,
         features=(MEMBERSHIP,),
+        is_composite=True,
     )
 
     def in_partitions(checker: RunChecker) -> Trials:

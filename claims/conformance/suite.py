@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any, Final
 
+from ...harness.campaigns.notes import NeededNotes
 from ...harness.programs.bridge.connection import Connection
 from ...harness.services.definition import Service
 from ...harness.system import Budget, ClientFactory, System, Variant, Workload
@@ -18,8 +19,8 @@ TIERS: Final = ("black-box", "white-box")
 
 HANDLER_RACES: Final = "races inside a handler"
 
-FOLLOWER_COMMITS: Final = "committed on followers"
-"""What `SuiteClaim.notes` lists if a node that has never noted `leads` must note `committed`."""
+ELECTION_NOTES: Final = frozenset({"leads", "voted", "restored"})
+"""The kinds of note that nodes record whether or not they serve clients."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,6 +46,18 @@ class SuiteClaim(Claim):
         definition: dict[str, Any] = {each.name: getattr(self, each.name) for each in fields(Claim)}
         definition.update(changes, chapter=chapter)
         return Claim(**definition)
+
+
+def needed_notes(claim: Claim) -> NeededNotes:
+    """Return the notes that a suite's claim needs, either for its checker or to show that a feature worked."""
+    if not isinstance(claim, SuiteClaim):
+        return ()
+    return *((kind,) for kind in claim.notes), *(each.notes for each in claim.features if each.notes)
+
+
+def needs_requests(claim: Claim) -> bool:
+    """Return whether a claim is tested only if requests succeed. One that reads only the notes of elections is not."""
+    return not (isinstance(claim, SuiteClaim) and claim.notes and ELECTION_NOTES.issuperset(claim.notes))
 
 
 def tier_of(claim: Claim) -> str:

@@ -20,13 +20,14 @@ from msgspec.structs import replace
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.plan import Disk, Link, Phases, Plan, PlannedOperation
 from ...harness.simulator.run import Run, run_plan
+from ...harness.styles.calibration import Calibration
 from ...histories.errors import UsageError
 from ...impl.node import MS
 from .raft_plans import RaftWorkload
 
 SEEDS: Final = range(3)
-RUN_TIMEOUTS: Final = 200
-"""The length of a measuring run, in units of `election_max_ns`."""
+RUN_TIMEOUTS: Final = (4, 200)
+"""The length of a measuring run in units of `election_max_ns`, and that of its repetition if a node stayed silent."""
 
 EVENTS_MAX: Final = 10_000
 
@@ -34,21 +35,27 @@ TIMER_PERIOD_MIN_NS: Final = 20_000
 """A timer that expires more often than this throughout a run has the wrong unit."""
 
 
-def check_timers(group: RunGroup) -> None:
-    """Measure the timers of the group's nodes, if its plans depend on election timeouts.
+def has_elections(group: RunGroup) -> bool:
+    """Return whether the plans of a group depend on election timeouts."""
+    return isinstance(group.system.variant(group.variant).workloads.get(group.workload), RaftWorkload)
+
+
+def check_timers(group: RunGroup, _seed: int = 0) -> None:
+    """Measure the timers of the nodes of a group that `has_elections`.
 
     Raises:
         UsageError: The nodes are clearly slower than their settings say, or their timers have the wrong unit.
     """
-    if not isinstance(group.system.variant(group.variant).workloads.get(group.workload), RaftWorkload):
-        return
     waits_ns: list[int] = []
     declared_ns = limit_ns = 0
     for seed in SEEDS:
-        plan = _isolate(group.plan(seed))
-        run = run_plan(plan, group.system, trace="full", events_max=EVENTS_MAX)
-        if problem := _describe_fast_timer(run):
-            raise UsageError(problem)
+        plan = group.plan(seed, calibration=Calibration())
+        for timeouts in RUN_TIMEOUTS:
+            run = run_plan(_isolate(plan, timeouts), group.system, trace="full", events_max=EVENTS_MAX)
+            if problem := _describe_fast_timer(run):
+                raise UsageError(problem)
+            if len(_first_messages_ns(run)) == plan.nodes:
+                break
         waits_ns += _first_messages_ns(run)
         declared_ns = max(declared_ns, plan.settings["election_max_ns"])
         limit_ns = max(limit_ns, declared_ns + max(declared_ns // 4, plan.settings["heartbeat_ns"]))  # a tick late
@@ -63,9 +70,9 @@ def check_timers(group: RunGroup) -> None:
     )
 
 
-def _isolate(plan: Plan) -> Plan:
+def _isolate(plan: Plan, timeouts: int) -> Plan:
     """Return a plan without faults or mutants in which all messages between nodes are lost."""
-    end_ns = RUN_TIMEOUTS * plan.settings["election_max_ns"]
+    end_ns = timeouts * plan.settings["election_max_ns"]
     return replace(
         plan,
         mutants=(),

@@ -2,6 +2,9 @@
 
 Results are counted in seed order. The lowest failing seed of a claim and all other statistics are therefore independent
 of the number of workers and of the order in which they finish.
+
+The first runs also show which notes the nodes record. They are checked against every claim, but the verdicts on a claim
+are deferred until its notes have appeared, and are discarded if they never do.
 """
 
 from __future__ import annotations
@@ -18,11 +21,14 @@ import msgspec
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.node_error import NodeError
+from ..plan import Plan
+from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job, SeedResult
-from .failures import ShrunkFailure
+from .failures import FailingRun, name_run
 from .guided_search import UNGUIDED_RUNS, GuidedSearch
+from .notes import missing_kinds
 from .run_group import RunGroup, RunResult, VerdictSummary
-from .variation import Variation
+from .violations import Violation
 
 ROUND_MIN: Final = 8
 ROUND_MAX: Final = 64
@@ -39,6 +45,16 @@ It is twice as large for the reference, whose verdicts decide the exit status.
 
 UNFIRED_MAX: Final = 3
 """With more fault kinds that have not fired, the wait is halved. All of them would have to fire to change a verdict."""
+
+FIRST_NOTE_WAIT: Final = 4
+NOTE_WAIT: Final = 20
+"""The number of seeds for which a campaign waits for any note at all, and for each kind that a claim needs."""
+
+AWAITED_NOTES: Final = "the notes"
+KNOWN_FAILURE: Final = "a known failure occurred"
+
+SUCCESS_WAIT: Final = 5
+"""The number of seeds without any successful request after which the user is told."""
 
 SERIES_MAX: Final = 40
 """Number of runs that a tally lists individually."""
@@ -82,8 +98,9 @@ class ClaimTally:
             have failed.
         rechecked: The number of runs that reached a step or event limit and were repeated with a larger one.
         at_risk, operations: Sums over the conclusive runs.
-        failures: The lowest failing seed for each anomaly kind.
-        refuted: The number of refuted runs for each anomaly kind.
+        known: The number of runs with a known failure that refuted the claim.
+        failures: The first failing seed for each anomaly kind. It is negative for an extra plan.
+        refuted: The number of refuted seeds for each anomaly kind.
         reasons: The number of inconclusive runs for each reason.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs, in
             order.
@@ -102,6 +119,7 @@ class ClaimTally:
     rechecked: int = 0
     at_risk: int = 0
     operations: int = 0
+    known: int = 0
     failures: dict[str, int] = field(default_factory=dict)
     refuted: Counter[str] = field(default_factory=Counter)
     reasons: Counter[str] = field(default_factory=Counter)
@@ -113,11 +131,12 @@ class ClaimTally:
     entries: dict[str, CoverageEntry] = field(default_factory=dict)
     features: Counter[str] = field(default_factory=Counter)
 
-    def add(self, seed: int, summary: VerdictSummary, result: RunResult) -> None:
+    def add(self, seed: int, summary: VerdictSummary, result: RunResult, *, needs_requests: bool = True) -> None:
         """Count one run. A refutation counts even if the run completed too few operations."""
         outcome, reason = summary.word, summary.reason
-        if outcome == "upheld" and (result.lacking or not summary.at_risk):
-            outcome, reason = "vacuous", result.lacking or "the claim was never at risk"
+        lacking = result.lacking if needs_requests else ""
+        if outcome == "upheld" and (lacking or not summary.at_risk):
+            outcome, reason = "vacuous", lacking or "the claim was never at risk"
         elif outcome == "undecided" and (summary.is_vacuous or not summary.at_risk):
             outcome = "vacuous"
         if len(self.series) < SERIES_MAX:
@@ -139,30 +158,45 @@ class ClaimTally:
             self.took_ns += [] if summary.took_ns is None else [summary.took_ns]
             self.policies.update(summary.policies)
         if summary.word == "refuted":
-            self.failures.setdefault(summary.kind, seed)
             self.refuted[summary.kind] += 1
+
+
+@dataclass
+class UncountedRun:
+    """A run, the claims for which it has not been counted yet, and the distinct failure that it belongs to."""
+
+    seed: int
+    number: int
+    result: RunResult
+    lost: str
+    claims: list[str]
+    failure: DistinctFailure | None = None
 
 
 class Campaign:
     """The state of a campaign for one run group, which consumes results in seed order.
 
-    A claim is closed at its first failure, unless the campaign keeps going. The campaign is over when each claim is
-    closed, has enough runs or cannot get enough, every fault kind has fired, and every action and feature has worked.
-    Later results are ignored, so that the outcome does not depend on the executor.
+    A claim is closed at its first failure, unless the campaign keeps going or groups its failures. It is over when each
+    claim has failed, has enough runs or cannot get enough, every fault kind has fired, and every action and feature has
+    worked. Later results are ignored, so that the outcome does not depend on the executor.
 
     Attributes:
         group: The run group.
         seeds: All seeds that the campaign may use.
         needed: The number of conclusive runs required per claim, if there are enough seeds.
         tallies: The statistics of each claim.
-        minimal: The shrunk failures, by claim and anomaly kind.
+        failing: The first failing run, by claim and anomaly kind.
+        distinct: The list to which it adds its failures, or None.
+        notes: The kinds of note that the nodes have recorded, also in other campaigns.
+        inapplicable: The kinds of note that were never recorded, for each claim that needs them.
+        killed: The number of runs without a result.
         fired: How often each fault kind fired.
         sizes: The cluster sizes of the runs.
         successes: The number of operations that completed ok, for each action that was invoked.
         refusable: The actions that were refused, and that a correct system may always refuse.
         findings: How often each exception was raised in a handler.
         errors: The first exception from each site, and the runs that raised one there.
-        unproven: The number of runs that count for no claim, by reason. Includes lost runs.
+        unproven: The number of runs that count for no claim, by reason. Includes lost runs and known failures.
         search: The coverage-guided search, which tracks the specification states that the runs visited.
         lines: The executed lines of the user's files, by the digest of the file.
         measured: The number of runs whose lines were recorded.
@@ -183,6 +217,8 @@ class Campaign:
         first: int = ROUND_MIN,
         fault_wait_min: int = 0,
         killed_max: int | None = None,
+        distinct: DistinctFailures | None = None,
+        notes: set[str] | None = None,
     ) -> None:
         """Create a campaign with no results.
 
@@ -196,11 +232,16 @@ class Campaign:
             first: The number of seeds in the first round. Use 1 if many groups are waiting.
             fault_wait_min: The number of seeds for which to wait for a fault kind, however few runs are needed.
             killed_max: The number of killed runs that ends the campaign, or None for no limit.
+            distinct: The list of failures that the campaigns of a command share.
+            notes: The set of kinds that the campaigns of a system share.
         """
-        self.group, self.seeds, self.needed = group, seeds, needed
+        self.group, self.seeds, self.needed = replace(group, orders_violations=distinct is not None), seeds, needed
+        self.distinct, self.notes = distinct, set() if notes is None else notes
+        self.inapplicable: dict[str, tuple[str, ...]] = {}
+        self.killed = 0
         self.taken, self.first_digest, self.is_over = 0, "", not claims
         self.tallies = {claim: ClaimTally() for claim in claims}
-        self.minimal: dict[tuple[str, str], ShrunkFailure] = {}
+        self.failing: dict[tuple[str, str], FailingRun] = {}
         self.fired: Counter[str] = Counter()
         self.sizes: set[int] = set()
         self.successes: Counter[str] = Counter()
@@ -218,14 +259,36 @@ class Campaign:
         self._fault_wait_min = fault_wait_min
         self._kinds = () if until == "failed" else group.kinds
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
+        self._properties = {each.claim: each for each in group.properties}
+        self._unnoted = [claim for claim in claims if self._properties[claim].notes]  # whose notes are awaited
+        self._uncounted: list[UncountedRun] = []
+        self._saved_names: dict[int, str] = {}
         self._buffered: dict[int, SeedResult] = {}
         self._submitted, self._first = 0, min(first, UNGUIDED_RUNS) if group.is_guided else first
 
     @property
     def open_claims(self) -> tuple[str, ...]:
-        """The claims still being checked: those without a failure, and the refuted ones if the campaign keeps going."""
+        """The claims still being checked. A refuted claim may be the first violation of another distinct failure."""
+        kept = self.refuted if self.distinct else {}
+        undecided = self._undecided_claims()
+        return tuple(
+            each for each in self.tallies if each in undecided or (each in kept and each not in self.inapplicable)
+        )
+
+    def _undecided_claims(self) -> list[str]:
+        """Return the claims that need runs: those without a failure, and the refuted ones if the campaign keeps going."""
         kept = {"end": self.tallies, "enough": self.refuted}.get(self._until, {})
-        return tuple(claim for claim, tally in self.tallies.items() if claim in kept or not tally.failures)
+        claims = (claim for claim, tally in self.tallies.items() if claim in kept or not tally.failures)
+        return [claim for claim in claims if claim not in self.inapplicable]
+
+    def _deciding_claims(self) -> list[str]:
+        """Return the claims whose runs decide when the campaign is over."""
+        return [claim for claim in self._undecided_claims() if claim not in self.group.auxiliary]
+
+    @property
+    def serves_nothing(self) -> bool:
+        """Whether clients have sent requests in several runs, and none has succeeded."""
+        return self.taken >= SUCCESS_WAIT and bool(self.successes) and not self.successes.total()
 
     @property
     def unfired_kinds(self) -> tuple[str, ...]:
@@ -254,15 +317,29 @@ class Campaign:
         """The claims for which a run was refuted, excluding `sometimes` claims."""
         return {claim: tally for claim, tally in self.failed.items() if claim not in self._sometimes}
 
-    def next_round(self, share: int = ROUND_MIN) -> Job:
-        """Return a job that checks the open claims on the next seeds, at least `share` of them after the first round."""
+    def next_seeds(self, share: int = ROUND_MIN) -> Sequence[int]:
+        """Return the seeds of the next round, at least `share` of them after the first round."""
         least = ROUND_MIN if self._runs_all_seeds else share
         size = min(ROUND_MAX, max(least, self._seeds_wanted())) if self._submitted else self._first
-        seeds = self.seeds[self._submitted : self._submitted + size]
+        if self._unnoted and self._submitted:
+            size = min(size, self._note_wait() - self._submitted)
+        return self.seeds[self._submitted : self._submitted + size]
+
+    def next_round(self, share: int = ROUND_MIN) -> Job:
+        """Return a job that checks the open claims on `next_seeds`."""
+        seeds = self.next_seeds(share)
         self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
-            self.group = replace(self.group, varied=self._failed_variations() | self.search.choose_variations(seeds))
+            self.group = replace(self.group, varied=self.search.choose_variations(seeds))
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
+
+    def add_extra_plan(self, plan: Plan, saved_name: str = "") -> int:
+        """Add a plan whose run counts only if it fails, and return the negative number that stands for its seed."""
+        seed = -1 - len(self.group.extra_plans)
+        self.group = replace(self.group, extra_plans={**self.group.extra_plans, seed: plan})
+        if saved_name:
+            self._saved_names[seed] = saved_name
+        return seed
 
     def take(self, seed_result: SeedResult) -> Iterator[tuple[str, str]]:
         """Consume a result, along with buffered results of later seeds that are now next in order.
@@ -274,12 +351,22 @@ class Campaign:
         Raises:
             UsageError: A handler of the user's raised a programming error.
         """
+        if seed_result.seed < 0:
+            if seed_result.lost:  # it may have failed
+                for claim in self.open_claims:
+                    self.tallies[claim].killed.add(self.group.plan(seed_result.seed).original_seed, seed_result.lost)
+            yield from self._count(seed_result.seed, seed_result.result or RunResult(), "")
+            return
         self._buffered[seed_result.seed] = seed_result
         while not self.is_over and (next_result := self._buffered.pop(self.seeds[self.taken], None)) is not None:
             self.taken += 1
+            self._submitted = max(self._submitted, self.taken)
             yield from self._count(
                 next_result.seed, next_result.result or RunResult(lacking=next_result.lost), next_result.lost
             )
+            if self._unnoted and self.taken == len(self.seeds):
+                self.seeds = range(self.seeds[0], self.seeds[-1] + 2)
+                self.extended_for = list(dict.fromkeys((*self.extended_for, AWAITED_NOTES)))
             self.is_over = self.taken == len(self.seeds) or self._is_complete()
             if self.taken >= self.needed and not (self.is_over or self._runs_all_seeds):
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
@@ -289,20 +376,40 @@ class Campaign:
 
         Workers finish the seeds that they hold when the campaign ends, so a last round that is too large wastes runs.
         """
-        runs = min((self.tallies[claim].runs for claim in self.open_claims), default=0)
+        runs = min((self.tallies[claim].runs for claim in self._deciding_claims()), default=0)
         if self._runs_all_seeds or not runs or not self._sometimes.isdisjoint(self.open_claims):
             return self._submitted
         return min(self._submitted, ceil((self.needed - runs) * self.taken / runs))
 
-    def _failed_variations(self) -> dict[int, Variation]:
-        """Return the variations of the failing seeds, which are needed to reproduce the failures."""
-        failed = {seed for tally in self.tallies.values() for seed in tally.failures.values()}
-        return {seed: variation for seed, variation in self.group.varied.items() if seed in failed}
-
     def _count(self, seed: int, result: RunResult, lost: str) -> Iterator[tuple[str, str]]:
         if result.fatal_error:
             raise HandlerFailed(result.fatal_error, self.group, seed)
+        self.notes.update(result.notes)
+        self.killed += bool(lost)
+        self._unnoted = [each for each in self._unnoted if missing_kinds(self._properties[each].notes, self.notes)]
+        run = UncountedRun(seed, self.taken, result, lost, list(self.open_claims))
+        self._uncounted.append(run)
+        for each in self._uncounted:
+            yield from self._count_claims(each)
+        if self.taken >= self._note_wait() or self._has_too_many_killed():
+            self.inapplicable |= {
+                each: missing_kinds(self._properties[each].notes, self.notes) for each in self._unnoted
+            }
+            self._unnoted.clear()
+        if not self._unnoted:
+            self._uncounted.clear()
+        if seed < 0:
+            return
         self.first_digest = result.digest if self.taken == 1 else self.first_digest
+        if run.failure and run.failure.is_known:
+            self.unproven[KNOWN_FAILURE] += 1
+        else:
+            self._add_statistics(seed, result)
+
+    def _note_wait(self) -> int:
+        return NOTE_WAIT if self.notes else FIRST_NOTE_WAIT
+
+    def _add_statistics(self, seed: int, result: RunResult) -> None:
         self.fired.update(result.fired)
         self.sizes.update([result.nodes] if result.nodes else [])
         self.successes.update(result.successes)
@@ -316,32 +423,79 @@ class Campaign:
         for error in result.errors:
             self.errors.setdefault(error.site, (error, RunCount()))[1].add(seed)
         self.unproven.update([result.lacking] if result.lacking else [])
-        for claim in self.open_claims:
-            summary = VerdictSummary(KILLED, reason=lost) if lost else result.judged.get(claim)
+
+    def _count_claims(self, run: UncountedRun) -> Iterator[tuple[str, str]]:
+        """Count a run for the claims that are known to apply by now, and yield the failures of new kinds."""
+        deferred = () if run.seed in self._saved_names else self._unnoted  # `try_saved_plan` has checked the notes
+        claims = [each for each in self.open_claims if each in run.claims and each not in deferred]
+        run.claims = [each for each in run.claims if each not in claims]
+        self._assign_failure(run, claims)
+        refuted = {each.claim: VerdictSummary("refuted", each.kind) for each in run.result.violations}
+        summaries = refuted | run.result.judged
+        for claim in claims:
+            tally = self.tallies[claim]
+            summary = VerdictSummary(KILLED, reason=run.lost) if run.lost else summaries.get(claim)
             if summary is None:
                 continue
-            is_new_failure = summary.word == "refuted" and summary.kind not in self.tallies[claim].failures
-            self.tallies[claim].add(seed, summary, result)
-            if is_new_failure:
+            if run.failure and run.failure.is_known:
+                tally.known += claim in refuted
+                tally.reasons.update([KNOWN_FAILURE] if run.seed >= 0 else [])
+                continue
+            if run.seed >= 0:
+                tally.add(run.seed, summary, run.result, needs_requests=self._properties[claim].needs_requests)
+            if summary.word == "refuted" and (claim, summary.kind) not in self.failing:
+                tally.failures[summary.kind] = run.seed
+                self.failing[claim, summary.kind] = FailingRun(self.group, run.seed, claim, summary.kind, run.number)
                 yield claim, summary.kind
 
+    def _assign_failure(self, run: UncountedRun, claims: Sequence[str]) -> None:
+        """Add the run's violations of these claims to its distinct failure. A known id shows that its claim applies."""
+        if self.distinct is None:
+            return
+        violations = [each for each in run.result.violations if each.claim in claims]
+        if run.failure is None:
+            known = (
+                each for each in run.result.violations[:1] if self.distinct.is_known(each) and each.claim in run.claims
+            )
+            if first := next(known, None) or next(iter(violations), None):
+                run.failure = self.distinct.add(self._describe_failing(run, first), first)
+        if run.failure:
+            run.failure.add_consequences(violations)
+
+    def _describe_failing(self, run: UncountedRun, first: Violation) -> FailingRun:
+        others = (each for each in self.open_claims if each not in self._unnoted and each not in self._sometimes)
+        failing = FailingRun(self.group, run.seed, first.claim, first.kind, run.number, (first.claim, *others))
+        failing.name = name_run(self.group, first.claim, failing.original_seed)
+        if run.seed in self._saved_names:
+            expect = self.group.plan(run.seed).expect
+            if expect.found and expect.anomaly == {first.claim: first.kind}:
+                failing.name = self._saved_names[run.seed]
+                failing.is_minimal = expect.found.is_shrunk and expect.digest == run.result.digest
+        return failing
+
+    def _has_too_many_killed(self) -> bool:
+        return self._killed_max is not None and self.killed >= self._killed_max
+
     def _is_complete(self) -> bool:
-        if self._killed_max and any(tally.killed.runs >= self._killed_max for tally in self.tallies.values()):
+        if self._has_too_many_killed():
             return True
-        return not self._awaited() and all(map(self._has_enough, self.open_claims))
+        return not self._awaited() and all(map(self._has_enough, self._deciding_claims()))
 
     def _lacking_runs(self) -> list[str]:
         """Return the kinds of run that the open claims still need."""
-        claims = (claim for claim in self.open_claims if not self._has_enough(claim))
+        claims = (claim for claim in self._deciding_claims() if not self._has_enough(claim))
         return sorted({"a witness" if claim in self._sometimes else "conclusive runs" for claim in claims})
 
     def _awaited(self) -> list[str]:
-        """Return the faults, actions and features that have not worked yet, unless it is too late to wait for them."""
-        claims = [claim for claim in self.open_claims if claim not in self._sometimes]
+        """Return the notes, faults, actions and features that have not occurred yet, unless it is too late for them."""
+        claims = [claim for claim in self._deciding_claims() if claim not in self._sometimes]
+        notes = [AWAITED_NOTES] if self._unnoted else []
         wait = self._fault_wait // 2 if len(self.unfired_kinds) > UNFIRED_MAX else self._fault_wait
         if not claims or self.taken >= max(wait, self._fault_wait_min):
-            return []
-        actions = (name for name, count in sorted(self.successes.items()) if not count and name not in self.refusable)
+            return notes
+        claims = [claim for claim in claims if self._properties[claim].needs_requests and not self.serves_nothing]
+        unserved = (name for name, count in sorted(self.successes.items()) if not count and name not in self.refusable)
+        actions = unserved if claims else ()
         features = (
             feature.name
             for each in self.group.properties
@@ -352,6 +506,7 @@ class Campaign:
             *(f"the fault {kind}" for kind in self.unfired_kinds),
             *(f"the action {name}" for name in actions),
             *(f"the feature {name}" for name in dict.fromkeys(features)),
+            *notes,
         ]
 
     def _has_enough(self, claim: str) -> bool:

@@ -23,7 +23,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...usercode.stopping import RunControl
 from ..modules import names_built_in, program_of
-from ..plan import Expectation, Plan
+from ..plan import Discovery, Expectation, Plan
 from ..programs.bridge.connection import connect
 from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..shrinking.failure import (
@@ -46,8 +46,10 @@ from ..system import AS_STATED
 from .checking import apply_checker
 from .determinism import check_program
 from .handler_errors import find_fatal_error
+from .notes import recorded_kinds
 from .run_group import Property, RunGroup
 from .store import EncodedRun, Store
+from .violations import Refutation, in_causal_order
 
 SLICE_S: Final = 0.5
 """The least duration of a slice of shrinking. It goes on until it has a smaller failure to return."""
@@ -80,6 +82,54 @@ class ShrunkFailure(msgspec.Struct, frozen=True, kw_only=True):
     is_complete: bool = False
 
 
+@dataclass(eq=False)
+class FailingRun:
+    """A run that refuted a claim.
+
+    Attributes:
+        group, seed: The run's plan is `group.plan(seed)`.
+        claim, kind: The claim and the kind of anomaly.
+        number: The number of seeds that the campaign had run by then.
+        compared: For a distinct failure, the claims among which it must stay the first violation while it is shrunk.
+        name: The name to save it under, or "" for the usual one.
+        is_minimal: Whether it is identical to a saved run that was shrunk.
+        shrunk: The smallest form so far, or None if the run has not been repeated.
+    """
+
+    group: RunGroup
+    seed: int
+    claim: str
+    kind: str
+    number: int = 0
+    compared: tuple[str, ...] = ()
+    name: str = ""
+    is_minimal: bool = False
+    shrunk: ShrunkFailure | None = None
+
+    @property
+    def prop(self) -> Property:
+        return next(each for each in self.group.properties if each.claim == self.claim)
+
+    @property
+    def is_witness(self) -> bool:
+        return self.prop.is_sometimes
+
+    @property
+    def original_seed(self) -> int:
+        """The seed from which the plan was generated."""
+        return self.seed if self.seed >= 0 else self.group.plan(self.seed).original_seed
+
+    def prepare(self) -> tuple[Reproduction, Plan, int]:
+        """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
+        reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
+        plan = self.group.plan(self.seed)
+        if (found := plan.expect.found) is None:
+            return reproduction, plan, plan.seed
+        reproduction = replace(reproduction, group=replace(reproduction.group, nodes=found.nodes))
+        start = plan if self.is_minimal else msgspec.structs.replace(plan, expect=Expectation())
+        return reproduction, start, plan.original_seed
+
+
 class ShrinkProgress(NamedTuple):
     """The smallest failure so far, which has no folder yet, its run, and whether shrinking is over."""
 
@@ -106,15 +156,22 @@ def is_known_finding(group: RunGroup) -> bool:
     return names_built_in(group.origin) and group.variant in {"as-written", AS_STATED}
 
 
-def reproduce_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrinkProgress:
+def name_run(group: RunGroup, claim: str, seed: int) -> str:
+    """Return the usual name of a saved failure."""
+    return f"{'+'.join((group.variant, *group.mutants))}-{claim}-{seed}"
+
+
+def reproduce_failure(failing: FailingRun, store: Store | None, _seed: int) -> ShrinkProgress:
     """Reproduce the failure of a seed without shrinking.
 
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
-    reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
+    reproduction, plan, seed = failing.prepare()
     failure = reproduction.reproduce_original(plan)
-    return _rerun(reproduction, ShrinkStep(ShrinkResult(failure.plan, failure.run, 0), 0), plan.seed, store)
+    result = ShrinkResult(failure.plan, failure.run, 0)
+    step = ShrinkStep(result, 0, is_final=failing.is_minimal, is_complete=failing.is_minimal)
+    return _rerun(reproduction, step, seed, store, failing.name)
 
 
 def shrink_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrunkFailure:
@@ -131,15 +188,15 @@ def shrink_failure(group: RunGroup, claim: str, kind: str, store: Store | None, 
 
 
 def shrink_slice(
-    group: RunGroup, claim: str, kind: str, store: Store | None, seed: int, *, search_id: str, replays: int
+    failing: FailingRun, store: Store | None, _seed: int, *, search_id: str, replays: int
 ) -> ShrinkProgress:
     """Continue to shrink the failure of a seed, after the earlier slices of this search have made `replays` replays.
 
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
-    reproduction, plan = _reproduction(group, claim, kind), group.plan(seed)
-    is_unexpected = not (is_known_finding(group) or reproduction.prop.is_sometimes)
+    reproduction, plan, seed = failing.prepare()
+    is_unexpected = not (is_known_finding(failing.group) or failing.is_witness)
     steps = _PAUSED.pop(search_id, None) or reproduction.minimize(plan, reduces_events=is_unexpected)
     _PAUSED.clear()
     started_s = monotonic()
@@ -149,7 +206,7 @@ def shrink_slice(
         step = next(steps)
     if not step.is_final:
         _PAUSED[search_id] = steps
-    return _rerun(reproduction, step, plan.seed, store)
+    return _rerun(reproduction, step, seed, store, failing.name)
 
 
 def resume_shrinking(
@@ -165,8 +222,9 @@ def resume_shrinking(
     reproduction = _reproduction(group, claim, kind)
     failure = reproduction.reproduce_original(msgspec.structs.replace(plan, expect=Expectation()))
     last = ShrinkStep(ShrinkResult(failure.plan, failure.run, 0), 0)
+    search = replace(reproduction, compared=(claim,) if plan.expect.found else ())
     with control.after_failure():
-        for step in reproduction.minimize(failure.plan, reduces_events=True):
+        for step in search.minimize(failure.plan, reduces_events=True):
             if control.should_stop():  # a node may have caught the stop, which changes its run
                 break
             last = step
@@ -199,11 +257,14 @@ def _rerun(
 ) -> ShrinkProgress:
     """Rerun the shrunk plan with a full trace, as it is to be saved in the store."""
     group, claim, shrunk = reproduction.group, reproduction.prop.claim, step.result
-    label = "+".join((shrunk.plan.variant, *shrunk.plan.mutants))
-    name = name or f"{label}-{claim}-{seed}"
+    name = name or name_run(group, claim, seed)
     expect = reproduction.expected(shrunk.run)
     if shrunk.plan.seed != seed:
         expect = msgspec.structs.replace(expect, original_seed=seed)
+    if reproduction.compared:
+        drawn, notes = group.digest_drawn(seed, shrunk.plan.profile, group.nodes), shrunk.run.evidence.trace
+        found = Discovery(drawn, group.nodes, recorded_kinds(notes), is_shrunk=step.is_final)
+        expect = msgspec.structs.replace(expect, found=found)
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=expect)
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
@@ -241,12 +302,16 @@ class Reproduction:
         prop: The property that must be refuted.
         kind: The anomaly kind.
         preconditions: The conditions that a smaller plan must preserve.
+        compared: The claims whose first violation identifies a distinct failure.
+        failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
     """
 
     group: RunGroup
     prop: Property
     kind: str
     preconditions: Preconditions = NO_PRECONDITIONS
+    compared: tuple[str, ...] = ()
+    failure_id: str = ""
 
     def __call__(self, plan: Plan) -> Failure | None:
         """Run a plan and return its failure, or None if it does not fail in the same way."""
@@ -260,8 +325,17 @@ class Reproduction:
             return None
         if not self.preconditions.crash_limits <= kept_crash_limits(run, self.group.system):
             return None
+        if self.failure_id and self.identify(run) != self.failure_id:
+            return None
         retrace = partial(self.group.run, plan, trace="full")
         return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.preconditions)
+
+    def identify(self, run: Run) -> str:
+        """Return the id of a run's failure among the compared claims, or "" if none is refuted."""
+        properties = (each for each in self.group.properties if each.claim in self.compared)
+        verdicts = ((each, apply_checker(each.claim, each.checker, run.evidence)) for each in properties)
+        refuted = [Refutation(each, run, verdict) for each, verdict in verdicts if isinstance(verdict, Refuted)]
+        return in_causal_order(refuted)[0].identify(self.group.system) if refuted else ""
 
     def overrides_outlast_heal(self, plan: Plan) -> bool:
         """Return whether an override drops or delays a message after the heal, which liveness bounds do not allow for."""
@@ -333,7 +407,8 @@ class Reproduction:
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=depends_on_heal and not self.overrides_outlast_heal(plan),
         )
-        return replace(failure, preconditions=preconditions), replace(self, preconditions=preconditions)
+        reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run))
+        return replace(failure, preconditions=preconditions), reproduce
 
     def depends_on_heal(self, evidence: Evidence) -> bool:
         """Return whether the claim is about the time after the heal.

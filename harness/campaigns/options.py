@@ -10,7 +10,7 @@ from typing import TypeAlias
 import msgspec
 
 from ...histories.coverage import ACCEPT_ALL
-from ...histories.errors import no_such
+from ...histories.errors import UsageError, no_such
 from ...usercode.stopping import RunControl
 from ..fault_names import split_faults
 from ..faults import FAULTS
@@ -58,7 +58,10 @@ class Options:
         progress: Called periodically with a progress report.
         keeps_going: Whether to keep checking a claim after its first failure.
         results: With `keeps_going`, the journal file for the result of each seed. An existing one is resumed.
-        shrinks: With `keeps_going`, whether to shrink the first failure of each kind at the end.
+        shrinks: With `keeps_going`, whether to save and shrink the distinct failures.
+        exits_first: Whether to stop at the first distinct failure that is not known.
+        known: The ids of the known failures, or glob patterns. Their runs count for no claim.
+        tries_saved: Whether to try the failures in the store before the first seed.
         share_min: The fraction of runs that must reach `Workload.minimum` for any claim to be upheld.
         counts_states: Whether to measure the coverage of the specification's states. Ignored with `results`.
         records_lines: Whether to find the lines of the user's nodes that no run executes.
@@ -69,7 +72,7 @@ class Options:
         accepts_undecided: The same as `accept=["all"]`.
 
     Raises:
-        UsageError: A name in `accept` is unknown.
+        UsageError: A name in `accept` is unknown, or the options contradict each other.
     """
 
     variant: str = "reference"
@@ -88,6 +91,9 @@ class Options:
     keeps_going: bool = False
     results: Path | None = None
     shrinks: bool = True
+    exits_first: bool = False
+    known: Collection[str] = ()
+    tries_saved: bool = False
     share_min: float = 0.0
     counts_states: bool = False
     records_lines: bool = False
@@ -96,6 +102,8 @@ class Options:
     accepts_undecided: bool = False
 
     def __post_init__(self) -> None:
+        if self.exits_first and self.keeps_going:
+            raise UsageError("pass either --exitfirst or --keep-going, not both")
         known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", "panic", "assertions", *FAULTS)
         object.__setattr__(self, "accept", split_faults(self.accept, FAULTS))
         if self.faults is not None:

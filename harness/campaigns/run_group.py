@@ -6,10 +6,12 @@ run if its antecedent occurred, so that the run could have refuted it.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+import dataclasses
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from hashlib import blake2b
 from itertools import chain
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
@@ -22,20 +24,21 @@ from ...checkers.traces.reached import Arrival
 from ...checkers.traces.refines import fields_compared, steps_taken
 from ...checkers.verdict import Refuted, RunChecker, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from ...histories.coverage import CoverageEntry
+from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
 from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
 from ..guards.garbage import collector_paused
-from ..modules import names_built_in, names_suite
-from ..plan import Fences, Plan
+from ..modules import names_built_in, names_suite, split_origin
+from ..plan import Fences, Plan, write_plan
 from ..shrinking.edits import extend_for, without_kinds
 from ..simulator.checks import check_generated
 from ..simulator.kernel import EVENTS_MAX
 from ..simulator.run import Run, run_plan
 from ..styles import draw_plan, style_of
-from ..styles.calibration import calibration_key, known_calibrations
+from ..styles.calibration import Calibration, known_calibrations
 from ..swarm import generate_plan, kinds_within, with_other_faults
 from ..system import System
 from ..workloads import GetsAndPuts
@@ -43,15 +46,21 @@ from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
 from .features import Feature, count_successes, count_uses
 from .handler_errors import find_fatal_error
+from .notes import NeededNotes, missing_kinds, recorded_kinds
 from .source import line_recorder
 from .store import Store
 from .variation import Variation
+from .violations import Refutation, Violation, in_causal_order
 
 EVENTS_FACTOR: Final = 4
 """The factor by which the event limit grows when a run that reached it is repeated."""
 
 EXTENSIONS_MAX: Final = 3
 """How often a run is extended for one claim. A longer run may have new requests that are cut off."""
+
+TRACED_SEEDS: Final = range(2)
+TRACED_MESSAGES: Final = 2_500
+"""The first runs of a suite trace their first messages, because only then are these checked for mutable values."""
 
 TALLIED_KINDS: Final = frozenset({"error", "caveat", "exception"})
 """The kinds of entry in the coverage of a run that a campaign adds up."""
@@ -75,6 +84,10 @@ class Property:
         is_sometimes: Whether a refuted run demonstrates the claim instead of being a failure.
         nodes: The cluster size that the claim is about, or None for any size that the system supports.
         vagueness: The reporting order if several claims fail. The lowest value is the most specific and comes first.
+        notes: What the nodes must record in some run for the claim to apply.
+        needs_requests: Whether a run is vacuous unless the workload's minimum of requests succeeded under faults.
+        is_required: Whether a refutation affects the exit status.
+        is_composite: Whether the checker is a conjunction of the checks of other claims.
     """
 
     claim: str
@@ -85,6 +98,10 @@ class Property:
     is_sometimes: bool = False
     nodes: int | None = None
     vagueness: int = 0
+    notes: NeededNotes = ()
+    needs_requests: bool = True
+    is_required: bool = True
+    is_composite: bool = False
 
 
 Load: TypeAlias = Callable[[], tuple[System, tuple[Property, ...]]]
@@ -141,6 +158,8 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         refusable: The actions that completed `fail`, and that a correct system may always refuse.
         lines: The executed lines of the user's files, by the digest of the file, or None if they were not recorded.
         nodes: The cluster size, or 0 if the run has no result.
+        notes: The kinds of note in the run, if a claim of the group needs some.
+        violations: The refuted claims in causal order, if the group `orders_violations`.
     """
 
     digest: str = ""
@@ -156,6 +175,8 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     refusable: tuple[str, ...] = ()
     lines: dict[str, frozenset[int]] | None = None
     nodes: int = 0
+    notes: tuple[str, ...] = ()
+    violations: tuple[Violation, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -176,7 +197,10 @@ class RunGroup:
         is_guided: Whether to vary plans that reach new states.
         varied: The variation for each seed whose plan is varied.
         calibration_loss: How the calibration was killed, or "". Only seeds of the default style then have a plan.
-        replaced: The plans that some seeds run in place of their own.
+        extra_plans: Saved plans and failing plans of the calibration, by a negative number that stands for a seed.
+        auxiliary: The claims that these runs can refute, but that another group's runs must uphold.
+        orders_violations: Whether the results identify the failure of each run.
+        first_seed: The first seed of the campaign.
     """
 
     system: System
@@ -198,7 +222,10 @@ class RunGroup:
     is_guided: bool = False
     varied: Mapping[int, Variation] = field(default_factory=dict, hash=False)
     calibration_loss: str = ""
-    replaced: Mapping[int, Plan] = field(default_factory=dict, hash=False)
+    extra_plans: Mapping[int, Plan] = field(default_factory=dict, hash=False)
+    auxiliary: tuple[str, ...] = ()
+    orders_violations: bool = False
+    first_seed: int = 0
 
     def __getstate__(self) -> dict[str, Any]:
         """Return the state without the fields that cannot be pickled, and with the calibrations made so far."""
@@ -220,6 +247,17 @@ class RunGroup:
         return " ".join((self.system.name, label, self.workload, self.profile, *settings, *size))
 
     @property
+    def subject(self) -> str:
+        """The name of the code under test. A suite calls the user's implementation `reference`, so that is omitted."""
+        variant = () if split_origin(self.origin)[1] else (self.variant,)
+        return f"{self.system.name} {'+'.join((*variant, *self.mutants))}".rstrip()
+
+    @property
+    def label(self) -> str:
+        """The name of the group for messages."""
+        return self.name.replace(f"{self.system.name} {'+'.join((self.variant, *self.mutants))}", self.subject, 1)
+
+    @property
     def claims(self) -> tuple[str, ...]:
         """The ids of the group's claims."""
         return tuple(each.claim for each in self.properties)
@@ -230,16 +268,18 @@ class RunGroup:
         variant = self.system.variant(self.variant)
         return kinds_within(self.system.budget, variant, self.profile, beyond_budget=self.beyond_budget)
 
-    def plan(self, seed: int) -> Plan:
+    def plan(self, seed: int, **calibration: Any) -> Plan:
         """Return the plan for a seed. If the group has saved plans, `seed` is an index into them.
+
+        The keywords are `calibration` or `on_run`, for `draw_plan`.
 
         Raises:
             RunKilled: The plan needs the calibration, which was killed.
         """
         if self.saved_plans:
             return self._adapt(self.saved_plans[seed])
-        if seed in self.replaced:
-            return self._adapt(self.replaced[seed])
+        if seed in self.extra_plans:
+            return self._adapt(self.extra_plans[seed])
         if self.calibration_loss and style_of(seed):
             raise RunKilled(f"has no plan, because the calibration {self.calibration_loss}")
         arguments: dict[str, Any] = {
@@ -255,31 +295,51 @@ class RunGroup:
                 arguments |= {"workload": self.workload, "profile": self.profile, "beyond_budget": self.beyond_budget}
                 if variation := self.varied.get(seed):
                     arguments["seed"] = variation.seed
+                arguments |= calibration if self.has_styles else {}
                 plan = (draw_plan if self.has_styles else generate_plan)(self.system, nodes=self.nodes, **arguments)
                 if variation:
                     plan = with_other_faults(plan, self.system, variation.faults, beyond_budget=self.beyond_budget)
         check_generated(plan)
         return replace(plan, fences=self.fences)
 
-    def find_failing_calibration(self, drawn: Plan) -> Plan | None:
-        """Return a plan that was run to prepare the plan `drawn`, and showed a mistake in the user's code, or None."""
-        if self.mutants:
-            return None
+    def digest_drawn(self, seed: int, profile: str, nodes: int | None) -> str:
+        """Return a digest of the fault budget and of what a seed generates with these options, without calibration."""
+        group = dataclasses.replace(self, profile=profile, nodes=nodes, fences="strict", calibration_loss="")
+        budget = self.system.budget
+        limits = budget.crashed_max, budget.permanent_crashes, self.beyond_budget, group.kinds
+        plan = group.plan(seed, calibration=Calibration())
+        return blake2b(write_plan(plan) + repr(limits).encode(), digest_size=8).hexdigest()
+
+    def calibrate(self, claims: Sequence[str], seed: int) -> tuple[dict[str, Calibration], list[Plan]]:
+        """Draw the plan of a seed, and check the runs that this takes, unless they are of other code than the user's.
+
+        Returns:
+            The system's calibrations, and a plan for each way in which those runs failed. They end at the heal, so the
+            campaign repeats these plans in full.
+        """
+        failing: dict[str, Plan] = {}
+
+        def check(plan: Plan, run: Run) -> None:
+            for error in run.errors:
+                if error.is_failure:
+                    failing.setdefault(error.site, plan)
+            for prop in self.properties:
+                if prop.claim in claims and not prop.is_sometimes:
+                    with suppress(UpheldError):  # a checker may assume that the run is whole
+                        if isinstance(verdict := apply_checker(prop.claim, prop.checker, run.evidence), Refuted):
+                            failing.setdefault(f"{prop.claim} {verdict.anomaly.kind}", plan)
+
+        if self.mutants or names_built_in(split_origin(self.origin)[0]):
+            self.plan(seed)
+            return known_calibrations(self.system), []
+        drawn = self.plan(seed, on_run=check)
         workload = self.system.variant(self.variant).workloads.get(self.workload)
-        probes: Sequence[Plan] = getattr(workload, "failing_probes", ())  # of a service
-        for plan in probes:
-            if plan.nodes == drawn.nodes and {each.fault for each in plan.faults} <= {*self.kinds}:
-                return replace(plan, workload=drawn.workload, profile=drawn.profile, python=drawn.python)
-        key = calibration_key(
-            variant=self.variant,
-            workload=self.workload,
-            profile=self.profile,
-            nodes=self.nodes,
-            beyond_budget=self.beyond_budget,
-            settings=dict(self.settings),
-        )
-        calibration = known_calibrations(self.system).get(key)
-        return calibration.failing if calibration else None
+        probes = [
+            replace(plan, workload=drawn.workload, profile=drawn.profile, python=drawn.python)
+            for plan in getattr(workload, "failing_probes", ())  # of a service
+            if plan.nodes == drawn.nodes and {each.fault for each in plan.faults} <= {*self.kinds}
+        ]
+        return known_calibrations(self.system), [*probes[:1], *{id(each): each for each in failing.values()}.values()]
 
     @property
     def has_styles(self) -> bool:
@@ -298,9 +358,9 @@ class RunGroup:
             front=plan.front if front == "both" else front,
         )
 
-    def run(self, plan: Plan, *, trace: Literal["notes", "full"] = "notes") -> Run:
+    def run(self, plan: Plan, *, trace: Literal["notes", "full"] = "notes", records_sends: bool = False) -> Run:
         """Run a plan, and repeat it with a larger event limit if it is cut off."""
-        return self._complete(self._run_once(plan, trace), trace)
+        return self._complete(self._run_once(plan, trace=trace, records_sends=records_sends), trace)
 
     def _complete(self, run: Run, trace: Literal["notes", "full"] = "notes") -> Run:
         """Return the run, or its repetition if it was cut off. A plan that was saved from the cut-off run keeps it."""
@@ -308,14 +368,14 @@ class RunGroup:
             raise MemoryError  # in a machine of a service; as a crash it could refute a claim
         if not run.is_cut_off or run.digest == run.plan.expect.digest:
             return run
-        return self._run_once(run.plan, trace, EVENTS_FACTOR * EVENTS_MAX)
+        return self._run_once(run.plan, trace=trace, events_max=EVENTS_FACTOR * EVENTS_MAX)
 
-    def _run_once(self, plan: Plan, trace: Literal["notes", "full"] = "notes", events_max: int | None = None) -> Run:
+    def _run_once(self, plan: Plan, **options: Any) -> Run:
         """Run a plan, streaming its history to the store if there is one. The runner reports an unwritable store."""
         if self.store is not None:
             with suppress(OSError), Store(self.store).stream(plan) as history:
-                return run_plan(plan, self.system, trace=trace, history=history, events_max=events_max)
-        return run_plan(plan, self.system, trace=trace, events_max=events_max)
+                return run_plan(plan, self.system, history=history, **options)
+        return run_plan(plan, self.system, **options)
 
     def result(self, claims: Sequence[str], seed: int) -> RunResult:
         """Run a seed and check the given claims.
@@ -333,13 +393,26 @@ class RunGroup:
     def _result(self, claims: Sequence[str], seed: int) -> RunResult:
         plan = self.plan(seed)
         selected = set(claims).intersection(plan.claims or claims)
-        first = self._run_once(plan)
+        is_traced = self.system.variant(self.variant).checks_message_values and seed - self.first_seed in TRACED_SEEDS
+        first = self._run_once(plan, traced_messages=TRACED_MESSAGES if is_traced else 0)
         run = self._complete(first)
         properties = [each for each in self.properties if each.claim in selected]
         extended: list[Run] = []
         if failed := self._fatal_result(run, first.digest, seed):
             return failed
-        judged = {each.claim: self._summarize(each, run, extended, is_repeated=run is not first) for each in properties}
+        notes = recorded_kinds(run.evidence.trace) if any(each.notes for each in properties) else ()
+        judged, refutations = {}, []
+        for prop in properties:
+            try:
+                at_risk = count_at_risk(prop.claim, prop.antecedent, run.evidence)
+                checked, verdict = self.decide(prop, run, extended)
+            except UsageError as problem:
+                if not missing_kinds(prop.notes, notes):
+                    raise
+                at_risk, checked, verdict = 1, run, Undecided(str(problem))  # the claim may not apply
+            judged[prop.claim] = _summarize(prop, checked, verdict, at_risk, is_repeated=run is not first)
+            if self.orders_violations and isinstance(verdict, Refuted) and not prop.is_sometimes:
+                refutations.append(Refutation(prop, checked, verdict))
         for longer in extended:
             if failed := self._fatal_result(longer, first.digest, seed):
                 return failed
@@ -358,7 +431,16 @@ class RunGroup:
             successes=self._successes(run),
             refusable=self._refusable(run),
             nodes=plan.nodes,
+            notes=notes,
+            violations=tuple(self._list_violations(refutations, notes)),
         )
+
+    def _list_violations(self, refutations: Iterable[Refutation], notes: Sequence[str]) -> Iterator[Violation]:
+        """Yield the violations in causal order. Each has an id, up to the first whose claim certainly applies."""
+        may_be_first = True
+        for each in in_causal_order(refutations):
+            yield each.summarize(each.identify(self.system) if may_be_first else "")
+            may_be_first = may_be_first and bool(missing_kinds(each.prop.notes, notes))
 
     def _fatal_result(self, run: Run, digest: str, seed: int) -> RunResult | None:
         """Return the result that ends the command, if the run has a programming error that must do so."""
@@ -367,24 +449,6 @@ class RunGroup:
             return None
         message = error.explain(f"in the run of {self.system.name} {self.variant} with seed {seed}")
         return RunResult(digest=digest, errors=run.errors, fatal_error=message)
-
-    def _summarize(self, prop: Property, run: Run, extended: list[Run], *, is_repeated: bool) -> VerdictSummary:
-        at_risk = count_at_risk(prop.claim, prop.antecedent, run.evidence)
-        checked, verdict = self.decide(prop, run, extended)
-        return VerdictSummary(
-            word=verdict_name(verdict),
-            kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
-            reason=verdict.reason if isinstance(verdict, Undecided) else "",
-            at_risk=max(1, at_risk) if checked.is_cut_off else at_risk,  # the risk may have been still to come
-            took_ns=verdict.evidence.get("took_ns"),
-            policies=tuple(verdict.evidence.get("fitting_policies", ())),
-            is_vacuous=is_vacuous(verdict),
-            is_rechecked=is_repeated or RECHECKED in verdict.evidence,
-            steps=steps_taken(verdict),
-            fields=fields_compared(verdict),
-            entries=[each for each in verdict.coverage.entries if each.kind in TALLIED_KINDS],
-            features=count_uses(prop.features, checked.evidence),
-        )
 
     def _successes(self, run: Run) -> dict[str, int]:
         """Count the successes of each action. A suite's workload lists in `actions` those that the nodes declare."""
@@ -431,7 +495,7 @@ class RunGroup:
             if plan == run.plan:
                 break
             if all(each.plan != plan for each in extended):
-                extended.append(self.run(plan))
+                extended.append(self.run(plan, records_sends=self.orders_violations))
             run = next(each for each in extended if each.plan == plan)
             verdict = self.check(prop, run)
         unseen = [error for error in run.errors if error.is_failure and error.site not in known_sites]
@@ -463,6 +527,23 @@ class RunGroup:
             if isinstance(apply_checker(prop.claim, prop.checker, control.evidence), Refuted):
                 return _downgrade(verdict, sorted(prop.blames), "shows")
         return verdict
+
+
+def _summarize(prop: Property, checked: Run, verdict: Verdict, at_risk: int, *, is_repeated: bool) -> VerdictSummary:
+    return VerdictSummary(
+        word=verdict_name(verdict),
+        kind=verdict.anomaly.kind if isinstance(verdict, Refuted) else "",
+        reason=verdict.reason if isinstance(verdict, Undecided) else "",
+        at_risk=max(1, at_risk) if checked.is_cut_off else at_risk,  # the risk may have been still to come
+        took_ns=verdict.evidence.get("took_ns"),
+        policies=tuple(verdict.evidence.get("fitting_policies", ())),
+        is_vacuous=is_vacuous(verdict),
+        is_rechecked=is_repeated or RECHECKED in verdict.evidence,
+        steps=steps_taken(verdict),
+        fields=fields_compared(verdict),
+        entries=[each for each in verdict.coverage.entries if each.kind in TALLIED_KINDS],
+        features=count_uses(prop.features, checked.evidence),
+    )
 
 
 def _downgrade(verdict: Refuted, names: Iterable[str], verb: str) -> Undecided:

@@ -2,25 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from itertools import count
 from math import ceil
-from typing import Any, Final, TypeAlias
-from uuid import uuid4
+from typing import Final, TypeAlias
 
 import msgspec
 
 from ...histories.errors import NondeterministicRun, PlanError, UpheldError, UsageError
+from ...histories.text import escape
 from ...platforms import shell
 from ...usercode.digests import source_digest
 from ...usercode.ownership import display_path
 from ...usercode.sources import IMPORTED
 from ...usercode.stopping import RunControl, controlling
-from ...usercode.time_limits import Stop, TimeUp, repeat_caught_limit
-from ..modules import names_built_in, names_service, split_origin
+from ...usercode.time_limits import TimeUp, repeat_caught_limit
+from ..modules import names_built_in, names_service
 from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Simulator
 from ..styles import style_of
@@ -28,13 +28,17 @@ from ..styles.calibration import Calibration, known_calibrations
 from ..system import AS_STATED
 from ..world import PLAN_FILE
 from . import hash_seeds
-from .campaign import ROUND_MIN, Campaign, HandlerFailed
+from .campaign import NOTE_WAIT, ROUND_MIN, Campaign, HandlerFailed
 from .determinism import check_digests
+from .distinct import DistinctFailure
 from .executors import Job, NoWorkers, SeedResult
-from .failures import ShrinkProgress, is_known_finding, reproduce_failure, rerun_unrefuted, shrink_slice
+from .explainer import Explainer
+from .failures import FailingRun, rerun_unrefuted
+from .jobs import Jobs
 from .options import CampaignProgress, Options
 from .results_file import Line, ResultsFile
 from .run_group import RunGroup, RunResult
+from .saved_plans import find_saved_plans, try_saved_plan
 from .source import load_user_code
 from .store import EncodedRun, Store, clear_running
 
@@ -44,26 +48,22 @@ GROUPS_PER_CHECK: Final = 24
 CHECK_TIMEOUT_FACTOR: Final = 6
 """Timeout for checking one group alone, as a multiple of the timeout of one run. It makes four runs and starts a process."""
 
-SHRINK_TIMEOUT_FACTOR: Final = 30
-"""Timeout for shrinking, as a multiple of the timeout of one run: an hour. Shrinking takes thousands of runs."""
-
 SHRUNK_MAX: Final = 5
-"""Maximum number of failures that `--keep-going` shrinks. It takes the first of each claim and anomaly kind."""
+"""Maximum number of distinct failures that a command shrinks. The others are saved as they were found."""
 
-ANNOUNCED_MAX: Final = 3
-"""Maximum number of systems for which a failure is announced, apart from those of the variant under test."""
+EXITED_FIRST: Final = "the test stopped at its first failure"
+
+NO_SUCCESS: Final = (
+    "no request to {subject} has succeeded in {runs} runs, so claims about requests cannot pass yet; "
+    "--claim selects others"
+)
+
+OnFailure: TypeAlias = Callable[[Campaign, FailingRun], None]
+"""Called with the first failing run of each claim and anomaly kind."""
 
 UNDIGESTED: Final = (
     "{} is found only during a run, so --results would not notice an edit to it; import it at the top of a module"
 )
-
-GOING_ON: Final = "`upheld replay {}` shows it now. Testing the other claims before shrinking; Ctrl-C ends early"
-
-FailureKey: TypeAlias = tuple[Campaign, str, str]
-"""A campaign, a claim and an anomaly kind."""
-
-SelectFailures: TypeAlias = Callable[[Collection[str]], Iterable[str]]
-"""A function from the ids of the refuted claims to those whose failures are worth shrinking."""
 
 
 @contextmanager
@@ -80,7 +80,7 @@ def running(options: Options) -> Iterator[Runner]:
                 yield runner
             with control.after_failure(enforces_limit=False):
                 runner.save_remaining_failures()
-            runner.suggest_shrinking()
+            runner.conclude()
         except HandlerFailed as error:
             runner.save_handler_error(error)
             raise
@@ -104,128 +104,97 @@ class Runner:
     def __init__(self, options: Options) -> None:
         self.options, self.control = options, options.control or RunControl()
         self._executor, self._report = options.engine, options.progress
-        self._callbacks: dict[str, Callable[[Any], None]] = {}
-        self._required_jobs: set[str] = set()
+        self.jobs = Jobs(options.engine, self.control)
+        self._explainer = Explainer(options, self.control, self.jobs)
         self._groups: dict[str, RunGroup] = {}  # the first one, by system
-        self._lost: dict[str, str] = {}  # the reason, by job
+        self._unchecked: list[Campaign] = []  # those whose determinism check has not been submitted
         self._checks: dict[str, str] = {}  # the job that checks determinism, by group
+        self._after_checks: list[Callable[[], None]] = []
         self._first_digests: dict[str, str] = {}
+        self._calibrated: set[str] = set()
+        self._failed_calibrations: dict[Campaign, list[int]] = {}  # the extra plans that have yet to run
+        self._distinct: list[FailingRun] = []  # the first run of each distinct failure that is not known
+        self._unserving: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
-        self._announced: set[str] = set()
-        self._activities: dict[str, str] = {}
-        self._no_workers = ""
-        self._shrunk: list[FailureKey] = []
-        self._explained: dict[FailureKey, ShrinkProgress] = {}
-        self._failures_to_shrink: Callable[[], Sequence[FailureKey]] = tuple
+        self._stop_reason = ""
 
     @property
     def cut_short(self) -> str:
-        """Why the campaigns stopped early, or "": the time limit, an interrupt or the loss of all workers."""
-        return self.control.reason or self._no_workers
+        """Why the campaigns stopped early, or "": the time limit, an interrupt, `exits_first` or a lack of workers."""
+        return self.control.reason or self._stop_reason
 
     def why_unchecked(self, group: RunGroup) -> str:
         """Return why the determinism check of a group did not finish, or "" if it did or the user accepts its loss."""
+        if any(each.group.name == group.name for each in self._unchecked):
+            return self.cut_short or "it was not started"
         if group.name not in self._checks or group.name in self._first_digests:
             return ""
-        if lost := self._lost.get(self._checks[group.name]):
+        if lost := self.jobs.lost.get(self._checks[group.name]):
             return "" if self.options.accepts("killed") else f"{lost}; raise --run-timeout, or pass --accept killed"
         return self.cut_short
 
-    def submit(
-        self,
-        key: str,
-        work: Callable[[int], Any],
-        number: int,
-        on_result: Callable[[Any], None],
-        *,
-        timeout_factor: int = 1,
-        is_needed: bool = True,
-    ) -> None:
-        """Submit an auxiliary job ahead of all others, in the current or next round. `on_result` receives its result.
+    def calibrate(self, campaigns: Sequence[Campaign], seeds_of: Callable[[Campaign], Sequence[int]]) -> None:
+        """Calibrate each campaign whose next seeds are the first to need it, in one worker for all workers."""
 
-        If the verdicts do not depend on the job, its loss is only announced.
-
-        Raises (from the round):
-            UsageError: The verdicts depend on this job, and it killed its worker or took `timeout_factor` times the
-                timeout of a run.
-            NoWorkers: No workers are left, and the verdicts depend on this job.
-        """
-        self._callbacks[key] = on_result
-        self._required_jobs |= {key} if is_needed else set()
-        self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
-
-    def calibrate(self, groups: Sequence[RunGroup], *, needs_styles: bool = True) -> list[RunGroup]:
-        """Calibrate the styles of each group in one worker, for all workers. Return the groups, with any loss recorded.
-
-        If a run of the calibration showed a mistake in the user's code, its plan replaces that of the first seed.
-        """
-        self._groups = {group.system.name: group for group in reversed(groups)} | self._groups
-        styled = {group.name: group for group in groups if group.has_styles}
-        keys = {name: f"calibrating {_label(group)}" for name, group in styled.items()}
-        seed = next(filter(style_of, count(self.options.seed))) if needs_styles else self.options.seed
-        replaced: dict[str, dict[int, Plan]] = {}
-
-        def remember(group: RunGroup, result: tuple[dict[str, Calibration], Plan | None]) -> None:
+        def remember(campaign: Campaign, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
             calibrations, failing = result
-            known_calibrations(group.system).update(calibrations)
-            replaced[group.name] = {self.options.seed: failing} if failing else {}
+            known_calibrations(campaign.group.system).update(calibrations)
+            self._failed_calibrations[campaign] = list(map(campaign.add_extra_plan, failing))
 
-        for name, group in styled.items():
-            self._activities[keys[name]] = f"calibrating the fault schedules for {_subject(group)}"
-            self.submit(keys[name], partial(_calibrate, group), seed, partial(remember, group), is_needed=False)
-        if styled:
+        submitted = []
+        for campaign in campaigns:
+            group, seed = campaign.group, next(filter(style_of, seeds_of(campaign)), None)
+            if seed is None and names_service(group.origin) and len(campaign.seeds) == 1:
+                seed = campaign.seeds[0]  # the timing of a service is measured in any style, and those runs may fail
+            if seed is not None and group.has_styles and group.name not in self._calibrated:
+                key, activity = f"calibrating {group.label}", f"calibrating the fault schedules for {group.subject}"
+                work = partial(group.calibrate, campaign.open_claims)
+                self.jobs.submit(key, work, seed, partial(remember, campaign), activity=activity)
+                self._calibrated.add(group.name)
+                submitted.append((campaign, key, seed))
+        if submitted:
             self.finish()
-        losses = {name: self._lost.get(key, "").removeprefix(f"seed {seed} ") for name, key in keys.items()}
-        return [
-            replace(group, calibration_loss=losses.get(group.name, ""), replaced=replaced.get(group.name, {}))
-            for group in groups
-        ]
+        for campaign, key, seed in submitted:
+            loss = self.jobs.lost.get(key, "").removeprefix(f"seed {seed} ")
+            campaign.group = replace(campaign.group, calibration_loss=loss)
 
     def check_determinism(self, groups: Sequence[RunGroup], timeout_factor: int = 1) -> None:
         """Submit jobs that check that the first seed of each group gives the same run every time."""
+        submit = partial(self.jobs.submit, activity="checking determinism", timeout_factor=timeout_factor)
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             batch = tuple(groups[at : at + GROUPS_PER_CHECK])
-            key = f"checking the determinism of {_label(batch[0])}"
-            self._activities[key] = "checking determinism"
+            key = f"checking the determinism of {batch[0].label}"
             self._checks |= {group.name: key for group in batch}
             work = partial(_check_determinism, batch, hash_seeds.PINNED)
-            self.submit(
-                key, work, self.options.seed, self._first_digests.update, timeout_factor=timeout_factor, is_needed=False
-            )
+            submit(key, work, self.options.seed, self._first_digests.update)
 
-    def run(self, campaigns: Sequence[Campaign], select: SelectFailures | None = None) -> None:
-        """Check determinism, and run until each campaign is over, shrinking each claim's first failure along the way.
+    def run(self, campaigns: Sequence[Campaign], *, shrinks_witnesses: bool = True) -> None:
+        """Run until each campaign is over. Shrink the distinct failures, or else each claim's first failure."""
 
-        With `select`, the first failure is announced immediately, but shrinking waits until the end. It is limited to
-        the claims that `select` returns when given the refuted ones.
-        """
+        def on_failure(campaign: Campaign, failing: FailingRun) -> None:
+            if shrinks_witnesses if failing.is_witness else campaign.distinct is None:
+                self._shrink(failing)
 
-        def selected(select: SelectFailures) -> list[FailureKey]:
-            refuted = {claim: campaign for campaign in campaigns for claim in campaign.refuted}
-            return [
-                (refuted[each], each, next(iter(refuted[each].tallies[each].failures)))
-                for each in select(refuted.keys())
-            ]
-
-        self._begin(campaigns, partial(selected, select) if select else tuple)
-        self.check_determinism(_one_per_built_in(each.group for each in campaigns if not each.group.saved_plans))
-        while any(not campaign.is_over for campaign in campaigns) and not self._no_workers:
-            self._run_round(campaigns, partial(self._announce_first, saves=True) if select else self._shrink)
-        self._shrink_selected()
+        self._begin(campaigns, _one_per_built_in(each for each in campaigns if not each.group.saved_plans))
+        self._run_rounds(campaigns, on_failure)
+        self._shrink_later_failures()
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
-        self._begin(campaigns, lambda: _failures(campaigns)[:1])
-        self.check_determinism([campaign.group for campaign in campaigns])
-        while any(not campaign.is_over for campaign in campaigns) and not (_failures(campaigns) or self._no_workers):
-            self._run_round(campaigns)
-        self._shrink_selected()
-        if not _failures(campaigns) and self.options.store is not None:
+
+        def on_failure(_campaign: Campaign, _failing: FailingRun) -> None:
+            self._explainer.reported = _failures(campaigns)[:1]
+
+        self._begin(campaigns, campaigns)
+        self._run_rounds(campaigns, on_failure, should_end=lambda: bool(self._explainer.reported))
+        for failing in self._explainer.reported:
+            self._when_checked(partial(self._explainer.announce_and_shrink, failing))
+        if not self._explainer.reported and self.options.store is not None:
             self._save_undecided(campaigns, self.options.store)
         self.finish_checks(campaigns)
 
     def run_to_end(self, campaigns: Sequence[Campaign], journal: ResultsFile | None = None) -> None:
-        """Run every seed for all groups, then shrink the first failure of each kind.
+        """Run every seed for all groups, and shrink the distinct failures.
 
         The journal, if any, is resumed and receives the result of each seed.
 
@@ -233,54 +202,56 @@ class Runner:
             UsageError: The journal was started with a system that behaved differently.
         """
         digested = load_user_code(each.group.origin for each in campaigns).sources if journal else {}
-        known = frozenset(map(source_digest, {**IMPORTED, **digested}.values()))
-        self._begin(campaigns, lambda: _failures(campaigns)[: SHRUNK_MAX if self.options.shrinks else 0])
-        self.check_determinism([campaign.group for campaign in campaigns])
-        self.finish()
+        known, seeds = frozenset(map(source_digest, {**IMPORTED, **digested}.values())), campaigns[0].seeds
+        self._begin(campaigns, campaigns)
+        self.calibrate(campaigns, lambda _: seeds)
         if journal is not None:
+            self._start_checks()
+            self.finish()
             self._resume(campaigns, journal)
-        self._run_remaining_seeds(campaigns, journal, known)
-        self._shrink_selected()
+        # The lines of the journal must not depend on where it was resumed, so the checked claims change only once.
+        journal = self._run_seeds(campaigns, seeds[campaigns[0].taken : NOTE_WAIT], journal, known)
+        self._run_seeds(campaigns, seeds[campaigns[0].taken :], journal, known)
+        self._run_rounds(campaigns)
+        self._shrink_later_failures()
         self.finish_checks(campaigns)
 
     def finish(self) -> None:
         """Run all outstanding auxiliary jobs."""
-        self._run_round(())
+        self._run_round((), {})
 
     def finish_checks(self, campaigns: Sequence[Campaign]) -> None:
         """Run all outstanding jobs. If a determinism check was killed, repeat it for each group whose seed was not."""
+        if not self._stop_reason:
+            self._start_checks()
         self.finish()
-        killed = {group for group, key in self._checks.items() if key in self._lost}
+        killed = {group for group, key in self._checks.items() if key in self.jobs.lost}
         for campaign in campaigns:
             if campaign.group.name in killed and (campaign.first_digest or not campaign.taken):
                 self.check_determinism([campaign.group], CHECK_TIMEOUT_FACTOR)
         self.finish()
 
     def save_remaining_failures(self) -> None:
-        """After an early stop, drop all other work, and save the failures that were to be shrunk but have no run yet."""
-        if self.control.stopped_by is None:
-            return
-        for activity in dict.fromkeys(self._activity(key, ()) for key in self._callbacks):
-            self.control.notify(f"stopped {activity}: {self.control.reason}")
-        self._drop_jobs()
+        """Save the failures that have no run yet. After an early stop, first drop all other work."""
+        if self.control.stopped_by:
+            for activity in dict.fromkeys(job.activity for job in self.jobs.pending.values()):
+                self.control.notify(f"stopped {activity}: {self.control.reason}")
+            self.jobs.drop()
         self._save_failures()
 
-    def suggest_shrinking(self) -> None:
-        """Name the command that resumes shrinking for each saved failure whose shrinking was cut short."""
-        for campaign, claim, kind in self._reported_failures():
-            saved = campaign.minimal.get((claim, kind))
-            is_unexpected = claim in campaign.refuted and not is_known_finding(campaign.group)
-            if is_unexpected and saved and saved.folder and not saved.is_complete:
-                self.control.suggest_shrinking(saved.folder)
-
-    def _reported_failures(self) -> list[FailureKey]:
-        return list(dict.fromkeys((*self._shrunk, *self._failures_to_shrink())))
+    def conclude(self) -> None:
+        """Point `latest` at the first distinct failure, and name the failures that could be shrunk further."""
+        first, store = self._distinct[0].shrunk if self._distinct else None, self.options.store
+        if first and first.folder and store:
+            with self.control.saving(store.root):
+                store.link_latest(first.folder)
+        self._explainer.suggest_shrinking()
 
     def _save_failures(self) -> None:
-        """Save the failures that were to be shrunk, as small as they are by now."""
-        for failure in self._reported_failures():
-            self._reproduce(failure, partial(self._save, failure))
-        self.finish()
+        self._after_checks.clear()
+        self._explainer.save_unsaved()
+        if self.jobs.pending:
+            self.finish()
 
     def save_handler_error(self, error: HandlerFailed) -> None:
         """Drop all other work, save the run that raised `error` and the failures before it, and add them to the message."""
@@ -290,14 +261,14 @@ class Runner:
             error.args = (f"{error}\nTo repeat the run: {command}",)
 
         if (store := self.options.store) is not None:
-            self._drop_jobs()
+            self.jobs.drop()
             work = partial(rerun_unrefuted, error.group, None, store)
-            self.submit("saving the run", work, error.seed, partial(add_replay, store), is_needed=False)
+            self.jobs.submit("saving the run", work, error.seed, partial(add_replay, store))
             with self.control.stoppable(enforces_limit=False), suppress(OSError, UpheldError):  # `error` matters more
                 self._save_failures()
-        for campaign, claim, kind in self._reported_failures():
-            if claim in campaign.refuted:
-                saved = campaign.minimal.get((claim, kind))
+        for failing in self._explainer.reported:
+            if not failing.is_witness:
+                claim, saved = failing.claim, failing.shrunk
                 where = f"; see {display_path(saved.folder)}" if saved and saved.folder else ""
                 error.args = (f"{error}\nBefore that, {claim} was refuted{where}",)
 
@@ -312,51 +283,141 @@ class Runner:
             folder = store.write(plan.system, name, {PLAN_FILE: write_plan(plan)}, world=Simulator.name)
             error.args = (f"{error}\nTo repeat the run: {shell.join(['upheld', 'replay', display_path(folder)])}",)
 
-    def _begin(self, campaigns: Sequence[Campaign], failures_to_shrink: Callable[[], Sequence[FailureKey]]) -> None:
-        """Note which failures to shrink when the campaigns end, and whether the store can hold their runs. Calibrate."""
+    def _begin(self, campaigns: Sequence[Campaign], to_check: Sequence[Campaign]) -> None:
+        """Note whose determinism to check, and whether the store can hold their runs. Try the saved failures."""
         self._check_stop(campaigns)
-        self._failures_to_shrink = failures_to_shrink
-        if (store := self.options.store) is not None:
-            with self.control.saving(store.root):
-                store.require_writable(each.group.system.name for each in campaigns)
-        styled = [each for each in campaigns if not each.is_over and any(map(style_of, each.seeds))]
-        # The timing of a service is measured in any style, and those runs may fail too.
-        active = styled or [each for each in campaigns if not each.is_over and names_service(each.group.origin)]
-        groups = self.calibrate([each.group for each in active], needs_styles=bool(styled))
-        for campaign, group in zip(active, groups, strict=True):
-            campaign.group = group
+        self._unchecked = list(to_check)
+        self._groups = {each.group.system.name: each.group for each in reversed(campaigns)} | self._groups
+        if (store := self.options.store) is None:
+            return
+        with self.control.saving(store.root):
+            store.require_writable(each.group.system.name for each in campaigns)
+        jobs = {}
+        for campaign in campaigns if self.options.tries_saved else ():
+            saved = find_saved_plans(store, campaign.group)
+            if seeds := [campaign.add_extra_plan(plan, folder.name) for folder, plan in saved]:
+                work = partial(try_saved_plan, campaign.group, campaign.open_claims)
+                jobs[campaign] = Job(campaign.group.name, work, seeds)
+        if jobs:
+            self._run_round(campaigns, jobs)
+
+    def _run_rounds(
+        self,
+        campaigns: Sequence[Campaign],
+        on_failure: OnFailure = lambda *_: None,
+        should_end: Callable[[], bool] = lambda: False,
+    ) -> None:
+        """Run rounds of seeds until all campaigns are over. The plans that failed in a calibration follow its round."""
+        while not (self._stop_reason or should_end()):
+            jobs = {
+                each: Job(each.group.name, partial(each.group.result, each.open_claims), seeds)
+                for each in campaigns
+                if (seeds := self._failed_calibrations.pop(each, None))
+            }
+            if not jobs:
+                if not (active := [each for each in campaigns if not each.is_over]):
+                    return
+                share = ceil(ROUND_MIN / len(active))
+                self.calibrate(active, partial(Campaign.next_seeds, share=share))
+                jobs = {each: each.next_round(share) for each in active}
+            self._run_round(campaigns, jobs, on_failure)
 
     def _run_round(
-        self, campaigns: Sequence[Campaign], on_failure: Callable[[FailureKey], None] = lambda _: None
+        self, campaigns: Sequence[Campaign], jobs: Mapping[Campaign, Job], on_failure: OnFailure = lambda *_: None
     ) -> None:
-        """Run one round of each unfinished campaign, and all auxiliary jobs."""
+        """Run these jobs and all auxiliary ones.
+
+        Campaigns share their notes and failures, so they get their results in the order of submission.
+        """
         self._check_stop(campaigns)
-        active = {campaign.group.name: campaign for campaign in campaigns if not campaign.is_over}
-        for campaign in active.values():
-            self._executor.submit(campaign.next_round(ceil(ROUND_MIN / len(active))))
-        if waiting := next(iter(self._callbacks or active), None):
-            self._report_progress(campaigns, waiting)
-        for seed_result in self._completed():
-            if seed_result.key in active:
-                campaign = active[seed_result.key]
-                for claim, kind in campaign.take(seed_result):
-                    on_failure((campaign, claim, kind))
-                if campaign.is_over:
-                    self._executor.cancel(seed_result.key)
+        for job in jobs.values():
+            self._executor.submit(job)
+        expected = deque((campaign, seed) for campaign, job in jobs.items() for seed in job.seeds)
+        arrived: dict[tuple[str, int], SeedResult] = {}
+        self._report_progress(campaigns, next(iter(jobs), None))
+        for result in self._completed():
+            if result.key in self.jobs.pending:
+                self._finish_job(result)
             else:
-                self._finish_job(seed_result)
-            self._report_progress(campaigns, seed_result.key if active else next(iter(self._callbacks), ""))
+                arrived[result.key, result.seed] = result
+            while expected:
+                campaign, seed = expected[0]
+                if self._stop_reason or (campaign.is_over and seed >= 0):
+                    self._executor.cancel(campaign.group.name)
+                elif (campaign.group.name, seed) in arrived:
+                    self._take(campaign, arrived.pop((campaign.group.name, seed)), on_failure)
+                else:
+                    break
+                expected.popleft()
+            self._report_progress(campaigns, expected[0][0] if expected else None)
             self._check_stop(campaigns)
+
+    def _take(self, campaign: Campaign, result: SeedResult, on_failure: OnFailure = lambda *_: None) -> None:
+        """Pass a result to its campaign, and act on what it shows."""
+        for key in campaign.take(result):
+            on_failure(campaign, campaign.failing[key])
+        for failure in campaign.distinct.new[len(self._distinct) :] if campaign.distinct else ():
+            self._report_distinct(failure)
+        group = campaign.group
+        if campaign.serves_nothing and not names_built_in(group.origin) and group.subject not in self._unserving:
+            self._unserving.add(group.subject)
+            self.control.notify(NO_SUCCESS.format(subject=group.subject, runs=campaign.taken))
+        if campaign.taken >= min(campaign.needed, ROUND_MIN):  # a pass at the time limit needs the check too
+            self._start_checks()
+
+    def _report_distinct(self, failure: DistinctFailure) -> None:
+        """Announce a new failure. Shrink it now if it is the first one."""
+        failing, is_first, options = failure.first, not self._distinct, self.options
+        self._distinct.append(failing)
+        if len(self._distinct) <= SHRUNK_MAX:
+            news = f"found {failure.violation.failure} in {failure.found_in}: {escape(failure.violation.headline)}"
+            is_shrunk_now = is_first and options.shrinks and not failing.is_minimal
+            self.control.notify(news.rstrip(":. ") + (". Shrinking" if is_shrunk_now else ""))
+        if not options.shrinks:
+            return
+        self._explainer.report(failing)
+        if not is_first:
+            return
+        if options.exits_first:
+            self._stop_reason = EXITED_FIRST
+        shrink = partial(self._explainer.shrink, failing, prints_result=not options.exits_first)
+        if failing.is_minimal:
+            shrink()
+        else:
+            self._when_checked(shrink)
+
+    def _shrink_later_failures(self) -> None:
+        unshrunk = [each for each in self._distinct[1:] if self.options.shrinks and not each.is_minimal]
+        for failing in reversed(unshrunk[: SHRUNK_MAX - 1]):  # each job goes ahead of the earlier ones
+            self._when_checked(partial(self._explainer.shrink, failing))
+
+    def _shrink(self, failing: FailingRun) -> None:
+        self._explainer.report(failing)
+        self._when_checked(partial(self._explainer.announce_and_shrink, failing))
+
+    def _start_checks(self) -> None:
+        if self._unchecked:
+            self.check_determinism([each.group for each in self._unchecked])
+            self._unchecked = []
+
+    def _when_checked(self, action: Callable[[], None]) -> None:
+        """Call `action` after the determinism check, which explains a nondeterministic run better than shrinking does."""
+        self._start_checks()
+        self._after_checks.append(action)
+        self._continue_after_checks()
+
+    def _continue_after_checks(self) -> None:
+        while self._after_checks and self.jobs.pending.keys().isdisjoint(self._checks.values()):
+            self._after_checks.pop(0)()
+
+    def _finish_job(self, result: SeedResult) -> None:
+        self.jobs.finish(result)
+        self._continue_after_checks()
 
     def _check_stop(self, campaigns: Sequence[Campaign]) -> None:
         """End the block of `running` if the test was stopped before it, or if a node has caught the interruption."""
         if not all(campaign.is_over for campaign in campaigns) and self.control.should_stop():
             raise TimeUp
-
-    def _drop_jobs(self) -> None:
-        self._executor.cancel()
-        self._callbacks.clear()
-        self._required_jobs.clear()
 
     def _completed(self) -> Iterator[SeedResult]:
         """Yield finished work until there is no work or no worker left.
@@ -372,16 +433,17 @@ class Runner:
                     raise KeyboardInterrupt
                 yield seed_result
         except NoWorkers as error:
-            if self._required_jobs or (len(self._first_digests) < len(self._checks) and not self._progress.done):
+            is_unchecked = self._unchecked or len(self._first_digests) < len(self._checks)
+            if any(job.is_needed for job in self.jobs.pending.values()) or (is_unchecked and not self._progress.done):
                 raise
-            if not self._no_workers:
+            if not self._stop_reason:
                 self.control.notify(f"{error}; stopping with partial results")
-            self._no_workers = str(error)
+            self._stop_reason = str(error)
 
     def _resume(self, campaigns: Sequence[Campaign], journal: ResultsFile) -> None:
         """Load the results in a journal, after checking that the systems still produce the same first runs."""
         for line in journal.read():
-            _distribute(campaigns, line)
+            self._distribute(campaigns, line)
         for campaign in campaigns:
             if campaign.first_digest not in {"", self._first_digests.get(campaign.group.name, campaign.first_digest)}:
                 raise UsageError(
@@ -391,42 +453,51 @@ class Runner:
         resumed = sum(campaign.taken for campaign in campaigns)
         self._progress = msgspec.structs.replace(self._progress, resumed=resumed)
 
-    def _run_remaining_seeds(
-        self, campaigns: Sequence[Campaign], journal: ResultsFile | None, known: frozenset[str]
-    ) -> None:
-        """Run all remaining seeds, and record them in order so that the journal has no gaps.
+    def _distribute(self, campaigns: Sequence[Campaign], line: Line) -> None:
+        """Pass each campaign its part of a seed's results."""
+        for number, campaign in enumerate(campaigns):
+            result = None if line.lost else line.runs[number]
+            self._take(campaign, SeedResult(campaign.group.name, line.seed, result, line.lost))
+
+    def _run_seeds(
+        self, campaigns: Sequence[Campaign], seeds: Sequence[int], journal: ResultsFile | None, known: frozenset[str]
+    ) -> ResultsFile | None:
+        """Run seeds for all groups, and record them in order. Return the journal, unless it has ended.
 
         The journal ends before a seed that imports a file whose digest is not `known`. That is an error, unless there
         is a failure to report.
         """
         self._check_stop(campaigns)
-        if self._no_workers:
-            return
-        first = campaigns[0]
-        functions = [partial(each.group.result, each.open_claims) for each in campaigns]
-        work = partial(_run_all, functions, known if journal else None)
-        self._executor.submit(Job(first.group.name, work, first.seeds[first.taken :]))
+        if self._stop_reason or not seeds:
+            return journal
+        first, expected = campaigns[0], deque(seeds)
+        functions = [
+            partial(each.group.result, each.group.claims if first.taken < NOTE_WAIT else each.open_claims)
+            for each in campaigns
+        ]
+        self._executor.submit(Job(first.group.name, partial(_run_all, functions, known if journal else None), seeds))
         buffered: dict[int, SeedResult] = {}
         for seed_result in self._completed():
-            if seed_result.key in self._callbacks:
+            if seed_result.key in self.jobs.pending:
                 self._finish_job(seed_result)
                 continue
             buffered[seed_result.seed] = seed_result
-            while not first.is_over and (next_result := buffered.pop(first.seeds[first.taken], None)):
+            while expected and expected[0] in buffered:
+                next_result = buffered.pop(expected.popleft())
                 runs, unknown_file = next_result.result or ((), "")
                 line = Line(next_result.seed, runs, next_result.lost)
                 if journal and not unknown_file:
                     journal.write(replace(next_result, result=runs))
-                for failure in _distribute(campaigns, line):
-                    self._announce_first(failure)
+                self._distribute(campaigns, line)
                 if journal and unknown_file:
                     problem = UNDIGESTED.format(display_path(unknown_file))
                     if not _failures(campaigns):
                         raise UsageError(problem)
                     self.control.notify(f"stopped writing {journal.path}: {problem}")
                     journal = None
-            self._report_progress(campaigns, seed_result.key)
+            self._report_progress(campaigns, first)
             self._check_stop(campaigns)
+        return journal
 
     def _save_undecided(self, campaigns: Sequence[Campaign], store: Store) -> None:
         """Save the first undecided run of a service. It usually shows a hang, which the user needs to look at."""
@@ -440,150 +511,32 @@ class Runner:
             for claim, tally in campaign.tallies.items():
                 if tally.undecided.runs and names_service(campaign.group.origin) and not campaign.group.saved_plans:
                     work = partial(rerun_unrefuted, campaign.group, claim, store)
-                    self.submit("saving an undecided run", work, tally.undecided.seed, save, is_needed=False)
+                    self.jobs.submit("saving an undecided run", work, tally.undecided.seed, save)
                     return
 
-    def _announce_first(self, failure: FailureKey, *, saves: bool = False) -> None:
-        """Announce the first failure of campaigns that go on before any is shrunk. With `saves`, also save its run."""
-        campaign, claim, kind = failure
-
-        def announce(progress: ShrinkProgress) -> None:
-            self._explained[failure] = progress
-            summary = progress.failure.story[0].rstrip(":.") if progress.failure.story else kind
-            self.control.notify(f"{_subject(campaign.group)} violates {claim}: {summary}")
-            if saves and (store := self.options.store) is not None:
-                with self.control.saving(store.root):
-                    self.control.notify(GOING_ON.format(shell.quote(display_path(progress.run.save(store)))))
-
-        if claim in campaign.refuted and not self._announced:
-            self._announced.add(campaign.group.system.name)
-            self._submit_for(failure, "explaining", reproduce_failure, announce)
-
-    def _shrink_selected(self) -> None:
-        for failure in self._failures_to_shrink():
-            self._shrink(failure)
-
-    def _shrink(self, failure: FailureKey) -> None:
-        """Submit the jobs that save, announce and shrink the first failure of this kind."""
-        campaign, claim, kind = failure
-        group, search_id = campaign.group, uuid4().hex
-
-        def submit_slice(replays: int) -> None:
-            work = partial(shrink_slice, search_id=search_id, replays=replays)
-            self._submit_for(failure, "shrinking", work, continue_after, SHRINK_TIMEOUT_FACTOR)
-
-        def continue_after(progress: ShrinkProgress) -> None:
-            self._save(failure, progress)
-            if not progress.is_final:
-                submit_slice(progress.failure.replays)
-
-        def announce(progress: ShrinkProgress) -> None:
-            self._save(failure, progress)
-            original, number = campaign.minimal[claim, kind], 1 + campaign.seeds.index(_seed_of(failure))
-            if group.saved_plans and not is_under_test:  # a known finding, which the summary shows
-                self.control.notify(f"{_subject(group)} violates {claim}")
-            else:
-                subject = claim if is_under_test else f"{claim} ({group.variant})"
-                self.control.announce_failure(subject, number, next(iter(original.story), kind), original.folder)
-            submit_slice(0)
-
-        self._shrunk.append(failure)
-        is_under_test = group.variant == self.options.variant
-        is_among_first = len(self._announced) < ANNOUNCED_MAX and group.system.name not in self._announced
-        if claim in campaign.refuted and (is_under_test or is_among_first):
-            self._announced.add(group.system.name)
-            self._reproduce(failure, announce)
-        else:
-            submit_slice(0)
-
-    def _reproduce(self, failure: FailureKey, on_result: Callable[[ShrinkProgress], None]) -> None:
-        """Pass a run of a failure to `on_result`, unless the result already has one. Rerun it if necessary."""
-        if failure[1:] in failure[0].minimal:
-            return
-        if failure in self._explained:
-            on_result(self._explained[failure])
-        else:
-            self._submit_for(failure, "saving", reproduce_failure, on_result)
-
-    def _submit_for(
-        self,
-        failure: FailureKey,
-        verb: str,
-        function: Callable[..., ShrinkProgress],
-        on_result: Callable[[ShrinkProgress], None],
-        timeout_factor: int = 1,
-    ) -> None:
-        campaign, claim, kind = failure
-        key = f"{verb} {kind} of {claim} of {_label(campaign.group)}"
-        self._activities[key] = f"{verb} a run of {_subject(campaign.group)}"
-        work = partial(function, campaign.group, claim, kind, self.options.store)
-        self.submit(key, work, _seed_of(failure), on_result, timeout_factor=timeout_factor, is_needed=False)
-
-    def _save(self, failure: FailureKey, progress: ShrinkProgress) -> None:
-        """Make this run the result for the failure, and save it if the store can be written."""
-        campaign, claim, kind = failure
-        campaign.minimal[claim, kind] = progress.failure
-        if (store := self.options.store) is not None:
-            with self.control.saving(store.root):
-                try:
-                    campaign.minimal[claim, kind] = progress.save(store)
-                except (KeyboardInterrupt, Stop):  # do not leave the files of two runs in one folder
-                    campaign.minimal[claim, kind] = progress.save(store)
-                    raise
-
-    def _finish_job(self, seed_result: SeedResult) -> None:
-        key, on_result = seed_result.key, self._callbacks.pop(seed_result.key)
-        if not seed_result.lost:
-            self._required_jobs.discard(key)
-            on_result(seed_result.result)
-        elif key not in self._required_jobs:
-            self._lost[key] = seed_result.lost
-            self.control.notify(f"stopped {key}: {seed_result.lost}")
-        else:
-            raise UsageError(f"{key}: {seed_result.lost}. Check whether a node loops forever or exits the process")
-
-    def _activity(self, key: str, campaigns: Sequence[Campaign]) -> str:
-        """Describe the job with this key for the progress line."""
-        running = (f"running {_subject(each.group)}" for each in campaigns if each.group.name == key)
-        return next(running, self._activities.get(key, key))
-
-    def _report_progress(self, campaigns: Sequence[Campaign], key: str) -> None:
-        self._progress = msgspec.structs.replace(self._progress, doing=self._activity(key, campaigns))
+    def _report_progress(self, campaigns: Sequence[Campaign], current: Campaign | None) -> None:
+        doing = f"running {current.group.subject}" if current else ""
+        doing = next((job.activity for job in self.jobs.pending.values()), doing)
+        self._progress = msgspec.structs.replace(self._progress, doing=doing)
         if campaigns:
             # Start from the previous report, so that refutations by corpus plans remain when the seeds begin.
             failures = {subject: dict(claims) for subject, claims in self._progress.failures.items()}
             for campaign in campaigns:
                 for claim, tally in campaign.refuted.items():
-                    failures.setdefault(_subject(campaign.group), {})[claim] = tally.refuted.total()
+                    failures.setdefault(campaign.group.subject, {})[claim] = max(1, tally.refuted.total())
             taken = sum(campaign.taken for campaign in campaigns)
             planned = sum(campaign.planned for campaign in campaigns)
             self._progress = msgspec.structs.replace(self._progress, done=taken, planned=planned, failures=failures)
         self._report(self._progress)
 
 
-def _subject(group: RunGroup) -> str:
-    """Name the code under test. A conformance suite calls the user's implementation `reference`, so that is omitted."""
-    variant = () if split_origin(group.origin)[1] else (group.variant,)
-    return f"{group.system.name} {'+'.join((*variant, *group.mutants))}".rstrip()
-
-
-def _label(group: RunGroup) -> str:
-    """Return the name of a group for messages."""
-    return group.name.replace(f"{group.system.name} {'+'.join((group.variant, *group.mutants))}", _subject(group), 1)
-
-
-def _calibrate(group: RunGroup, seed: int) -> tuple[dict[str, Calibration], Plan | None]:
-    """Draw the plan of a seed that needs the calibration. Return the system's calibrations, and any plan that failed."""
-    failing = group.find_failing_calibration(group.plan(seed))
-    return known_calibrations(group.system), failing
-
-
-def _one_per_built_in(groups: Iterable[RunGroup]) -> list[RunGroup]:
-    """Return every group of a user's system, and the first group of each built-in implementation."""
-    chosen: dict[object, RunGroup] = {}
-    for group in groups:
+def _one_per_built_in(campaigns: Iterable[Campaign]) -> list[Campaign]:
+    """Return every campaign of a user's system, and the first campaign of each built-in implementation."""
+    chosen: dict[object, Campaign] = {}
+    for campaign in campaigns:
+        group = campaign.group
         variant = "reference" if group.variant == AS_STATED else group.variant
-        chosen.setdefault((group.origin, variant) if names_built_in(group.origin) else group.name, group)
+        chosen.setdefault((group.origin, variant) if names_built_in(group.origin) else group.name, campaign)
     return list(chosen.values())
 
 
@@ -608,29 +561,7 @@ def _run_all(
     return results, min(unknown, default="")
 
 
-def _distribute(campaigns: Sequence[Campaign], line: Line) -> list[FailureKey]:
-    """Pass each campaign its part of a seed's results, and return the failures of new kinds."""
-    return [
-        (campaign, *failure)
-        for number, campaign in enumerate(campaigns)
-        for failure in campaign.take(
-            SeedResult(campaign.group.name, line.seed, None if line.lost else line.runs[number], line.lost)
-        )
-    ]
-
-
-def _seed_of(failure: FailureKey) -> int:
-    campaign, claim, kind = failure
-    return campaign.tallies[claim].failures[kind]
-
-
-def _failures(campaigns: Sequence[Campaign]) -> list[FailureKey]:
-    """Return (campaign, claim, anomaly kind) for each failure: the most specific claim first, then the lowest seed."""
-    ranked = [
-        (each.vagueness, seed, campaign, each.claim, kind)
-        for campaign in campaigns
-        for each in campaign.group.properties
-        if each.claim in campaign.refuted
-        for kind, seed in campaign.tallies[each.claim].failures.items()
-    ]
-    return [failure[2:] for failure in sorted(ranked, key=lambda failure: failure[:2])]
+def _failures(campaigns: Sequence[Campaign]) -> list[FailingRun]:
+    """Return the first run of each claim and anomaly kind: the most specific claim first, then the lowest seed."""
+    failures = [each for campaign in campaigns for each in campaign.failing.values() if not each.is_witness]
+    return sorted(failures, key=lambda each: (each.prop.is_composite, each.prop.vagueness, each.seed))

@@ -140,7 +140,7 @@ class Store:
             write_verdicts(folder, verdicts)
         for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
             write_atomically(folder / file, content)
-        self._link_latest(folder)
+        self.link_latest(folder)
         return folder
 
     def runs(self) -> list[StoredRun]:
@@ -188,7 +188,7 @@ class Store:
         folders = {path.parent for file in (MANIFEST_FILE, *files) for path in root.glob(f"*/*/{file}")}
         return sorted(folders)
 
-    def _link_latest(self, folder: Path) -> None:
+    def link_latest(self, folder: Path) -> None:
         link = self.root.absolute() / "latest"
         if not link.is_symlink() and (link / MANIFEST_FILE).is_file():  # copying the store turned the link into a run
             link.rename(link.with_name(f"latest-copy-{uuid4().hex[:8]}"))

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 from array import array
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import blake2b
 from itertools import groupby
@@ -129,6 +129,7 @@ class Run:
         stopped: Whether `watch` stopped the run early.
         errors: The first exception from each line of code.
         is_cut_off: Whether the run reached the event limit. The last finding then says so.
+        sends: The time, receiver and kind of each message from a node, or None if they were not recorded.
     """
 
     plan: Plan
@@ -145,6 +146,7 @@ class Run:
     errors: tuple[NodeError, ...] = ()
     is_cut_off: bool = False
     server_messages: int = 0
+    sends: Sequence[tuple[int, str, str]] | None = field(default=None, repr=False)
 
 
 def run_plan(
@@ -156,6 +158,7 @@ def run_plan(
     history: HistoryBuilder | None = None,
     events_max: int | None = None,
     traced_messages: int = 0,
+    records_sends: bool = False,
 ) -> Run:
     """Run a plan in the simulator. The result is a pure function of the plan and the system.
 
@@ -167,12 +170,13 @@ def run_plan(
         history: A builder that receives each event as it happens.
         events_max: The number of events after which the run is cut off, or None for the default.
         traced_messages: The number of messages, from the first, that are recorded even without a full trace.
+        records_sends: Whether to fill `Run.sends`, which costs much less than a full trace.
 
     Raises:
         UsageError: The plan is invalid or belongs to another system, or the system misuses the node API.
         NondeterministicRun: A handler used the system clock, its own random number generator, or real I/O.
     """
-    return Simulator(system, trace, watch, history, events_max, traced_messages).run(plan)
+    return Simulator(system, trace, watch, history, events_max, traced_messages, records_sends=records_sends).run(plan)
 
 
 @dataclass(frozen=True)
@@ -195,6 +199,7 @@ class Simulator(PlanRunner[Plan, Run]):
     on_stop: Callable[[Callable[[], Run]], None] | None = None
     observers: Mapping[str, Observer] = field(default_factory=dict)
     probe: Probe | None = None
+    records_sends: bool = False
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
@@ -213,6 +218,9 @@ class Simulator(PlanRunner[Plan, Run]):
                 events_max=self.events_max,
             )
             kernel.observers, kernel.probe = self.observers, self.probe
+            sends: list[tuple[int, str, str]] = []
+            if self.records_sends:
+                kernel.observers = {**self.observers, "send": lambda kind, to: sends.append((kernel.now, to[0], kind))}
             if self.probe:
                 self.probe.begin(kernel)
             simulation = Simulation(kernel, self.traced_messages)
@@ -227,7 +235,8 @@ class Simulator(PlanRunner[Plan, Run]):
                         events.discard_partial_event()
                         self.on_stop(partial(self._result, plan, effective, kernel, simulation))
                     raise
-        return self._result(plan, effective, kernel, simulation)
+        run = self._result(plan, effective, kernel, simulation)
+        return replace(run, sends=sends) if self.records_sends else run
 
     def _result(self, plan: Plan, effective: Plan, kernel: Kernel, simulation: Simulation) -> Run:
         header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))

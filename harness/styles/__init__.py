@@ -18,9 +18,9 @@ Without crashes, `late-messages` takes the place of `between-syncs`. With ordere
 `replayed-messages` have the faults of `dense`. `slow-input` and `replayed-messages` add clients that repeat the final
 reads. In a user's workload, they use only the actions that it sends to the same node during the fault phase.
 
-Calibration runs the system without mutants before the first seed. Suites and services have their own time scale, and a
-saved plan replays without calibration. If calibration ends its process or exceeds `--run-timeout`, the seeds that need
-it count as killed.
+Calibration runs the system without mutants before the first seed that needs it. Suites and services have their own
+time scale, and a saved plan replays without calibration. If calibration ends its process or exceeds
+`--run-timeout`, the seeds that need it count as killed.
 
 Only the default style is used with `--guide`, and in runs that serve only *sometimes* claims. Real servers and `upheld
 maelstrom --nemesis` have their own plans.
@@ -38,7 +38,7 @@ from ..swarm import Outline, generate_plan, kinds_within
 from ..system import System
 from . import schedules
 from .background import QUIET_STYLES, draw_background
-from .calibration import Calibration, calibrate, calibration_key
+from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
 
 __all__ = ["ROTATION", "STYLES", "draw_plan", "style_of"]
@@ -88,12 +88,13 @@ def draw_plan(
     settings: Mapping[str, Any] | None = None,
     style: str | None = None,
     calibration: Calibration | None = None,
+    on_run: OnRun | None = None,
 ) -> Plan:
     """Return the plan for a seed, in the given style or else in that of the seed.
 
     The other arguments and the errors are those of `generate_plan`. The plan has the default style if the faults
     include neither partitions nor crashes, or if the workload scripts its own faults. Unless
-    `calibration` is given, a few runs of the system measure it.
+    `calibration` is given, a few runs of the system measure it, and are passed to `on_run`.
     """
     options: dict[str, Any] = {"workload": workload, "profile": profile, "nodes": nodes, "settings": settings}
     generate = partial(generate_plan, system, variant=variant, beyond_budget=beyond_budget, **options)
@@ -115,9 +116,9 @@ def draw_plan(
         STYLES[style](draft)
         return draft.finish()
 
-    key = calibration_key(variant=variant, beyond_budget=beyond_budget, **options)
+    key = repr((variant, beyond_budget, options))
     calibration = calibration or calibrate(
-        system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense")
+        system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense"), on_run=on_run
     )
     return styled(style, seed, calibration, mutants) or generate(seed=seed, mutants=mutants)
 

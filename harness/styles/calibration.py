@@ -6,14 +6,13 @@ never by time, so the result is the same on every machine.
 
 from __future__ import annotations
 
-import dataclasses
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 from statistics import median_high
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 from weakref import finalize
 
 from msgspec.structs import replace
@@ -21,7 +20,7 @@ from msgspec.structs import replace
 from ...impl.node import SECOND
 from ..plan import Phases, Plan
 from ..simulator.checks import check_generated
-from ..simulator.run import Simulator
+from ..simulator.run import Run, Simulator
 from ..simulator.triggers import Observer
 from ..system import System
 from ..timing import UNIT_NS, PlanningWorkload
@@ -44,6 +43,9 @@ EVENTS_MAX: Final = 30_000
 
 COUNTED: Final = ("note", "send", "message", "timer", "store", "erase", "sync", "resync")
 
+OnRun: TypeAlias = Callable[[Plan, Run], None]
+"""Receives a plan and the run of its fault phase."""
+
 
 @dataclass(frozen=True)
 class Calibration:
@@ -53,13 +55,11 @@ class Calibration:
         unit_ns: Its typical timeout.
         counts: How often each event, such as "send:vote", occurred on all nodes in all runs.
         node_runs: The number of nodes, summed over these runs.
-        failing: The plan of the first run that showed a mistake in the user's code, or None.
     """
 
     unit_ns: int = UNIT_NS
     counts: Mapping[str, int] = field(default_factory=dict)
     node_runs: int = 1
-    failing: Plan | None = None
 
     def events(self, *names: str) -> dict[str, int]:
         """Return the counts of the events with these names, such as "send"."""
@@ -87,21 +87,13 @@ def known_calibrations(system: System) -> dict[str, Calibration]:
     return _CALIBRATIONS[id(system)]
 
 
-def calibration_key(
-    *,
-    variant: str,
-    workload: str,
-    profile: str,
-    nodes: int | None,
-    beyond_budget: bool,
-    settings: Mapping[str, Any] | None,
-) -> str:
-    """Return the text that identifies the options of the plans."""
-    return repr((variant, workload, profile, nodes, beyond_budget, settings))
-
-
 def calibrate(
-    system: System, key: str, *, default: Callable[[], Plan], dense: Callable[[int, Calibration], Plan | None]
+    system: System,
+    key: str,
+    *,
+    default: Callable[[], Plan],
+    dense: Callable[[int, Calibration], Plan | None],
+    on_run: OnRun | None = None,
 ) -> Calibration:
     """Return the calibration of a system, and make its runs unless it is known.
 
@@ -110,17 +102,16 @@ def calibrate(
         key: Identifies the options of the plans.
         default: Returns a plan of the default style.
         dense: Returns the plan with dense faults for a seed, or None if there is none.
+        on_run: Called after each run. With it, the runs are made even if the calibration is known.
 
     Raises:
         UpheldError: The workload or the nodes misuse upheld.
     """
     known = known_calibrations(system)
-    if key not in known:
-        failing: list[Plan] = []
-        run = partial(_run, system, failing)
+    if on_run or key not in known:
+        run = partial(_run, system, on_run)
         unit_ns = _measure_unit(system, default(), run)
-        counted = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
-        known[key] = dataclasses.replace(counted, failing=next(iter(failing), None))
+        known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
     return known[key]
 
 
@@ -165,14 +156,14 @@ def count_events(
     return Calibration(unit_ns, dict(sorted(counts.items())), max(1, node_runs))
 
 
-def _run(system: System, failing: list[Plan], plan: Plan, **observers: Any) -> None:
-    """Run the fault phase of a plan, and add the plan to `failing` if it shows a mistake in the user's code."""
+def _run(system: System, on_run: OnRun | None, plan: Plan, **observers: Any) -> None:
+    """Run the fault phase of a plan."""
     check_generated(plan)
     run = Simulator(system, events_max=EVENTS_MAX, observers=observers).run(
         replace(fault_phase(plan), fences="virtual")
     )
-    if any(error.is_failure for error in run.errors):
-        failing.append(plan)
+    if on_run:
+        on_run(plan, run)
 
 
 def fault_phase(plan: Plan) -> Plan:

@@ -14,6 +14,7 @@ from upheld.claims.groups import run_groups
 from upheld.claims.registry import Registry, load
 from upheld.claims.results import ClaimResult
 from upheld.claims.verification import run_system
+from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import Inline
 from upheld.harness.campaigns.executors.work import SeedRunner
 from upheld.harness.campaigns.options import CampaignProgress, Options
@@ -40,6 +41,14 @@ def run(**options: Any) -> ClaimResult:
     return run_system("cell", REGISTRY, Options(runs=3, **options)).claims[0]
 
 
+def calibrated_group():
+    (group,) = run_groups(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options())
+    campaign = Campaign(group, group.claims, range(3), needed=3, until="end")
+    with running(Options()) as runner:
+        runner.calibrate([campaign], Campaign.next_seeds)
+    return campaign.group
+
+
 def spin() -> None:
     while True:
         pass
@@ -50,8 +59,7 @@ def interrupt() -> None:
 
 
 def test_workers_receive_the_calibration_with_the_group(calibrating: Calibrating) -> None:
-    with running(Options()) as runner:
-        group, *_ = runner.calibrate(run_groups(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options()))
+    group = calibrated_group()
     plan, pickled = group.plan(1), pickle.dumps(group)
     KNOWN.clear()
     calibrating(lambda: pytest.fail("it calibrates again"))
@@ -77,8 +85,7 @@ def test_the_seeds_that_need_a_killed_calibration_are_killed(
 def test_a_worker_process_reports_a_seed_without_a_plan_as_lost(calibrating: Calibrating, monkeypatch: Any) -> None:
     monkeypatch.setattr("gc.freeze", lambda: None)
     calibrating(lambda: os._exit(0))
-    with running(Options()) as runner:
-        group, *_ = runner.calibrate(run_groups(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options()))
+    group = calibrated_group()
     assert SeedRunner().run(pickle.dumps(group.plan), 2).lost.startswith("seed 2 has no plan")
 
 

@@ -35,7 +35,7 @@ def unshrunk(upheld, monkeypatch):
 
     monkeypatch.setenv("SUBJECT", "broken")
     with monkeypatch.context() as patched:
-        patched.setattr("upheld.harness.campaigns.runner.shrink_slice", interrupt)
+        patched.setattr("upheld.harness.campaigns.explainer.shrink_slice", interrupt)
         result = upheld("run", SUBJECTS, "--runs", 5, "--seed", 3)
     command, folder = suggested(result.err)
     assert (result.status, command) == (130, "shrink")

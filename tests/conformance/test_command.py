@@ -13,7 +13,7 @@ from upheld.claims.conformance.catalog import all_suites
 from upheld.claims.conformance.loading import skeleton_hint
 from upheld.cli.output import Output
 from upheld.conformance import Implementation
-from upheld.harness.campaigns import runner
+from upheld.harness.campaigns import explainer
 from upheld.testing.conforming import Conform
 from upheld.usercode.blame import RunKilled
 
@@ -121,26 +121,29 @@ def test_a_failure_replays_from_another_directory(upheld, tmp_path, monkeypatch)
 
 @pytest.mark.slow
 def test_the_first_failure_can_be_replayed_while_the_suite_goes_on(upheld, monkeypatch):
+    def replay_words(message):
+        return shlex.split(re.search(r"upheld replay .*", message)[0])
+
     def interrupt_at_the_command(output, message):
         notes.append(message)
         if "upheld replay" in message:
-            assert Path(shlex.split(message.split("`")[1])[-1], "plan.json").is_file()
+            assert Path(replay_words(message)[-1], "plan.json").is_file()
             raise KeyboardInterrupt
 
     notes = []
     monkeypatch.setattr(Output, "print_note", interrupt_at_the_command)
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--runs", "1000")
-    assert (result.status, " violates raft." in notes[0]) == (130, True)
+    assert (result.status, notes[0].startswith("found ")) == (130, True)
     assert re.search(
         r"^\? raft\..*: .*the test was interrupted", " ".join(result.out.split()).replace(" ? ", "\n? "), re.MULTILINE
     )
-    assert upheld(*shlex.split(notes[1].split("`")[1])[1:]).status == 1
+    assert upheld(*replay_words(notes[1])[1:]).status == 1
 
 
 def test_an_exception_is_explained_before_the_failures_that_it_causes(upheld):
     result = upheld("conform", "raft", "variants.py:Raising", *QUICK)
     assert result.status == 1
-    assert "raft.no_exceptions" in result.out.splitlines()[1]
+    assert "failure 1: no_exceptions:KeyError:variants.py:13" in result.out.splitlines()[1]
     assert "no room" in result.out
 
 
@@ -251,7 +254,7 @@ def test_a_failure_that_could_not_be_run_again_does_not_refer_to_an_explanation(
     def kill(*_):
         raise RunKilled("exited")
 
-    monkeypatch.setattr(runner, "reproduce_failure", kill)
-    monkeypatch.setattr(runner, "shrink_slice", lambda *_, **__: kill())
+    monkeypatch.setattr(explainer, "reproduce_failure", kill)
+    monkeypatch.setattr(explainer, "shrink_slice", lambda *_, **__: kill())
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--executor", "inline")
-    assert (result.status, ": above" in result.out, "not shrunk" in result.out) == (1, False, True)
+    assert (result.status, "upheld replay" in result.out, "failure 1: " in result.out) == (1, False, True)

@@ -140,7 +140,7 @@ def test_a_campaign_without_workers_says_so_once_and_goes_no_further() -> None:
     news: list[str] = []
     runner = Runner(Options(engine=Deserted(), control=RunControl(notify=news.append)))
     results: list[int] = []
-    runner.submit("squares", works.square, 7, results.append)
+    runner.jobs.submit("squares", works.square, 7, results.append)
     for _ in range(2):
         runner.finish()
     assert results == [49]

@@ -89,7 +89,7 @@ def test_an_interrupt_ends_pytest_with_the_result_so_far(tmp_path: Path, monkeyp
     def interrupt(*_: object, **__: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("upheld.harness.campaigns.runner.shrink_slice", interrupt)
+    monkeypatch.setattr("upheld.harness.campaigns.explainer.shrink_slice", interrupt)
     with pytest.raises(KeyboardInterrupt, match=r"(?s)the result so far:.*refuted.*upheld replay"):
         run_campaign(MarkerArguments(system=CELL, variant="as-written"), seed=0, store=tmp_path)
 

@@ -21,10 +21,14 @@ def _completed(evidence: Evidence, *actions: str) -> Iterator[Operation]:
 def check_calls(evidence: Evidence) -> Verdict:
     """Check that the library raised no exception."""
     anomaly, calls = None, len(evidence.trace.of_kind("called"))
+    details = {}
     for note in evidence.trace.of_kind("raised")[:1]:
         headline = f"The library must accept every call; `{note.fact('method')}` raised {note.fact('error')}."
         anomaly = Anomaly(f"exception-in-{note.fact('method')}", (headline,), facts=(note,))
-    return conclude(anomaly, checker="crdt-no-exceptions", method="every call of the adapter", operations=calls)
+        place = str(note.fact("error")).rpartition(" (")[2].removesuffix(")")  # the digest rules out another fact
+        details["site"] = f"{note.fact('type')}:{place}"
+    method = "every call of the adapter"
+    return conclude(anomaly, checker="crdt-no-exceptions", method=method, operations=calls, evidence=details)
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,78 @@
+"""Trying the saved failures of an implementation before any seed.
+
+A saved plan is a valid test only while the definition of the system would still generate it. Settings, features and
+the attributes of an adapter all change what is generated. A plan therefore records a digest of what its seed draws,
+and is tried only if the seed still draws the same.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from ...checkers.verdict import Refuted
+from ...histories.errors import UsageError
+from ..modules import origin_of_file
+from ..plan import Plan, read_plan
+from ..swarm import kinds_within
+from ..world import PLAN_FILE
+from .failures import Reproduction
+from .nearby import is_replay_name
+from .notes import missing_kinds, recorded_kinds
+from .run_group import RunGroup, RunResult
+from .store import Store
+from .violations import Refutation, in_causal_order
+
+
+def find_saved_plans(store: Store, group: RunGroup) -> Iterator[tuple[Path, Plan]]:
+    """Yield the folder and plan of each saved failure that the group's options allow, lowest seed first."""
+    found = []
+    for path in sorted(store.system_folder(group.system.name).glob(f"*/{PLAN_FILE}")):
+        with suppress(UsageError):  # a damaged file must not prevent the test
+            plan = read_plan(path)
+            origin = origin_of_file(plan.module, path.parent) or plan.module
+            if origin == group.origin and not is_replay_name(path.parent.name) and _allows(group, plan):
+                found.append((path.parent, plan))
+    yield from sorted(found, key=lambda each: each[1].original_seed)
+
+
+def _allows(group: RunGroup, plan: Plan) -> bool:
+    found = plan.expect.found
+    if found is None or (plan.variant, plan.mutants, plan.workload) != (group.variant, group.mutants, group.workload):
+        return False
+    kinds = {each.fault for each in plan.faults} | ({"crash"} if plan.forsaken else set())
+    variant = group.system.variant(group.variant)
+    drawn_kinds = set(kinds_within(group.system.budget, variant, plan.profile, beyond_budget=group.beyond_budget))
+    has_faults = drawn_kinds <= {*group.kinds} or (kinds <= {*group.kinds} and not plan.deliveries)
+    has_size = group.nodes in {plan.nodes, found.nodes} if group.nodes else plan.nodes in group.system.sizes
+    return has_faults and has_size and not plan.expect.anomaly.keys().isdisjoint(group.claims)
+
+
+def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResult:
+    """Run the saved plan that is `group.plan(seed)`, and return only its violations.
+
+    Shrinking kept the preconditions of the saved anomaly alone. Any other one counts if it does not depend on the time
+    to recover, and if this run has the notes that its claim needs.
+    """
+    plan = group.plan(seed)
+    found = plan.expect.found
+    if found is None or found.drawn != group.digest_drawn(plan.original_seed, plan.profile, found.nodes):
+        return RunResult()
+    run, refutations = group.run(plan), []
+    notes = recorded_kinds(run.evidence.trace)
+    for prop in group.properties:
+        saved_kind = plan.expect.anomaly.get(prop.claim)
+        lacked = missing_kinds(prop.notes, found.notes) if saved_kind else ()
+        if prop.claim not in claims or prop.is_sometimes or missing_kinds(prop.notes, (*notes, *lacked)):
+            continue
+        verdict = group.check(prop, run)
+        if isinstance(verdict, Refuted):
+            kind = verdict.anomaly.kind
+            if kind == saved_kind or not Reproduction(group=group, prop=prop, kind=kind).depends_on_heal(run.evidence):
+                refutations.append(Refutation(prop, run, verdict))
+    violations = (
+        each.summarize("" if index else each.identify(group.system))
+        for index, each in enumerate(in_causal_order(refutations))
+    )
+    return RunResult(digest=run.digest, notes=notes, violations=tuple(violations))

@@ -1,0 +1,77 @@
+"""The list of distinct failures, for `upheld conform` and `upheld run --keep-going`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import TYPE_CHECKING, Final
+
+from rich.console import Group, RenderableType
+from rich.text import Text
+
+from ..claims.results import DistinctResult, SystemResult
+from ..histories.text import counted, escape
+from .run_coverage import first_screen_lines
+from .summaries import DETAILS_HINT, SHOW_HINT, UNSAVED_HINT, format_names, render_failure, render_run
+from .text import STYLES, Headed, indented, subject, tally, verdict_word
+
+if TYPE_CHECKING:
+    from ..claims.suite_runs import SuiteResult
+
+GROUPING_NOTE: Final = (
+    "Runs are grouped by their first violation. A group may hold several bugs, and one bug may cause several groups. "
+    "--known ID sets a group aside."
+)
+
+
+def render_distinct_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
+    """Render the result of `upheld run`, as a list of distinct failures if it has any that are not known."""
+    if all(each.is_known for each in result.failures):
+        return Group(render_run(result, has_details=has_details), *render_distinct(result))
+    group = result.groups[0]
+    head = Text.assemble(verdict_word("refuted"), "  ", (subject(group.system, group.variant, group.mutants), "bold"))
+    hint = SHOW_HINT if result.failures[0].plan else UNSAVED_HINT
+    return Group(
+        Headed(head, f"claims: {tally(row.verdict for row in result.claims)}"),
+        *render_distinct(result),
+        *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
+        Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
+    )
+
+
+def render_distinct(result: SystemResult | SuiteResult, white_box: Collection[str] = ()) -> Iterator[RenderableType]:
+    """Yield each new failure with its explanation, and then the known ones with their counts.
+
+    The failure of a `white_box` claim also shows its first consequence that clients saw.
+    """
+    runs, statements = sum(group.runs for group in result.groups), {row.id: row.statement for row in result.claims}
+    new = [each for each in result.failures if not each.is_known]
+    for number, failure in enumerate(new, 1):
+        yield Headed(Text(f"failure {number}: {failure.id}", STYLES["refuted"]), _format_count(failure, runs))
+        if failure.check:
+            yield indented([f"The check {failure.check} failed, which is a part of {failure.claim}."])
+        else:
+            yield indented([f'It violates {failure.claim}, "{statements[failure.claim]}"'])
+        yield from render_failure(failure, is_whole=number == 1)
+        yield from _consequences(failure)
+        seen = [text for claim, text in failure.consequences.items() if claim not in white_box]
+        if seen and failure.claim in white_box:
+            yield indented([f"For example, before shrinking: {seen[0].rstrip(':')}"])
+        yield Text()
+    for failure in result.failures[len(new) :]:
+        yield Headed(Text(f"known failure: {failure.id}", "yellow"), _format_count(failure, runs))
+        yield from _consequences(failure)
+    for name in result.known_absent:
+        yield Text(escape(f"known failure that did not occur in {counted(runs, 'run')}: {name}"), "yellow")
+    if new:
+        yield Text(GROUPING_NOTE, style="dim")
+
+
+def _format_count(failure: DistinctResult, runs: int) -> str:
+    if failure.runs == 1:
+        return f"in {failure.found_in}"
+    return f"in {failure.runs:,} of {runs:,} runs, first in {failure.found_in}"
+
+
+def _consequences(failure: DistinctResult) -> Iterator[RenderableType]:
+    if failure.consequences:
+        yield Text(escape(f"consequences: {format_names(failure.consequences)}"))
