@@ -7,7 +7,7 @@ as well, and `identity` returns a dict or set key with the same equality.
 from __future__ import annotations
 
 import json
-from collections.abc import ItemsView, Iterator, Mapping, Sequence
+from collections.abc import ItemsView, Iterator, Mapping, Sequence, ValuesView
 from math import isfinite
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
@@ -48,6 +48,9 @@ class Map(Mapping[str, "Value"]):
 
     def items(self) -> ItemsView[str, Value]:
         return self._items.items()  # many times faster than the inherited view
+
+    def values(self) -> ValuesView[Value]:
+        return self._items.values()
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Map) and identity(self) == identity(other)

@@ -55,7 +55,7 @@ class NodeActor(Actor):
             self._start_incarnation()
 
     def _durable_state(self) -> Any:
-        return self._disk
+        return self._disk.state
 
 
 class ClientActor(Actor):

@@ -13,9 +13,9 @@ from ...histories.values import Value, freeze, identity
 from ...impl.node import Invocation, NodeId
 from ..plan import LAST, PlannedOperation
 from .client import ClientIncarnation, Session
-from .disk import SCALARS
 from .front import Front, FrontClient
 from .network import Network
+from .stored_values import SCALARS
 
 INVOKE, OK, INFO = Kind.INVOKE, Kind.OK, Kind.INFO
 """Bound once, because looking up an enum member costs as much as sending a message."""

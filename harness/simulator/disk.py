@@ -8,10 +8,8 @@ from types import MappingProxyType
 from typing import Any, Protocol
 
 from ...histories.errors import UsageError
-from ...histories.values import freeze
 from ...impl.node import Key, Message, Rng
-
-SCALARS = frozenset({type(None), bool, int, float, str})
+from .stored_values import SCALARS, Freezer
 
 
 class Removed(Enum):
@@ -48,13 +46,20 @@ class NodeDisk:
         sync_ns: The duration of a sync.
     """
 
-    __slots__ = ("_damaged", "_durable", "_pending", "sync_ns")
+    __slots__ = ("_damaged", "_durable", "_freezer", "_last_copies", "_pending", "sync_ns")
 
     def __init__(self, sync_ns: int) -> None:
         self.sync_ns = sync_ns
         self._durable: dict[Key, Any] = {}
         self._pending: list[tuple[Key, Any]] = []
         self._damaged: dict[Key, None] = {}
+        self._freezer = Freezer()
+        self._last_copies: dict[Key, Any] = {}
+
+    @property
+    def state(self) -> object:
+        """The contents that determine the disk's behavior, without its caches."""
+        return self._durable, self._pending, self._damaged
 
     @property
     def stored(self) -> Mapping[Key, Any]:
@@ -75,10 +80,11 @@ class NodeDisk:
         if value.__class__ not in SCALARS and not isinstance(value, Message):
             if not isinstance(value, (tuple, Mapping)):
                 raise UsageError(f"a node stores {type(value).__name__} under {key!r}; store JSON values or messages")
-            value = freeze_stored(value)
+            value = self._last_copies[key] = self._freezer.freeze(value, self._last_copies.get(key))
         self._pending.append((key, value))
 
     def erase(self, key: Key, /) -> None:
+        self._last_copies.pop(key, None)
         self._pending.append((key, Removed.REMOVED))
 
     def flush(self) -> None:
@@ -152,12 +158,3 @@ class RollbackDisk(NodeDisk):
     def _log_undo(self, key: Key) -> None:
         previous = self._durable.get(key, Removed.REMOVED)
         self._undo_log.append((self._now(), key, previous, key in self._damaged))
-
-
-def freeze_stored(value: Any) -> Any:
-    """Return an immutable copy. Nested messages are not copied."""
-    if isinstance(value, Message):
-        return value
-    if isinstance(value, tuple):
-        return tuple(freeze_stored(item) for item in value)
-    return freeze(value)

@@ -8,7 +8,7 @@ from typing import Any
 from ...histories.errors import UsageError
 from ...histories.trace import NO_FIELDS
 from ...histories.values import Map, Value, freeze
-from .disk import SCALARS
+from .stored_values import SCALARS
 
 
 def freeze_note(kind: str, facts: tuple[Any, ...], fields: Mapping[str, Any]) -> tuple[tuple[Value, ...], Map]:

@@ -25,10 +25,11 @@ from ...histories.steps import (
 from ...histories.trace import LIFECYCLE, Trace
 from ...impl.node import Clock, Context, Invocation, Key, Message
 from ...usercode.blame import message_of
-from ..simulator.disk import NodeDisk, freeze_stored
+from ..simulator.disk import NodeDisk
 from ..simulator.messages import message_kind
 from ..simulator.node_errors import ReportedError
 from ..simulator.program_nodes import ProgramNode
+from ..simulator.stored_values import Freezer
 from ..system import Variant
 from .memory import TEXT_WIDTH, describe
 from .tracer import Position, Sources, Tracer, TracingSuspended
@@ -365,7 +366,7 @@ class RecordedOutbox:
 
     def store(self, key: Key, value: Any, /) -> None:
         if self._code.has_disk:
-            self._code.emit("store", key_text(key), value=describe(freeze_stored(value)))
+            self._code.emit("store", key_text(key), value=describe(Freezer().freeze(value)))
         self.out.store(key, value)
 
     def erase(self, key: Key, /) -> None:
