@@ -39,6 +39,9 @@ __all__ = (
 
 H = TypeVar("H", bound="History")
 
+CACHED_EVENTS_MAX: Final = 10_000
+"""The length up to which a history keeps its event objects, for the next checker that iterates over it."""
+
 BACKWARD_TIMES_NOTE: Final = (
     "timestamps go backward, but the line order is used as real-time order. If this file joins the logs of several "
     "clients, pass --order time"
@@ -148,7 +151,13 @@ class History(Sequence[Event]):
         return self._select(at) if isinstance(at, slice) else self.columns.event(range(len(self))[at])
 
     def __iter__(self) -> Iterator[Event]:
+        if len(self) <= CACHED_EVENTS_MAX:
+            return iter(self._events)
         return map(self.columns.event, range(len(self)))
+
+    @cached_property
+    def _events(self) -> list[Event]:
+        return [self.columns.event(row) for row in range(len(self))]
 
     def __eq__(self, other: object) -> bool:
         return (

@@ -254,10 +254,11 @@ class Trace(Sequence[Note]):
         nodes: The nodes that the run started with, in cluster order.
     """
 
-    __slots__ = ("_notes", "nodes")
+    __slots__ = ("_by_kinds", "_notes", "nodes")
 
     def __init__(self, notes: Iterable[Note] = (), *, nodes: Sequence[str] = ()) -> None:
         self._notes = tuple(notes)
+        self._by_kinds: dict[tuple[str, ...], list[Note]] = {}
         self.nodes = tuple(nodes)
 
     @overload
@@ -284,4 +285,6 @@ class Trace(Sequence[Note]):
 
     def of_kind(self, *kinds: str) -> list[Note]:
         """Return the notes of the given kinds, in order."""
-        return [note for note in self._notes if note.kind in kinds]
+        if kinds not in self._by_kinds:
+            self._by_kinds[kinds] = [note for note in self._notes if note.kind in kinds]
+        return self._by_kinds[kinds].copy()

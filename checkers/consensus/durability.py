@@ -86,8 +86,11 @@ class Durable(LogProperty):
             if index < lost_from:
                 continue
             in_force = self._now_in_force(promise)
-            holders = {node: log.known.get(index) for node, log in logs.items() if log.may_hold(index, term)}
-            if not any(configuration.has_majority(holders) for configuration in in_force):
+            for configuration in in_force:
+                if configuration.majority_may_hold(logs, index, term):
+                    break
+            else:
+                holders = {node: log.known.get(index) for node, log in logs.items() if log.may_hold(index, term)}
                 copies = _describe_holders(holders, in_force)
                 headline = f"Index {index} of term {term} was {self.status}, and {why}; {copies}:"
                 notes = dict.fromkeys((promise.note, *_notes_of(holders, in_force), note))

@@ -8,13 +8,14 @@ pending one (Ongaro, "Consensus: Bridging Theory and Practice", chapter 4).
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from operator import is_
 from typing import Any, Final
 
 import msgspec
 from msgspec import UNSET, UnsetType
 
 from ...histories.trace import Note
-from ...histories.values import Value, identity, same, to_json
+from ...histories.values import Map, Value, identity, same, to_json
 from ..runs.notes import malformed_note, number
 
 PLAIN: Final = frozenset({int, str, bool, type(None)})
@@ -22,13 +23,15 @@ PLAIN: Final = frozenset({int, str, bool, type(None)})
 
 
 def is_same(left: Value, right: Value) -> bool:
-    """Return `values.same(left, right)`, with fast paths for identical objects and flat tuples."""
+    """Return `values.same(left, right)`, with fast paths for identical objects, tuples, and maps in the same order."""
     if left is right:
         return True
+    if type(left) is Map and type(right) is Map and [*left] == [*right]:
+        left, right = tuple(left.values()), tuple(right.values())
     if type(left) is tuple and type(right) is tuple:
-        types = [*map(type, left)]
-        if PLAIN.issuperset(types):
-            return left == right and types == [*map(type, right)]
+        return len(left) == len(right) and (all(map(is_, left, right)) or all(map(is_same, left, right)))
+    if type(left) in PLAIN:
+        return type(left) is type(right) and left == right
     return same(left, right)
 
 
@@ -112,6 +115,16 @@ class Members(msgspec.Struct, frozen=True):
 
     def has_majority(self, nodes: Collection[str]) -> bool:
         return 2 * sum(member in nodes for member in self.members) > len(self.members)
+
+    def majority_may_hold(self, logs: Mapping[str, KnownLog], index: int, term: int) -> bool:
+        """Return whether the logs of a majority might have an entry of this term at this index."""
+        needed = len(self.members) // 2 + 1
+        for member in self.members:
+            if member in logs and logs[member].may_hold(index, term):
+                needed -= 1
+                if not needed:
+                    return True
+        return False
 
 
 class Configurations:
