@@ -23,6 +23,7 @@ PRINTS = {
     "isolation.py --help": "--adya",
     "mutants.py --help": "--histories",
     "verify_cost.py --help": "--repeat",
+    "edit_loop.py --help": "--broken-bin",
 }
 
 
