@@ -291,10 +291,13 @@ class Interpreter(msgspec.Struct, frozen=True):
     Attributes:
         hash_seed: Its PYTHONHASHSEED, which decides the order of a set of strings.
         versions: The versions of Python and of the libraries with which the plan was saved.
+        extended_sharing: Whether machines also share the packages whose import only appears to depend on the machine,
+            such as numpy. Generated plans set it. An import takes virtual time, so older plans must run without it.
     """
 
     hash_seed: Annotated[int, msgspec.Meta(ge=0, lt=2**32)] = 0
     versions: dict[str, str] = {}
+    extended_sharing: bool = False
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):

@@ -15,7 +15,13 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fie
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import Service
-from ...harness.services.diagnostics import ASSERTION_VANISHED, INVARIANT_CALLED, describe_unreachable, describe_waiting
+from ...harness.services.diagnostics import (
+    ASSERTION_VANISHED,
+    INVARIANT_CALLED,
+    describe_reimported,
+    describe_unreachable,
+    describe_waiting,
+)
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
 from ...harness.simulator.node_errors import first_programming_error
@@ -235,3 +241,5 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     for line in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}):
         name = f"an assertion failed at {line}, and C code or a context manager caught it"
         yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=VANISHED)
+    if reimported := describe_reimported(evidence):
+        yield CoverageEntry(kind="caveat", name=reimported, treatment="interpreted")

@@ -26,6 +26,9 @@ CONNECTED: Final = "connected"
 ASSERTION_VANISHED: Final = "assertion-vanished"
 """The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
 
+REIMPORTED: Final = "reimported"
+"""The facts are an installed package that machines import at each start, and the reason."""
+
 LINES_MAX: Final = 3
 
 ISOLATION_ADVICE: Final = (
@@ -68,6 +71,12 @@ def describe_unreachable(evidence: Evidence) -> str:
     reached = {address for _, address, is_reached in attempts if is_reached}
     missed = sorted({str(address) for _, address, _ in attempts if address not in reached})
     return f"Nothing listens at {', '.join(missed[:LINES_MAX])}. {ISOLATION_ADVICE}" if missed else ""
+
+
+def describe_reimported(evidence: Evidence) -> str:
+    """Return a message about the installed packages that machines cannot share, or "" if there are none."""
+    reasons = [f"{note.facts[0]} ({note.facts[1]})" for note in evidence.diagnostics if note.kind == REIMPORTED]
+    return f"imported again at each start of a machine, which slows runs down: {', '.join(reasons)}" if reasons else ""
 
 
 def describe_waiting(operation: Operation, evidence: Evidence) -> list[str]:

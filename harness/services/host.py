@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from ...impl.node import Context
 from ...specs.model import Model
-from ..plan import Plan
+from ..plan import Interpreter, Plan
 from ..programs.host import on_one_processor
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
@@ -26,7 +26,7 @@ SERVERS_MAX: Final = 4
 
 class _ThreadState(threading.local):
     def __init__(self) -> None:
-        self.servers: dict[tuple[ServiceHost, int], ForkServer] = {}
+        self.servers: dict[tuple[ServiceHost, int, bool], ForkServer] = {}
         self.run: ServiceRun
 
 
@@ -39,7 +39,7 @@ class ServiceHost:
 
     Attributes:
         reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
-        warm_up: Runs a fixed plan with the given hash seed. A new fork server imports the libraries that it uses.
+        warm_up: Runs a fixed plan with the given interpreter. A new fork server imports the libraries that it uses.
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
@@ -47,7 +47,7 @@ class ServiceHost:
     """
 
     reference: str
-    warm_up: Callable[[int], object]
+    warm_up: Callable[[Interpreter], object]
     cancel: bool = True
     model: Model[Any] | None = None
     is_strict: bool = False
@@ -63,7 +63,7 @@ class ServiceHost:
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
         with (
-            self._server(plan.python.hash_seed if plan.python else 0) as server,
+            self._server(plan.python or Interpreter()) as server,
             tempfile.TemporaryDirectory(dir=server.folder, ignore_cleanup_errors=True) as root,
             on_one_processor(),
         ):
@@ -81,15 +81,15 @@ class ServiceHost:
                         machine.process.abandon()
 
     @contextmanager
-    def _server(self, hash_seed: int) -> Iterator[ForkServer]:
+    def _server(self, python: Interpreter) -> Iterator[ForkServer]:
         """Yield the fork server. After an exception, a request may be unfinished, so the server is ended."""
-        servers, key = _STATE.servers, (self, hash_seed)
+        servers, key = _STATE.servers, (self, python.hash_seed, python.extended_sharing)
         try:
             if key not in servers:
                 if len(servers) == SERVERS_MAX:
                     servers.pop(next(iter(servers))).close()
-                servers[key] = ForkServer(self.reference, hash_seed)
-                self.warm_up(hash_seed)
+                servers[key] = ForkServer(self.reference, python.hash_seed)
+                self.warm_up(python)
                 servers[key].is_warm = True
                 self.packages.update(servers[key].packages)
             yield servers[key]

@@ -46,9 +46,8 @@ class Machine:
     - Standard input is empty, and output is recorded. The environment is inherited without proxy settings, and
       `os.cpu_count()` is 4.
     - To save time, installed packages are imported before the processes are forked. A package is imported again in each
-      process if its import draws a random number, starts a thread, or reads the host name or an environment variable
-      that you set. Machines share no module state, and none survives a crash. Nothing is replaced in the process that
-      runs the test.
+      process if its import depends on the machine, and the verdict then names it with the reason. Machines share no
+      module state, and none survives a crash. Nothing is replaced in the process that runs the test.
     - A crash is not reported to peers, and runs no `finally` block, `atexit` function or buffer flush. After a power
       loss, a file has the contents of its last completed sync, or is empty, and names are as of the machine's last
       completed sync of any file. `torn` keeps all or none of the later changes to names. A real kernel writes unsynced

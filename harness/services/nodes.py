@@ -24,7 +24,7 @@ from ..randomness import SeededRng, stream
 from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
-from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, TIMED_OUT, WAITING
+from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, REIMPORTED, TIMED_OUT, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -79,7 +79,7 @@ class ServiceNode:
             "assertion_vanished": partial(self.diagnose, ASSERTION_VANISHED),
             "compiled": lambda file: current_run().server.is_warm or current_run().server.request("compile", file),
             "uses": lambda package: current_run().server.packages.update([package]),
-            "imported": lambda names: current_run().server.request("import", names),
+            "imported": lambda modules, reasons: current_run().server.share(modules, unshared=reasons),
         }
 
     def on_start(self, out: Any, /) -> None:
@@ -88,12 +88,16 @@ class ServiceNode:
             self.folder, self._is_restarted = previous.folder, self.name in context.peers
         else:
             self.folder = Folder(run.root / self.name, SeededRng(stream(run.plan.seed, "torn", self.name)))
+        if not run.machines:
+            for package in sorted(run.server.packages.intersection(run.server.unshared)):
+                self.diagnose(REIMPORTED, package, run.server.unshared[package])
         run.machines[self.name] = self
         self.effects.update(file=self.folder.track, database=self.folder.track_database, sync=self._sync)
         now_ns = context.clock.monotonic_ns()
         boot = {
             "reference": run.reference,
             "reports_imports": not run.server.is_warm,
+            "extended_sharing": bool(run.plan.python and run.plan.python.extended_sharing),
             "name": self.name,
             "nodes": context.peers,
             "clients": tuple(f"c{number}" for number in sorted({each.client for each in run.plan.operations})),

@@ -58,6 +58,7 @@ class ForkServer(_Connection):
         folder: A temporary folder, which is removed even if this process is killed.
         is_warm: Whether it has imported the libraries. From then on, every machine starts from the same state.
         packages: The installed top-level packages that machines imported until then.
+        unshared: The reason for each package that it has not imported, or only in part.
     """
 
     def __init__(self, reference: str, hash_seed: int) -> None:
@@ -68,6 +69,7 @@ class ForkServer(_Connection):
         path = os.pathsep.join(str(Path(each).absolute()) for each in folders)
         self.is_warm = False
         self.packages: set[str] = set()
+        self.unshared: dict[str, str] = {}
         super().__init__()
         self.folder = Path(tempfile.mkdtemp(prefix="upheld-", dir=memory_folder())).resolve()
         self._cleaner = subprocess.Popen(  # noqa: S603  # a fixed script
@@ -100,6 +102,11 @@ class ForkServer(_Connection):
         except (EOFError, OSError) as error:
             reason = _refusal_in(self.take_report()) or explain_exit(self.close())[0]
             raise UsageError(f"{reason} (in the fork server)") from error
+
+    def share(self, modules: Sequence[str], unshared: Mapping[str, str]) -> None:
+        """Import the modules that a machine found to be shareable, and record why other packages are not."""
+        failed = dict.fromkeys(self.request("import", modules), "waits, or needs a running machine")
+        self.unshared = {**failed, **unshared, **self.unshared}
 
     def take_report(self) -> str:
         """Return what the server and its machines have reported since the last call."""

@@ -128,7 +128,7 @@ class Planner:
         return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
 
     def _interpreter(self) -> Interpreter:
-        return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)))
+        return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)), extended_sharing=True)
 
     def _draw_operations(
         self, plan: Plan, rng: SeededRng, *, clients: int, begin_ns: int = 0, moments: Sequence[int] = ()
@@ -160,7 +160,7 @@ class Planner:
         return [replace(each, node=each.node or rng.choice(stage.nodes)) for each in operations]
 
     def _timing(self, plan: Plan) -> ServiceTiming:
-        empty = self._empty_plan(plan.nodes, plan.settings, self._service.hash_seed)
+        empty = self._empty_plan(plan.nodes, plan.settings, Interpreter(self._service.hash_seed, extended_sharing=True))
         if (key := write_plan(empty)) not in self._measured:
             crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
             self._measured[key] = self._measure(self._probe(empty), crashable)
@@ -169,11 +169,11 @@ class Planner:
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
         return probe.measure(crashable)
 
-    def _warm_up(self, hash_seed: int) -> None:
-        self._probe(self._empty_plan(self._service.nodes, self._service.settings, hash_seed)).start_up()
+    def _warm_up(self, python: Interpreter) -> None:
+        self._probe(self._empty_plan(self._service.nodes, self._service.settings, python)).start_up()
 
-    def _empty_plan(self, nodes: int, settings: Mapping[str, Any], hash_seed: int) -> Plan:
-        phases, python = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND), Interpreter(hash_seed)
+    def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
+        phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)
         return Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases, python=python)
 
     def _run_probe(self, plan: Plan, **options: Any) -> Run:

@@ -237,9 +237,10 @@ def install() -> None:
     patch(os, **{name: partial(_write, getattr(os, name)) for name in ("write", "writev", "sendfile")})
     patch(os, pwritev=partial(_pwritev, os.pwritev))
     patch(fcntl, flock=_flock)
-    patch(os, getcwd=partial(_getcwd, os.getcwd) if sys.platform == "linux" else machine_dependent(os.getcwd))
+    reason = "looks up a folder of the machine"
+    patch(os, getcwd=partial(_getcwd, os.getcwd) if sys.platform == "linux" else machine_dependent(os.getcwd, reason))
     for module, name in ((os.path, "expanduser"), (tempfile, "_gettempdir")):
-        patch(module, **{name: machine_dependent(getattr(module, name))})
+        patch(module, **{name: machine_dependent(getattr(module, name), reason)})
     for kind in ("CACHE", "CONFIG", "DATA", "STATE"):
         os.environ.pop(f"XDG_{kind}_HOME", None)
     on_event("open", _on_open)

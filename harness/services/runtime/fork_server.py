@@ -66,11 +66,9 @@ def _serve(descriptor: int, epoch_ns: int) -> None:
         while True:
             ancillary = connection.recvmsg(1, CMSG_SPACE(4))[1]
             request, argument = channel.receive(descriptor)
-            reply = 0
+            reply: Any = 0
             if request == "import":
-                for name in argument:
-                    with suppress(BaseException):  # a machine repeats the import, and reports the error
-                        import_module(name)
+                reply = _import_all(argument)
             elif request == "compile":
                 with suppress(Exception):  # as for an import
                     _part("assertions").compile_file(argument)
@@ -91,6 +89,14 @@ def _serve(descriptor: int, epoch_ns: int) -> None:
         _end(child)
 
 
+def _import_all(modules: list[str]) -> list[str]:
+    """Import the modules, and return the packages of those that fail."""
+    for name in modules:
+        with suppress(BaseException):  # a machine repeats the import, and reports the error
+            import_module(name)
+    return [name.partition(".")[0] for name in modules if name not in sys.modules]
+
+
 def _part(name: str) -> Any:
     return import_module(f".{name}", __package__)
 
@@ -106,6 +112,6 @@ def _boot(descriptor: int, *, reference: str, reports_imports: bool, **fields: A
     for hook in LINK.at_boot:
         hook()
     if reports_imports:
-        report_imports()
+        report_imports(_part("entropy").NumpyDraws().note)
         _part("entropy").note_draws()
     _part("roles").run_role(reference)

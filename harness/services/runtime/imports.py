@@ -22,7 +22,8 @@ ALWAYS_SHARED: Final = frozenset({"rich"})
 """It draws only the IDs of terminal links. It is installed with upheld, and many libraries import it if it is there."""
 
 _importing: Final[list[str]] = []
-_unshared: Final[set[str]] = set()
+_unshared: Final[dict[str, str]] = {}
+"""The reason for each package that cannot be shared."""
 _importers: Final[dict[str, set[str]]] = defaultdict(set)
 
 
@@ -41,37 +42,46 @@ def is_library_file(file: str) -> bool:
     return file.startswith(library_folders())
 
 
-def note_machine_dependence() -> None:
+def current_import() -> str:
+    """Return the innermost module that is being imported, or "" if there is none or imports are not reported."""
+    return _importing[-1] if _importing else ""
+
+
+def note_machine_dependence(reason: str) -> None:
     """Record that the import in progress, if any, has used something that differs between machines."""
     if _importing:
-        _unshare(_importing[-1])
+        _unshare(current_import().partition(".")[0], reason)
 
 
-def machine_dependent(function: Callable[..., Any]) -> Callable[..., Any]:
+def machine_dependent(function: Callable[..., Any], reason: str) -> Callable[..., Any]:
     """Return a wrapper that calls `note_machine_dependence` before `function`."""
 
     def wrapper(*arguments: Any, **keywords: Any) -> Any:
-        note_machine_dependence()
+        note_machine_dependence(reason)
         return function(*arguments, **keywords)
 
     return wrapper
 
 
-def _unshare(package: str) -> None:
+def _unshare(package: str, reason: str) -> None:
     if package not in _unshared and package not in ALWAYS_SHARED and not is_standard(package):
-        _unshared.add(package)
-        for importer in _importers[package]:
-            _unshare(importer)
+        _unshared[package] = reason
+        for importer in sorted(_importers[package]):
+            _unshare(importer, f"imports {package}")
 
 
 def _note_import(package: str) -> None:
-    _importers[package].update(_importing[-1:])
+    if _importing:
+        _importers[package].add(current_import().partition(".")[0])
     if package in _unshared:
-        note_machine_dependence()
+        note_machine_dependence(f"imports {package}")
 
 
-def report_imports() -> None:
-    """From now on, tell the simulator about each module that can be shared."""
+def report_imports(note_changes: Callable[[], None]) -> None:
+    """From now on, tell the simulator about each module that can be shared, and why others cannot.
+
+    `note_changes` is called whenever an import begins or ends, to find dependence that no replaced function sees.
+    """
     bootstrap: Any = sys.modules["_frozen_importlib"]
     environ: Any = type(os.environ)
     load, import_statement, get_variable = bootstrap._find_and_load, builtins.__import__, environ.__getitem__
@@ -81,19 +91,22 @@ def report_imports() -> None:
     def find_and_load(name: str, importer: Any) -> Any:
         package = name.partition(".")[0]
         _note_import(package)
-        _importing.append(package)
+        note_changes()
+        _importing.append(name)
         names.append(name)
         try:
             module = load(name, importer)
             if (file := getattr(module, "__file__", None)) and not is_library_file(file):
-                _unshare(package)
+                _unshare(package, "has modules that are not installed")
             elif name == package and not is_standard(package):
                 LINK.emit("uses", package)
             return module
         finally:
+            note_changes()
             _importing.pop()
             if not _importing:
-                LINK.emit("imported", [n for n in names if n in sys.modules and n.partition(".")[0] not in _unshared])
+                shared = [each for each in names if each in sys.modules and each.partition(".")[0] not in _unshared]
+                LINK.emit("imported", shared, dict(_unshared))
                 names.clear()
 
     def noting_import(name: str, *arguments: Any, **keywords: Any) -> Any:
@@ -104,7 +117,7 @@ def report_imports() -> None:
     def noting_variable(self: Any, key: Any) -> Any:
         value = get_variable(self, key)
         if variables.get(os.fsdecode(key)) != os.fsdecode(value):
-            note_machine_dependence()
+            note_machine_dependence(f"reads the variable {os.fsdecode(key)}")
         return value
 
     bootstrap._find_and_load, environ.__getitem__ = find_and_load, noting_variable

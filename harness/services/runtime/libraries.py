@@ -65,7 +65,7 @@ def _adapt_psutil(psutil: Any) -> None:
     original = psutil._psplatform.Process.__init__
 
     def initialize(self: Any, pid: int) -> None:
-        note_machine_dependence()
+        note_machine_dependence("inspects its process")
         LINK.emit("approximated", "psutil reports the real process, so its figures differ between runs")
         original(self, real_pid() if pid == os.getpid() else pid)
 

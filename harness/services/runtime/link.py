@@ -22,6 +22,7 @@ class Link:
         clients: The host names of all clients.
         seed: The seed of this incarnation.
         is_traced: Whether the run has a full trace. It must not change the program's behavior.
+        extended_sharing: As in `plan.Interpreter`.
         debug_event: The first event for the debugger, or () if the run is not debugged.
         now_ns: The machine's monotonic time at the last event.
         wall_offset_ns: The difference between its wall clock and that time.
@@ -39,7 +40,7 @@ class Link:
         self.settings: Mapping[str, Any] = {}
         self.descriptor = self.report_descriptor = -1
         self.seed = self.now_ns = self.wall_offset_ns = 0
-        self.is_traced = False
+        self.is_traced = self.extended_sharing = False
         self.debug_event: channel.Entry = ()
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []

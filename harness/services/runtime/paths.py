@@ -68,7 +68,7 @@ def resolve(path: Any, dir_fd: int | None = None, *, follows: bool = True) -> st
 def check_read(call: str, path: str) -> None:
     """Refuse if a real path belongs to another machine."""
     if is_own(path):
-        note_machine_dependence()
+        note_machine_dependence("uses the machine's files")
     elif LINK.name and path.startswith(f"{own_root().rpartition('/')[0]}/") and not path.startswith(f"{own_root()}."):
         refuse(f"{call} in another machine's folder", "machines share no files, so send the data over the network")
 

@@ -124,7 +124,7 @@ class _Alarm:
 
     def set(self, which: int, delay_s: float, interval_s: float = 0.0) -> tuple[float, float]:
         previous = self.get(which)
-        note_machine_dependence()
+        note_machine_dependence("sets a timer")
         self._settings += 1
         self._due_s, self._interval_s = (step() / 1e9 + delay_s, interval_s) if delay_s else (0.0, 0.0)
         if delay_s:

@@ -41,7 +41,7 @@ def _on_connect(database: Any) -> None:
         name, mode = unquote(uri.path), parse_qs(uri.query).get("mode", [""])[-1]
     if name not in {"", ":memory:"} and mode != "memory":
         (check_read if mode == "ro" else check_change)("sqlite3.connect()", resolve(name))
-    note_machine_dependence()
+    note_machine_dependence("opens a database")
     if LINK.name:
         replace_vfs()
         _add_steps()

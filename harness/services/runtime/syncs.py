@@ -109,7 +109,7 @@ class Journal:
     def on_c_symbol(self, _: object, name: object) -> None:
         """Keep all files whole if the program syncs through ctypes."""
         if name in C_SYNCS:
-            note_machine_dependence()
+            note_machine_dependence("syncs files through ctypes")
             if self.is_active:
                 for _, inode, _ in scan(own_root()).values():
                     self.track(inode, is_created=False)

@@ -77,7 +77,7 @@ def _spawn(function: Callable[[], object], owner: Any = None) -> Thread:
                 owner._invoke_excepthook(owner)
         _threading._active.pop(_get_ident(), None)
 
-    note_machine_dependence()
+    note_machine_dependence("starts a thread")
     return SCHEDULER.spawn(body)
 
 

@@ -4,7 +4,7 @@ from functools import cache
 from pathlib import Path
 
 from upheld import Budget, Plan, System, Variant, run_plan
-from upheld.harness.plan import Interpreter, Phases, PlannedOperation
+from upheld.harness.plan import Phases, PlannedOperation
 from upheld.harness.services.host import ServiceHost
 
 SECOND = 10**9
@@ -15,7 +15,7 @@ def system_of(file):
     """Return the system for the SERVICE in a file, which is relative to `programs/`."""
     host = ServiceHost(
         reference=f"{Path(__file__).parent / 'programs' / file}:SERVICE",
-        warm_up=lambda hash_seed: run(file, python=Interpreter(hash_seed)),
+        warm_up=lambda python: run(file, until_s=1, python=python),
     )
     variant = Variant(nodes=host.node, client=host.client, workloads={}, host=host, keeps_clients=True)
     return System(name="service", variants={"reference": variant}, budget=Budget())

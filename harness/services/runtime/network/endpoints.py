@@ -90,7 +90,7 @@ class Endpoint(File):
 
     def parse(self, address: Any) -> Address:
         """Convert an address from the form that programs use."""
-        note_machine_dependence()
+        note_machine_dependence("uses a socket")
         if self.is_unix:
             name = os.fsdecode(address) or f"\0{next(_port_numbers):05x}"
             return name, name if name.startswith("\0") else os.path.realpath(name)

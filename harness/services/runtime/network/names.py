@@ -5,6 +5,7 @@ from __future__ import annotations
 import _socket
 import os
 import platform
+import sys
 from _socket import (
     AF_INET,
     AI_CANONNAME,
@@ -19,15 +20,17 @@ from _socket import (
     inet_aton,
     inet_ntoa,
 )
+from collections.abc import Callable
 from errno import ENETUNREACH
 from functools import cache
 from os import uname
 from typing import Any, Final
 
 from ...machine import address_of
-from ..imports import note_machine_dependence
+from ..imports import current_import, note_machine_dependence
 from ..link import LINK
 from ..patching import patch
+from ..uname_calls import discards_host_name
 from .descriptors import os_error
 
 ANY: Final = "0.0.0.0"  # noqa: S104  # nothing real is bound
@@ -44,7 +47,7 @@ def hosts() -> dict[str, str]:
 
 
 def own_name() -> str:
-    note_machine_dependence()
+    note_machine_dependence("reads the host name")
     return LINK.name or "localhost"
 
 
@@ -91,7 +94,7 @@ def resolve(host: object) -> str:
     """Return the IPv4 address for a name or an address."""
     name = _text(host).lower().removesuffix(".")
     if name in LINK.nodes or name in LINK.clients:
-        note_machine_dependence()
+        note_machine_dependence("resolves a machine's name")
         return address_of(name)
     return ALIASES.get(name) or _parse_numeric(name)
 
@@ -141,6 +144,17 @@ def _getnameinfo(address: tuple[str, int], flags: int) -> tuple[str, str]:
     return name or address[0], str(address[1])
 
 
+def _uname() -> os.uname_result:
+    is_unused = LINK.extended_sharing and current_import() and discards_host_name(sys._getframe(1))
+    return os.uname_result((uname()[0], LINK.name if is_unused else own_name(), *uname()[2:]))
+
+
+def _platform_uname(original: Callable[[], platform.uname_result] = platform.uname) -> platform.uname_result:
+    if LINK.extended_sharing:
+        own_name()  # a cached result has it too
+    return original()
+
+
 def install() -> None:
     patch(
         _socket,
@@ -152,7 +166,8 @@ def install() -> None:
         gethostbyaddr=_gethostbyaddr,
         if_nameindex=lambda: [(1, "lo"), (2, "eth0")],
     )
-    patch(os, uname=lambda: os.uname_result((uname()[0], own_name(), *uname()[2:])))
+    patch(os, uname=_uname)
+    patch(platform, uname=_platform_uname)
     # Libraries call these on import. They would read the host name, and so make every machine repeat the import.
     patch(platform, system=lambda: uname().sysname, release=lambda: uname().release, machine=lambda: uname().machine)
     LINK.at_boot.append(hosts.cache_clear)
