@@ -1,15 +1,24 @@
 """The speed of simulated services: three aiohttp nodes, each of which serves 10 requests a second to its own client.
 
 It needs aiohttp. The baseline makes the same requests over real loopback sockets in one process, without any waiting.
+
+With `--imports numpy`, it instead compares the CPU time of `upheld run` on a small service with and without that import.
 """
 
 from __future__ import annotations
 
 import argparse
 import asyncio
+import ctypes
+import os
 import socket
 import statistics
+import subprocess
+import sys
+import tempfile
 import time
+from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
 from aiohttp import ClientSession, web
@@ -22,6 +31,10 @@ REQUESTS_PER_S = 10
 SECOND = 10**9
 START_NS = SECOND // 2
 """The time of the first request, by which every node listens. It does not count as simulated time."""
+
+PR_SET_CHILD_SUBREAPER = 36
+SMALL_SERVICE = Path(__file__).parent.parent / "tests/promises/programs/documented/file_store.py"
+"""The first example of the manual."""
 
 
 def application() -> web.Application:
@@ -87,11 +100,40 @@ async def baseline(seconds: int) -> float:
     return elapsed_s
 
 
+def command_cpu_s(module: str, runs: int) -> float:
+    """Return the CPU time of all processes of `upheld run`, for the small service with one more import."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # to count those that outlive their parents
+    before = os.times()
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "small.py").write_text(f"import {module}\n{SMALL_SERVICE.read_text()}")
+        command = [sys.executable, "-m", "upheld", "run", "small.py", "--runs", str(runs)]
+        subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+        with suppress(ChildProcessError):
+            while True:
+                os.wait()
+    after = os.times()
+    return after.children_user + after.children_system - before.children_user - before.children_system
+
+
+def compare_imports(modules: list[str], runs: int, repeats: int) -> None:
+    rounds = [[command_cpu_s(module, runs) for module in ("sys", *modules)] for _ in range(repeats)]
+    plain_s, *others = map(statistics.median, zip(*rounds, strict=True))
+    print(f"no import: {plain_s:.1f} CPU s for {runs} runs")
+    for module, cpu_s in zip(modules, others, strict=True):
+        print(f"{module}: {cpu_s:.1f} CPU s, {cpu_s / plain_s:.2f} times as much")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, nargs="+", default=[6, 60], help="virtual time of a run")
     parser.add_argument("--seeds", type=int, default=10)
+    parser.add_argument("--imports", nargs="+", metavar="MODULE", help="measure the cost of importing each")
+    parser.add_argument("--runs", type=int, default=100, help="runs of a command, with --imports")
+    parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports")
     options = parser.parse_args()
+    if options.imports:
+        compare_imports(options.imports, options.runs, options.repeats)
+        return
     print(f"start-up, once per command: {simulate(1, 0):.1f} s")
     for seconds in options.seconds:
         pairs = [(simulate(seconds, seed), asyncio.run(baseline(seconds))) for seed in range(options.seeds)]
