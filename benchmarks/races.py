@@ -2,6 +2,7 @@
 
     python benchmarks/races.py [--seeds 5] [--limit 20] [--verbose] [PACKAGE...]
     python benchmarks/races.py --jobs-ratio [--seeds 5] [--runs 20000]
+    python benchmarks/races.py --long-calls
 
 Installs frontrun and the packages from PyPI. Each tool runs one test as a whole pytest command. upheld draws the calls,
 and its time includes shrinking. frontrun is given the calls that race and an invariant (`frontrun_cases/`), runs with
@@ -9,6 +10,7 @@ each of its recommended strategies, and does not replay the failure. Each strate
 runs once on the fixed one, where a failure would be a false alarm.
 
 `--jobs-ratio` instead compares whole `upheld stress` commands with two jobs and with one, on an object without a race.
+`--long-calls` times three runs of a call with a long loop, against the time of one plain call.
 """
 
 from __future__ import annotations
@@ -16,9 +18,14 @@ from __future__ import annotations
 import argparse
 import subprocess
 import sys
+import threading
+from functools import partial
 from pathlib import Path
 from statistics import median
-from time import perf_counter
+from time import perf_counter, process_time
+from timeit import timeit
+
+from upheld import stress
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/races"))
 
@@ -90,6 +97,29 @@ def print_jobs_ratio(runs: int, seeds: range) -> None:
     print(f"{runs:,} runs: 1 job {one_s:.2f} s, 2 jobs {two_s:.2f} s, ratio {ratio:.2f}")
 
 
+class Signer:
+    """Has no race, and computes for a long time in each call."""
+
+    def __init__(self, rounds: int) -> None:
+        self._rounds, self._guard, self._serial = rounds, threading.Lock(), 0
+
+    def sign(self) -> int:
+        with self._guard:
+            self._serial = signature = self._serial + 1
+        for salt in range(self._rounds):
+            signature = pow(abs(signature - salt), 3, 65_521)
+        return signature
+
+
+def print_long_calls() -> None:
+    """Print the CPU time of a short test, including its preparation, for loops of several lengths."""
+    for rounds in (10_000, 30_000, 90_000):
+        call_s = timeit(Signer(rounds).sign, timer=process_time, number=10) / 10
+        test = partial(stress, partial(Signer, rounds), runs=3, threads=2, operations=1)
+        test_s = timeit(test, timer=process_time, number=1)
+        print(f"{rounds:,} iterations: {test_s:.1f} CPU s, as much as {test_s / call_s:,.0f} plain calls", flush=True)
+
+
 def main() -> None:
     """Print the median times of each tool and strategy on each bug."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -99,9 +129,13 @@ def main() -> None:
     parser.add_argument("--verbose", action="store_true", help="print frontrun's output for the first seed")
     parser.add_argument("--jobs-ratio", action="store_true", help="compare --jobs 2 with --jobs 1 instead")
     parser.add_argument("--runs", type=int, default=20_000, help="runs of each command of --jobs-ratio")
+    parser.add_argument("--long-calls", action="store_true", help="time calls with long loops instead")
     options = parser.parse_args()
     bugs = {bug.package: bug for bug in BUGS if (FRONTRUN_CASES / bug.case).exists()}
     seeds = range(options.seeds)
+    if options.long_calls:
+        print_long_calls()
+        return
     if options.jobs_ratio:
         print_jobs_ratio(options.runs, seeds)
         return

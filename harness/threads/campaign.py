@@ -342,6 +342,8 @@ def search(
     with control.stoppable():
         if isinstance(testbed.oracle, SelfCheck):
             count = SCHEDULES_PER_PROGRAM * min(DETERMINISM_PROGRAMS, sampler.runs)
+            if testbed.runner.baseline.has_long_calls:
+                count = min(count, sampler.runs)  # no more programs than the test itself has
             for trial in islice(sampler.random("determinism"), 0, count, SCHEDULES_PER_PROGRAM):
                 if reason := testbed.oracle.why_nondeterministic(testbed.plan(trial.program), 1):
                     return StressResult(verdict=coverage.attach(Undecided(reason, checker="stress")), runs=0)
@@ -389,7 +391,7 @@ def _find_failures(
     while coverage.runs < sampler.runs and coverage.undecided < UNDECIDED_MAX and not coverage.is_hopeless:
         if control.should_stop() or (trial := next(trials, None)) is None:
             break
-        checked = testbed.run(testbed.plan(trial.program), trial.script)
+        checked = testbed.run(testbed.plan(trial.program, trial.loop_phase), trial.script)
         coverage.add(checked, trial.strategy)
         if isinstance(checked.verdict, Refuted):
             yield checked

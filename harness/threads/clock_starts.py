@@ -35,13 +35,13 @@ def repeat_at_real_time(testbed: Testbed, sampler: Sampler, control: RunControl)
     for trial in islice(trials, max(sampler.runs // 4, min(sampler.runs, SMALL_RUNS))):
         if control.should_stop():
             break
-        if (checked := testbed.run(testbed.plan(trial.program), trial.script)).verdict is not None:
+        if (checked := testbed.run(testbed.plan(trial.program, trial.loop_phase), trial.script)).verdict is not None:
             found = checked
             break
     testbed.set_clock_start("future")
     if found is None:
         return None
-    usual = testbed.run(testbed.plan(found.plan.operations), script_of(found.plan.switches))
+    usual = testbed.run(testbed.plan(found.plan.operations, found.plan.loop_phase), script_of(found.plan.switches))
     if isinstance(usual.verdict, Refuted):  # the start does not matter
         return usual
     if goes_backward:

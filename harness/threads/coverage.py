@@ -17,6 +17,7 @@ from ...histories.event import MISSING
 from ...histories.text import counted
 from ...specs.model import Call, acknowledgements, is_pure
 from .caller import SLEEP, ProgramSource
+from .control.long_loops import SAMPLING_NOTE
 from .control.points import HAS_GIL
 from .methods.programs import MethodPrograms
 from .methods.unused import WRAPPER_ADVICE, UnusedResults
@@ -49,6 +50,7 @@ class Coverage:
         has_commit: Whether a transaction that writes committed.
         errors: The first exception of each action.
         external_block: Where a thread blocked outside the scheduler's control.
+        is_sampled: Whether a run had switch points in only some iterations of a long loop.
         failed: The number of refuted runs.
         undecided, undecided_reason: The number of undecided runs, and the reason for the first.
     """
@@ -73,6 +75,7 @@ class Coverage:
     has_commit: bool = False
     uses_clock: bool = False
     calls_clock: bool = False
+    is_sampled: bool = False
     errors: dict[str, str] = field(default_factory=dict)
     external_block: str = ""
     failed: int = 0
@@ -106,6 +109,7 @@ class Coverage:
         self.threads = max(self.threads, len({call.operation.thread for call in run.calls}))
         self.uses_clock |= run.uses_clock
         self.calls_clock |= run.calls_clock
+        self.is_sampled |= run.log.is_sampled
         self.external_block = self.external_block or run.log.external_block
         for call in run.calls:
             if call.operation.action != SLEEP:
@@ -309,6 +313,8 @@ class Coverage:
         if self.programs and self.calls_clock and not self.testbed.has_stalls:
             advice = "; to test that, pass --max-stall 1h" if self.testbed.can_stall else ""
             yield f"{name} reads a clock, but time passed during a call only for sleeps and timeouts{advice}"
+        if self.is_sampled:
+            yield SAMPLING_NOTE
         if sys.flags.optimize:
             yield "assert statements were not checked, because Python runs with -O or PYTHONOPTIMIZE"
         if self.external_block:

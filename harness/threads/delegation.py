@@ -127,7 +127,7 @@ class _Work:
         coverage, baseline = Coverage(testbed, programs, uses_clock=self.uses_clock), testbed.runner.baseline
         baseline.longest, expected = self.spin_steps // SPIN_FACTOR, _expected_errors(testbed)
         for trial in new_sampler(coverage).random_program(number):
-            coverage.add(testbed.run(testbed.plan(trial.program), trial.script), trial.strategy)
+            coverage.add(testbed.run(testbed.plan(trial.program, trial.loop_phase), trial.script), trial.strategy)
         if coverage.undecided or baseline.spin_steps != self.spin_steps or _expected_errors(testbed) != expected:
             return None
         return ProgramResult(
@@ -148,7 +148,7 @@ def _expected_errors(testbed: Testbed) -> set[str]:
 def _observations(coverage: Coverage) -> set[object]:
     """Return what the runs have shown apart from statistics, in a form that can be compared between processes."""
     testbed, oracle = coverage.testbed, coverage.testbed.oracle
-    flags = ("has_result", "has_commit", "uses_clock", "calls_clock", "external_block")
+    flags = ("has_result", "has_commit", "uses_clock", "calls_clock", "external_block", "is_sampled")
     groups: list[Iterable[object]] = [
         (name for name in flags if getattr(coverage, name)),
         range(coverage.threads),

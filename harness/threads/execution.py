@@ -81,6 +81,7 @@ class Runner:
         clock = Clock(*self._first_readings[self.clock_start], is_frozen=self.is_clock_frozen)
         scheduler = Scheduler(self.points, clock, progress, RunLog(), version=self.version)
         scheduler.uses_network = self.uses_network
+        scheduler.loop_phase = 0 if self.baseline.has_long_calls else None
         with collector_paused():
             try:
                 yield (session := Session(caller, scheduler, Snapshots(self.classes)))
@@ -115,6 +116,7 @@ class Runner:
             scheduler, session.is_fatal = session.scheduler, is_fatal
             scheduler.gil_points_only, scheduler.script = gil_points_only, script if self.version == 1 else None
             scheduler.clock.hides_stalls = hides_stalls
+            scheduler.loop_phase = plan.loop_phase
             scheduler.stall_left_s = inf if plan.max_stall_s is None else plan.max_stall_s
             session.create(argument)
             scheduler.log.steps = [] if traces else None

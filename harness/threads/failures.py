@@ -16,6 +16,7 @@ from . import properties
 from .cancellation import failure_note
 from .clock_starts import REAL_TIME_NOTE
 from .control.choices import Choice, Move, Script, script_of
+from .control.long_loops import SAMPLING_NOTE
 from .plan import StressPlan
 from .reporting.interleaving import with_interleaving
 from .search.exhaustive import Exploration, explore_places
@@ -126,6 +127,8 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     failure = replays[0]._replace(verdict=failure.verdict) if replays else failure.with_note(NOT_REPRODUCED_NOTE)
     if failure.plan.clock_start == "now":
         failure = failure.with_note(REAL_TIME_NOTE)
+    if failure.run.log.is_sampled:
+        failure = failure.with_note(SAMPLING_NOTE)
     if stall_s := sum(failure.stalls_s):
         failure = failure.with_note(STALL_NOTE.format(stall_s))
     if failure.has_cancellation:

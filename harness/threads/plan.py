@@ -79,6 +79,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         definite: The locations of the exception classes that mean an operation had no effect.
         scheduler: The version of the scheduling rules; see `control.scheduler`.
         spin_steps: The number of steps in one operation after which a thread counts as spinning, and yields.
+        loop_phase: Selects the iterations of long loops that have switch points, or None for all; see `control.long_loops`.
         tasks: Whether the operations run as asyncio tasks.
         ignore_results: The methods whose return values are not compared.
         cancel_safe: The methods whose cancelled calls must have no effect.
@@ -103,6 +104,7 @@ class StressPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     definite: tuple[str, ...] = ()
     scheduler: Literal[1, 2] = 1
     spin_steps: Annotated[int, msgspec.Meta(ge=1)] = 1_000
+    loop_phase: int | None = None
     tasks: bool = False
     ignore_results: tuple[str, ...] = ()
     cancel_safe: tuple[str, ...] = ()

@@ -65,7 +65,7 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
         coverage, broken = Coverage(testbed), _broken_actions(saved)
         coverage.add(saved)
         for trial in islice(_trials(plan, runs, coverage), runs):
-            checked = testbed.run(testbed.plan(trial.program), repeat_stalls(trial.script, stalls_s))
+            checked = testbed.run(testbed.plan(trial.program, trial.loop_phase), repeat_stalls(trial.script, stalls_s))
             coverage.add(checked, trial.strategy)
             broken &= _broken_actions(checked)
             if isinstance(checked.verdict, Refuted):

@@ -114,11 +114,12 @@ class Testbed:
         limit_s = self.template.max_stall_s
         return self.can_stall and (not self.model if limit_s is None else limit_s > 0)
 
-    def plan(self, program: Program) -> StressPlan:
+    def plan(self, program: Program, loop_phase: int | None = 0) -> StressPlan:
         return replace(
             self.template,
             operations=program,
             spin_steps=self.runner.baseline.spin_steps,
+            loop_phase=loop_phase if self.runner.baseline.has_long_calls else None,
             tasks=self.caller.is_async,
             clock_start=self.runner.clock_start,
         )

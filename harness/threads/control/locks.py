@@ -12,6 +12,7 @@ from types import FrameType
 from typing import Any, Final, Protocol, TypeAlias
 
 from .clock import Clock
+from .long_loops import LoopSampler
 from .points import Place, Point
 
 REAL_LOCK: Final = _thread.allocate_lock
@@ -29,12 +30,14 @@ class Waiter(Protocol):
         is_done: Whether the thread has finished.
         has_exited: Whether it will never run again.
         is_watched: Whether its switch points are enabled.
+        loops: Selects its switch points in long loops, or None if it has all of them.
         clock: The clock of its run.
     """
 
     is_done: bool
     has_exited: bool
     is_watched: bool
+    loops: LoopSampler | None
     clock: Clock
 
     def at_lock(self, *, is_acquired: bool) -> None:
@@ -56,8 +59,8 @@ class Waiter(Protocol):
         """Wait for another thread if it is controlled. Return False on timeout."""
         ...
 
-    def at(self, place: Place, point: Point) -> None:
-        """Handle a switch point that the thread is about to execute."""
+    def at(self, place: Place, point: Point, weight: int = 1) -> None:
+        """Handle a switch point that the thread is about to execute, and that stands for `weight` visits."""
         ...
 
     def place(self, frame: FrameType) -> Place | None:

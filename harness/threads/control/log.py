@@ -53,6 +53,7 @@ class RunLog:
         external_block: Where a thread blocked outside the scheduler's control, or "".
         locked_at: For each operation, the logical time at which it last acquired a lock.
         points: The number of switch points passed.
+        is_sampled: Whether some iterations of a long loop had no switch points.
     """
 
     steps: list[TraceStep] | None = None
@@ -65,6 +66,7 @@ class RunLog:
     external_block: str = ""
     locked_at: dict[int, int] = field(default_factory=dict)
     points: int = 0
+    is_sampled: bool = False
     _time: int = 0
 
     def tick(self) -> int:

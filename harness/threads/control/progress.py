@@ -21,6 +21,9 @@ SPIN_STEPS_MIN: Final = 100
 SPIN_FACTOR: Final = 3
 STALL_TURNS: Final = 8
 
+LONG_CALL_STEPS: Final = 10_000
+"""The length of an operation above which the loops of later runs are sampled; see `long_loops`."""
+
 STEPS_MAX: Final = 200_000
 """The number of steps without a completed operation after which a run hangs."""
 
@@ -47,6 +50,10 @@ class Baseline:
     @property
     def spin_steps(self) -> int:
         return max(SPIN_STEPS_MIN, SPIN_FACTOR * self.longest)
+
+    @property
+    def has_long_calls(self) -> bool:
+        return self.longest > LONG_CALL_STEPS
 
 
 class Progress:

@@ -49,6 +49,7 @@ class Scheduler:
     Attributes:
         script: Makes the choices, or None for the default schedule.
         gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
+        loop_phase: As in `StressPlan`.
         stall_left_s: The time that may still pass while a thread could run.
         uses_network: Whether a thread that waits outside the scheduler's control may be waiting for a real server.
             The clock then follows real time, so that no timeout overtakes the reply.
@@ -63,6 +64,7 @@ class Scheduler:
         self.gil_points_only = self.has_timed_out = self.is_closed = False
         self.uses_network, self.reply_wait_s = False, 0.0
         self.stall_left_s = inf
+        self.loop_phase: int | None = None
         self.is_version_1 = version == 1
         self._threads: list[Thread] = []
         self._clients: Sequence[Thread] = ()
@@ -156,13 +158,14 @@ class Scheduler:
         self._threads.append(thread)
         return thread
 
-    def at_point(self, thread: Thread, place: Place | None, point: Point | None) -> None:
+    def at_point(self, thread: Thread, place: Place | None, point: Point | None, weight: int = 1) -> None:
         """Switch to another thread if the script says so. Between two operations or callbacks, there is no `place`."""
         if self.is_closed or self._running is not thread:
             self._rejoin(thread)
         self._moves += 1
         thread.step += 1
-        self.progress.step(place)
+        self.progress.step(place, weight)
+        self.log.is_sampled |= weight > 1
         move = None
         if self.script is not None and (point is None or point.is_possible_with_gil or not self.gil_points_only):
             others = {Move(each.number): each for each in self._candidates(thread) if each is not thread}

@@ -13,6 +13,7 @@ from ....platforms.thread_states import blocked_token
 from .clock import Clock
 from .locks import REAL_LOCK, WAITERS, Begin, VisibleLock, launch
 from .log import RunLog
+from .long_loops import LoopSampler
 from .points import Place, Point, Points, is_generated_for_us
 from .tracing import trace_thread
 
@@ -33,8 +34,9 @@ class Switcher(Protocol):
     clock: Clock
     log: RunLog
     is_closed: bool
+    loop_phase: int | None
 
-    def at_point(self, thread: Thread, place: Place | None, point: Point | None) -> None: ...
+    def at_point(self, thread: Thread, place: Place | None, point: Point | None, weight: int = 1) -> None: ...
 
     def wait(self, thread: Thread, lock: VisibleLock | None, timeout_s: float | None) -> None: ...
 
@@ -74,6 +76,7 @@ class Thread:
         self.is_done = True
         self.has_exited = self.is_blocked_externally = self.is_watched = self.is_at_lock = False
         self.is_first_sleep = False
+        self.loops: LoopSampler | None = None
         self._sleeps: set[tuple[int, Place | None]] = set()
         self._body: Callable[[Thread], None] = lambda _: None
         self._join_locks: list[VisibleLock] = []
@@ -91,13 +94,13 @@ class Thread:
 
     # --- the interface of `locks.Waiter`
 
-    def at(self, place: Place, point: Point) -> None:
+    def at(self, place: Place, point: Point, weight: int = 1) -> None:
         if self._exit_steps_left:
             self._exit_steps_left -= 1
         elif self.is_watched and not (place[0].co_filename == "<string>" and is_generated_for_us(sys._getframe(2))):  # noqa: SLF001  # the traced frame
             if point.needs_traced_caller and not self._scheduler.points.has_traced_caller(sys._getframe(2)):  # noqa: SLF001  # as above
                 return
-            self._scheduler.at_point(self, place, point)
+            self._scheduler.at_point(self, place, point, weight)
 
     def at_lock(self, *, is_acquired: bool) -> None:
         self.is_at_lock = True
@@ -214,6 +217,8 @@ class Thread:
     @contextmanager
     def watched(self) -> Iterator[None]:
         """Enable switch points for the duration of the block."""
+        phase = self._scheduler.loop_phase
+        self.loops = None if phase is None else LoopSampler(phase)
         self.is_watched = True
         try:
             with trace_thread(self, self._scheduler.points):

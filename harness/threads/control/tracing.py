@@ -14,7 +14,8 @@ from types import CodeType, FrameType
 from typing import Any, Final
 
 from .locks import WAITERS, Waiter
-from .points import Points
+from .long_loops import LoopSampler, find_branching_offsets
+from .points import Point, Points
 
 TOOL: Final = 4
 """The `sys.monitoring` tool ID. It differs from those reserved for debuggers, coverage, profilers and optimizers."""
@@ -31,6 +32,8 @@ def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
         code_points = points.of(frame.f_code)
         if code_points is None:
             return None
+        if thread.loops is not None:
+            return _trace_sampled(frame, thread, thread.loops, code_points)
 
         def on_event(frame: FrameType, event: str, argument: Any) -> Any:
             if event == "opcode" and frame.f_lasti in code_points:
@@ -49,6 +52,31 @@ def trace_thread(thread: Waiter, points: Points) -> Iterator[None]:
         sys.settrace(None)
 
 
+def _trace_sampled(frame: FrameType, thread: Waiter, loops: LoopSampler, code_points: dict[int, Point]) -> Any:
+    """Return a trace function that skips whole lines of long loops, to save a callback for each of their instructions."""
+    code = frame.f_code
+    code_id, branching, line_weight = id(code), find_branching_offsets(code), 0
+
+    def on_event(frame: FrameType, event: str, argument: Any) -> Any:
+        nonlocal line_weight
+        offset = frame.f_lasti
+        if event == "line":
+            if offset in branching or not thread.is_watched:
+                line_weight, frame.f_trace_opcodes = 0, True
+            else:
+                line_weight = next(loops[code_id + offset])
+                frame.f_trace_opcodes = line_weight > 0
+        elif event == "opcode" and offset in code_points and thread.is_watched:
+            if weight := line_weight or next(loops[code_id + offset]):
+                thread.at((code, offset), code_points[offset], weight)
+        elif event == "exception" and isinstance(argument[1], AssertionError):
+            thread.note_assertion(argument[1])
+        return on_event
+
+    frame.f_trace_lines = frame.f_trace_opcodes = True
+    return on_event
+
+
 @contextmanager
 def monitor_threads(points: Points) -> Iterator[None]:
     """Trace all controlled threads during the block. Does nothing on Python 3.11; see `trace_thread`."""
@@ -57,20 +85,25 @@ def monitor_threads(points: Points) -> Iterator[None]:
         return
     monitoring: Any = sys.monitoring
     events, instrumented = monitoring.events, []
+    known: dict[int, Point] = {}  # with the keys of `LoopSampler`
 
     def on_start(code: CodeType, _offset: int) -> Any:
-        if points.of(code) is not None:
+        if (code_points := points.of(code)) is not None:
+            known.update((id(code) + offset, point) for offset, point in code_points.items())
             monitoring.set_local_events(TOOL, code, events.INSTRUCTION)
             instrumented.append(code)
         return monitoring.DISABLE
 
     def on_instruction(code: CodeType, offset: int) -> Any:
-        point = (points.of(code) or {}).get(offset)
+        key = id(code) + offset
+        point = known.get(key)
         if point is None:
             return monitoring.DISABLE
         thread = WAITERS.get(_thread.get_ident())
         if thread is not None:
-            thread.at((code, offset), point)
+            weight = next(thread.loops[key]) if thread.loops is not None and thread.is_watched else 1
+            if weight:
+                thread.at((code, offset), point, weight)
         return None
 
     def on_raise(_code: CodeType, _offset: int, error: BaseException) -> None:

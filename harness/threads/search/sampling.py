@@ -35,11 +35,12 @@ REPEATED_PROGRAMS_MAX: Final = 200
 
 
 class Trial(NamedTuple):
-    """A program, the script of one run, and the name of its strategy."""
+    """A program, the script of one run, the name of its strategy, and the `loop_phase` of its plan."""
 
     program: Program
     script: Script
     strategy: str
+    loop_phase: int | None = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -72,7 +73,8 @@ class Sampler:
 
     def __iter__(self) -> Iterator[Trial]:
         if self.preemptions is not None:
-            yield from self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
+            trials = self._exhaustive(self.threads, self.operations, self.preemptions, self.runs)
+            yield from (trial._replace(loop_phase=None) for trial in trials)
             return
         exhaustive = self._exhaustive(min(self.threads, 2), 1, PREEMPTIONS, WIDTH_MIN)
         for number in count():
@@ -92,12 +94,12 @@ class Sampler:
         operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
         program = self.draw(rng, self.threads, operations)
         stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
-        for _ in range(SCHEDULES_PER_PROGRAM):
+        for run in range(first_run, first_run + SCHEDULES_PER_PROGRAM):
             cancels = self.cancel and (self.has_tasks and number % 4 == 3 if is_early else rng.happens(2, 3))
             name, script = draw_script(rng, profile, cancels=cancels)
             if self.stalls and number >= FIRST_STALLED_PROGRAM:
                 script = draw_stalls(script, stall_rng, self.hints)
-            yield Trial(program, script, name)
+            yield Trial(program, script, name, loop_phase=self.seed + run)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0
