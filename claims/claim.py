@@ -10,6 +10,7 @@ from typing import Any, Literal, TypeAlias
 from ..aliases import renamed_fields
 from ..checkers.verdict import RunChecker, Verdict
 from ..harness.campaigns.features import Feature
+from ..harness.campaigns.hints import ProposeHints
 from ..histories.evidence import Evidence
 
 __all__ = ["Antecedent", "Claim", "Derived", "Examination", "Feature", "Trials"]
@@ -33,6 +34,7 @@ class Trials:
             without these faults is not a witness.
         settings: System parameters that override the defaults and the randomly drawn values.
         nodes: The cluster size, or None to draw one of the system's sizes for each run.
+        hints: Proposes changes that may remove a failure. Each is shown only if its rerun upholds the claim.
     """
 
     checker: RunChecker
@@ -43,6 +45,7 @@ class Trials:
     blames: frozenset[str] = frozenset()
     settings: Mapping[str, Any] = field(default_factory=dict)
     nodes: int | None = None
+    hints: ProposeHints | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

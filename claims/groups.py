@@ -101,6 +101,7 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
         blames=claim.by.blames,
         is_sometimes=claim.kind == "sometimes",
         nodes=claim.by.nodes,
+        hints=claim.by.hints,
         vagueness=vagueness(claim, system, mutants),
         notes=needed_notes(claim),
         needs_requests=needs_requests(claim),

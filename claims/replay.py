@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ..checkers.verdict import Refuted, Undecided, Verdict, most_severe_name
+from ..harness.campaigns.failures import with_hints
 from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.nearby import NearbyResult, let_clients_finish, name_replay, overall_verdict
 from ..harness.campaigns.options import Options
@@ -111,7 +112,11 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     if error := find_fatal_error(run, registry.origin_of(system.name), checkers):
         raise UsageError(error.explain(f"in the replay of {display_path(path)}"))
     checked = {prop.claim: _recheck(group, prop, run) for group in groups for prop in group.properties}
-    verdicts = {claim: verdict for claim, (_, verdict) in checked.items()}
+    verdicts: dict[str, Verdict] = {}
+    for group in groups:  # after all checks, because a rerun discards the errors that a program has reported
+        for prop in group.properties:
+            judged, verdict = checked[prop.claim]
+            verdicts[prop.claim] = with_hints(group, prop, judged, verdict) if isinstance(verdict, Refuted) else verdict
     cited = next((each for each, verdict in checked.values() if isinstance(verdict, Refuted)), run)
     coverage = Coverage(tuple(error_entries((error, 1, plan.seed) for error in run.errors)))
     rows = [

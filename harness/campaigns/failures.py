@@ -8,6 +8,7 @@ slice, it repeats the search from the start; the search is deterministic, so the
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
@@ -17,7 +18,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from ...checkers.verdict import Refuted
+from ...checkers.verdict import Refuted, Upheld
 from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -247,6 +248,18 @@ def rerun_unrefuted(group: RunGroup, undecided: str | None, store: Store, seed: 
     return EncodedRun.of(name, run, verdicts, steps=record_steps(run, group.system, verdicts))
 
 
+def with_hints(group: RunGroup, prop: Property, run: Run, verdict: Refuted) -> Refuted:
+    """Append each hint whose rerun upholds the claim to the explanation. This costs runs, so it is only for reports."""
+    lines = list(verdict.anomaly.parts)
+    for hint in prop.hints(run, verdict.anomaly) if prop.hints else ():
+        changed = replace(group, system=hint.system or group.system, store=None)
+        with suppress(UpheldError):  # an error in the rerun must not hide the failure
+            _, outcome = changed.decide(replace(prop, checker=hint.checker or prop.checker), changed.run(hint.plan))
+            if isinstance(outcome, Upheld):
+                lines.append(hint.text)
+    return replace(verdict, anomaly=replace(verdict.anomaly, explanation=tuple(lines)))
+
+
 def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
     prop = next(each for each in group.properties if each.claim == claim)
     return Reproduction(group=replace(group, store=None), prop=prop, kind=kind)  # replays stream no history
@@ -277,6 +290,7 @@ def _rerun(
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
+    verdict = with_hints(group, reproduction.prop, run, verdict)
     operations, faults = minimal.size
     failure = ShrunkFailure(
         kind=reproduction.kind,

@@ -46,6 +46,7 @@ from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
 from .features import Feature, count_successes, count_uses
 from .handler_errors import find_fatal_error
+from .hints import ProposeHints
 from .notes import NeededNotes, missing_kinds, recorded_kinds
 from .source import line_recorder
 from .store import Store
@@ -88,6 +89,7 @@ class Property:
         needs_requests: Whether a run is vacuous unless the workload's minimum of requests succeeded under faults.
         is_required: Whether a refutation affects the exit status.
         is_composite: Whether the checker is a conjunction of the checks of other claims.
+        hints: Proposes changes that may remove a failure. Each is shown only if its rerun upholds the claim.
     """
 
     claim: str
@@ -102,6 +104,7 @@ class Property:
     needs_requests: bool = True
     is_required: bool = True
     is_composite: bool = False
+    hints: ProposeHints | None = None
 
 
 Load: TypeAlias = Callable[[], tuple[System, tuple[Property, ...]]]
