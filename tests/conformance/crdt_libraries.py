@@ -297,6 +297,14 @@ class CounterWithDuplicates(SummingCounter):
     duplicates = True
 
 
+class CounterThatRejectsDecrements(CounterWithDuplicates):
+    def apply(self, update):
+        self.decrements = getattr(self, "decrements", 0) + (update < 0)
+        if self.decrements > 2:
+            raise ValueError("too many decrements")
+        super().apply(update)
+
+
 class CounterWithOldIds(SessionCounter):
     fresh_ids = False
 
@@ -311,6 +319,16 @@ class SetSaidToBeRemoveWins(TaggedSet):
 
 class SetThatLosesLaterAdds(TwoPhaseSet):
     policy = ""
+
+
+class TwoPhaseSetSaidToBeAddWins(TwoPhaseSet):
+    policy = "add-wins"
+
+
+class SetThatNeverRemoves(SetThatLosesLaterAdds):
+    def value(self):
+        self.shown = {*getattr(self, "shown", ()), *super().value()}
+        return self.shown
 
 
 class MapInAnyOrder(SiblingMap):

@@ -167,7 +167,7 @@ EDITS = "n1 insert(0, a) as n1/1; n1 insert(0, b) as n1/2"
 @pytest.mark.parametrize(
     ("script", "expected"),
     [
-        pytest.param(f"{EDITS}; n2 apply(n1/1); n2 apply(n1/2); n2 apply(n1/1)", [], id="ASCII in order"),
+        pytest.param(f"{EDITS}; n2 apply(n1/1); n2 apply(n1/2)", [], id="ASCII in order"),
         pytest.param("n1 insert(0, é) as n1/1", ["`index_unit"], id="beyond ASCII"),
         pytest.param("n1 insert(0, é) as n1/1!", ["`characters`"], id="exception beyond ASCII"),
         pytest.param(f"{EDITS}; n2 apply(n1/2); n3 apply(n1/2)", ["n2 gets n1/2 before n1/1"], id="early twice"),
@@ -181,9 +181,9 @@ EDITS = "n1 insert(0, a) as n1/1; n1 insert(0, b) as n1/2"
         pytest.param(f"{EDITS}; n1 apply(n1/1)!", ["`duplicates = False`"], id="exception on a repeat"),
     ],
 )
-def test_an_attribute_is_named_only_if_it_may_be_the_cause(script: str, expected: list[str]) -> None:
+def test_an_attribute_is_suspected_only_if_it_may_be_the_cause(script: str, expected: list[str]) -> None:
     adapter = type("Updates", (LIBRARIES.NativeText,), {"export": TextAdapter.export, "version": TextAdapter.version})
-    lines = list(suggest_causes(profile_of(KINDS[-1], adapter), list(notes_of(script))))
+    lines = suggest_causes(profile_of(KINDS[-1], adapter), list(notes_of(script))).values()
     assert all(part in line for part, line in zip(expected, lines, strict=True))
 
 
@@ -259,10 +259,3 @@ IDS = itertools.count()
 def test_a_mistake_in_an_adapter_is_a_usage_error(changes: dict[str, Any], message: str) -> None:
     with pytest.raises(UsageError, match=message):
         next(verdicts(type("Mistaken", (LIBRARIES.SummingCounter,), changes), 1))
-
-
-@pytest.mark.parametrize(("policy", "is_advised"), [("", True), ("add-wins", False)])
-def test_only_an_adapter_without_a_policy_is_advised_to_declare_two_phase(policy: str, *, is_advised: bool) -> None:
-    adapter = type("Adapter", (LIBRARIES.TwoPhaseSet,), {"policy": policy})
-    failures = (each for name, each in verdicts(adapter, 30) if name == "local_effect" and isinstance(each, Refuted))
-    assert ('policy = "two-phase"' in " ".join(next(failures).anomaly.explanation)) == is_advised

@@ -12,7 +12,6 @@ from ....checkers.verdict import Anomaly, Refuted, RunChecker, Verdict
 from ....histories.coverage import CoverageEntry
 from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
-from .causes import suggest_causes
 from .profile import Profile
 from .program import error_details
 
@@ -32,8 +31,8 @@ class WithCalls:
 
     Attributes:
         checker: The checker.
-        profile: The adapter, whose attributes are named if they may be the cause.
-        advice: A last line for explanations, about a promise that the adapter may have made by mistake.
+        profile: The adapter.
+        advice: A last line for explanations, about an attribute that turns the claim off.
     """
 
     checker: RunChecker
@@ -46,12 +45,12 @@ class WithCalls:
         if not isinstance(verdict, Refuted):
             raised = map(_exception_entry, evidence.trace.of_kind("raised"))
             return replace(verdict, coverage=verdict.coverage.with_entries(raised))
-        anomaly, notes = verdict.anomaly, _until(evidence.trace, verdict.anomaly)
+        anomaly, notes = verdict.anomaly, notes_until(evidence.trace, verdict.anomaly)
         calls = _Calls(notes)
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
         if anomaly.kind.startswith("exception-in-"):
             rest += error_details(self.profile.adapter)
-        lines = (headline, *calls.lines(), *rest, *suggest_causes(self.profile, notes), *filter(None, [self.advice]))
+        lines = (headline, *calls.lines(), *rest, *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 
 
@@ -60,7 +59,7 @@ def _exception_entry(note: Note) -> CoverageEntry:
     return CoverageEntry(kind="exception", name=name, treatment="interpreted", count=1, reason=reason)
 
 
-def _until(trace: Trace, anomaly: Anomaly) -> list[Note]:
+def notes_until(trace: Trace, anomaly: Anomaly) -> list[Note]:
     """Return the notes up to the anomaly's last note or operation, with the value of the step that it is in."""
     end_ns = max((operation.completed_ns or 0 for operation in anomaly.operations), default=-1)
     facts = set(map(id, anomaly.facts))

@@ -10,13 +10,14 @@ from dataclasses import replace
 from typing import Any, ClassVar, Final
 
 from ....checkers.crdt.black_box import value_after
+from ....histories.errors import UsageError
 from ....histories.values import to_json
 from ....impl.node import Context, Error, Message, NodeId, Outbox
 from .kinds import TRANSACTION, Edit, arguments_of, resolve
 from .ledger import Update
 from .library import Library, LibraryError
 from .messages import Change, Delivery, Done, Offer, Parcel, Pull, Read, Shown, Snapshot, Want
-from .profile import Profile
+from .profile import Profile, profile_of
 
 KEY: Final = "snapshot"
 OLDEST_FIRST: Final = 0
@@ -232,6 +233,19 @@ class Replica:
             self._deliver(delivery, out)
         if self._now.steps > steps:
             self._persist(out)
+
+
+def replica_classes(profile: Profile) -> tuple[type[Any], tuple[type[Any], ...]]:
+    """Return the node class for an adapter, and those for its mutants."""
+    nodes = type(profile.adapter.__name__, (Replica,), {"profile": profile})
+    return nodes, tuple(_mutant(profile, mixin, nodes) for mixin in profile.adapter.mutants)
+
+
+def _mutant(profile: Profile, mixin: type[Any], nodes: type[Any]) -> type[Any]:
+    if not isinstance(mixin, type):
+        raise UsageError(f"{profile.adapter.__name__}.mutants must list classes, not {mixin!r}")
+    adapter = type(mixin.__name__, (mixin, profile.adapter), {})
+    return type(mixin.__name__, (nodes,), {"profile": profile_of(profile.kind, adapter)})
 
 
 def _single(update: Update) -> Delivery:

@@ -9,13 +9,13 @@ from typing import Any, Final
 from ....checkers.crdt.black_box import Converges, ExactlyOnce, LocalEffect, MatchesKind, NoInterleaving
 from ....checkers.verdict import RunChecker, all_of
 from ....harness.system import Budget, System, Variant
-from ....histories.errors import UsageError
 from ....impl.conformance.crdts.adapter import CrdtAdapter
 from ....impl.node import SECOND
 from ...claim import Feature, Trials
 from ...parameters import USUAL_FAULTS
 from ..exceptions import NO_EXCEPTIONS, check_no_exceptions
 from ..suite import Suite, SuiteClaim
+from .causes import Causes
 from .checks import Delivered, Laws, check_calls
 from .client import Driver
 from .explain import WithCalls
@@ -24,7 +24,7 @@ from .kinds import KINDS, TRANSACTION, Kind
 from .preflight import try_adapter
 from .profile import Profile, profile_of
 from .program import adapter_for_program
-from .replica import Replica
+from .replica import replica_classes
 from .workload import Rounds
 
 REFERENCES: Final = "upheld.impl.convergence.crdts.adapters"
@@ -35,8 +35,6 @@ SETTINGS: Final = {"recovery_ns": 2 * SECOND, "client_timeout_ns": 60 * SECOND}
 
 ID_GAPS: Final = (0, 0, 0, 0, 7, 9)
 """How many ids a run with `sparse_ids` skips after the first. Ids such as 1, 9, 10 or 1, 11 go wrong if treated as text."""
-
-SET_ADVICE: Final = 'If a removed element is meant to stay removed, the adapter needs `policy = "two-phase"`.'
 
 TRANSACTIONS: Final = Feature(
     name="transactions",
@@ -53,12 +51,12 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
         UsageError: The adapter has a mistake.
     """
     profile = profile_of(kind, adapter)
-    nodes = type(adapter.__name__, (Replica,), {"profile": profile})
+    nodes, mutants = replica_classes(profile)
     variant = Variant(
         nodes=nodes,
         client=Driver,
         workloads={"rounds": Rounds(profile)},
-        mutants=tuple(_mutant(profile, mixin, nodes) for mixin in adapter.mutants),
+        mutants=mutants,
         settings={**SETTINGS, "transport": profile.transports[0]},
         ranges={
             "transport": lambda rng: rng.choice(profile.transports),
@@ -72,24 +70,18 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
     faults = USUAL_FAULTS if adapter.restarts else USUAL_FAULTS - {"crash"}
     system = System(name=name, variants={"reference": variant}, budget=Budget(faults=faults), sizes=(2, 3, 4))
     try_adapter(profile, system)
-    return system, tuple(_claims(name, profile))
+    return system, tuple(_claims(system, profile))
 
 
-def _mutant(profile: Profile, mixin: type[Any], nodes: type[Any]) -> type[Any]:
-    if not isinstance(mixin, type):
-        raise UsageError(f"{profile.adapter.__name__}.mutants must list classes, not {mixin!r}")
-    adapter = type(mixin.__name__, (mixin, profile.adapter), {})
-    return type(mixin.__name__, (nodes,), {"profile": profile_of(profile.kind, adapter)})
-
-
-def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
+def _claims(system: System, profile: Profile) -> Iterator[SuiteClaim]:
     kind = profile.kind
     about = profile.checked_kind, profile.get("policy")
 
     features = (TRANSACTIONS,) if TRANSACTION in profile.methods else ()
 
     def claim(name: str, statement: str, checker: RunChecker, advice: str = "", **fields: Any) -> SuiteClaim:
-        trials = Trials(WithCalls(checker, profile, advice), system=system, workload="rounds", faults="storm")
+        explained, hints = WithCalls(checker, profile, advice), Causes(system, profile, checker)
+        trials = Trials(explained, system=system.name, workload="rounds", faults="storm", hints=hints)
         return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, features=features, **fields)
 
     yield claim(
@@ -100,7 +92,6 @@ def _claims(system: str, profile: Profile) -> Iterator[SuiteClaim]:
         f"An edit changes its own replica as it would a plain {kind.noun}.",
         # The checker's default for sets would let a lost re-add pass as a two-phase set.
         LocalEffect("set", "add-wins") if about == ("set", "") else LocalEffect(*about),
-        advice=SET_ADVICE if about == ("set", "") else "",
     )
     yield claim("converges", "Replicas that have received the same updates have the same value.", Converges(*about))
     yield claim("exactly_once", "Every edit takes effect exactly once at every replica.", ExactlyOnce(*about))

@@ -6,12 +6,17 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final, NamedTuple, TypeAlias
 
+import msgspec
+
 from ....checkers.linearizability import Linearizable
 from ....checkers.runs.deadline import ask_to_retry, is_cut_off
 from ....checkers.runs.notes import milliseconds
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.runs.unread import describe_unread, find_unread
 from ....checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Upheld, Verdict, conclude, is_vacuous
+from ....harness.campaigns.hints import Hint
+from ....harness.shrinking.edits import map_times
+from ....harness.simulator.run import Run
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.values import to_json
@@ -22,6 +27,9 @@ from .timing import recovery_ns, settings_of
 
 ATTEMPTS: Final = 3
 """The number of attempts that must all fail before a node counts as unavailable."""
+
+RECOVERY_FACTOR: Final = 10
+"""How much longer `recovery_ns` is in the rerun that tests whether the nodes only need more time."""
 
 NO_LASTING_FAULT: Final = (
     "the run has no lasting partition or crash; that needs at least 2 nodes and one of these faults"
@@ -82,6 +90,21 @@ def _nodes(side: Sequence[str], evidence: Evidence) -> list[str]:
     return [name for name in side if name in evidence.trace.nodes]
 
 
+def propose_more_time(
+    find_period: Callable[[Evidence], StablePeriod | None], run: Run, anomaly: Anomaly
+) -> Iterator[Hint]:
+    """Yield the hint for a failure of `Available`, with a plan that waits longer before the requests that count."""
+    period, bound_ns = find_period(run.evidence), recovery_ns(settings_of(run.evidence))
+    if period is None or anomaly.kind != "unavailable":
+        return
+    due_ns, longer_ns = period.begin_ns + bound_ns, RECOVERY_FACTOR * bound_ns
+    plan = map_times(run.plan, lambda at_ns: at_ns + longer_ns - bound_ns if at_ns >= due_ns else at_ns)
+    yield Hint(
+        f"The nodes recover if they get {milliseconds(longer_ns)}: list their timeouts in `settings`, or set `recovery_ns`.",
+        msgspec.structs.replace(plan, settings={**plan.settings, "recovery_ns": longer_ns}),
+    )
+
+
 Suffices: TypeAlias = Callable[[int, str, Evidence], bool]
 """Returns whether this many connected nodes must be able to serve this action."""
 
@@ -131,8 +154,7 @@ class Available:
                     "unavailable",
                     f"No {action} sent to {', '.join(nodes)} succeeded, even {milliseconds(bound_ns)} after {period.cause}.",
                     [at_node[-1] for at_node in attempts],
-                    f"The last of {ATTEMPTS} or more attempts at each node is shown. If the nodes only need more time, "
-                    "list their timeouts in `settings`, or set `recovery_ns`.",
+                    f"The last of {ATTEMPTS} or more attempts at each node is shown.",
                 )
         if anomaly is None and retries:
             return ask_to_retry(retries, evidence, at_ns=timeline.ended_ns, bound_ns=bound_ns, checker="available")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, Final
 
 from ....checkers.linearizability import Linearizable
@@ -17,7 +18,7 @@ from ...claim import Trials
 from ...parameters import LOG_SETTINGS
 from ..implementation import Implementation
 from ..suite import SuiteClaim, system_of
-from .availability import IfKeysReadable
+from .availability import IfKeysReadable, after_heal, lasting_fault, propose_more_time
 from .operations import LOCAL_READ
 from .reads import check_durable_writes, check_valid_reads
 from .versions import OneValuePerVersion, VersionsFollowRealTime
@@ -118,10 +119,11 @@ class ClaimFactory:
         faults: str = "storm",
     ) -> SuiteClaim:
         """Return a safety claim. `unless` is the reason why it does not apply, if there is one."""
+        hints = partial(propose_more_time, lasting_fault if workload == LASTING else after_heal)
         return SuiteClaim(
             id=f"{self.prefix}.{name}",
             statement=statement,
-            by=Trials(checker, system=self.system.name, workload=workload, faults=faults),
+            by=Trials(checker, system=self.system.name, workload=workload, faults=faults, hints=hints),
             notes=notes,
             not_applicable=unless or (self.cannot_last(faults) if workload == LASTING else ""),
         )
