@@ -55,7 +55,7 @@ def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) 
             missing = campaign.inapplicable.get(claim.id)
             if not missing or claim.id in campaign.failed:
                 continue
-            if campaign.killed:
+            if campaign.may_have_missed_notes:
                 found[claim.id] = untested(reason=KILLED, is_undecided=True)
             else:
                 found[claim.id] = untested(reason=describe_missing(missing), missing_notes=missing)

@@ -39,6 +39,7 @@ from ..harness.campaigns.nearby import (
 )
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT
 from ..harness.plan import Expectation, Plan, parse_plan, write_plan
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
@@ -99,6 +100,8 @@ def depends_on_times(plan: Plan) -> bool:
 def is_still_generated(plan: Plan, registry: Registry) -> bool:
     """Return whether today's definition of the system allows the settings, size, faults and actions of a saved plan."""
     group = group_of(plan, plan.claims[0], registry)
+    if plan.expect.found:
+        return is_still_drawn(group, plan)
     original = _draw_original(group, plan)
     if original is None:
         return False

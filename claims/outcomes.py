@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
-from ..harness.campaigns.campaign import Campaign, ClaimTally
+from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, ClaimTally
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.distinct import DistinctFailures
 from ..harness.campaigns.run_group import RunGroup
@@ -75,13 +75,14 @@ class Outcomes:
             result_of_distinct(each, self.registry.command_line_origin(each.first.group.system.name))
             for each in sorted(distinct.by_id.values(), key=lambda each: each.is_known)
         ]
+        is_complete = all(each.taken >= min(each.needed, len(each.seeds)) for each in self.campaigns)
         return SystemResult(
             claims=[self.result(*each) for each in tested if self.registry.is_about(*each)],
             groups=self.groups(),
             code=code_coverage([each for each in self.campaigns if not each.group.saved_plans]),
             not_applicable=list(others.values()),
             failures=failures,
-            known_absent=distinct.known_absent if all(each.is_over for each in self.campaigns) else [],
+            known_absent=distinct.known_absent if is_complete and not self.runner.cut_short else [],
         )
 
     def result(self, claim: Claim, variant: str) -> ClaimResult:
@@ -213,6 +214,8 @@ class Outcomes:
             return f"only {_runs(tally)} of the {needed} needed{notes}"
         if not campaign.is_over and self.runner.control.stopped_by == "interrupt":
             return f"no violation in {_runs(tally)}{notes}"
+        if self.runner.cut_short and any(each.untried for each in self.campaigns if claim.id in each.tallies):
+            return f"a plan that failed during the calibration was not repeated; {self.runner.cut_short}"
         if tally.policies and not _fitting_policies(tally):
             return (
                 f"each run fits a policy, but no policy fits all of them{notes}\nSet `policy` to get a counterexample"
@@ -220,8 +223,9 @@ class Outcomes:
         if unfired := [kind for kind in campaign.unfired_kinds if not self.runner.options.accepts(kind)]:
             missed = f"these faults never had an effect: {', '.join(unfired)}"
             return f"{missed}{self._cut_short_note(campaign)}\n{unfired_advice(campaign)}"
-        if campaign.completed < (share_min := self.runner.options.share_min) * campaign.taken:
-            share = f"{100 * campaign.completed / campaign.taken:.1f}% of {campaign.taken:,} runs"
+        taken = campaign.taken - campaign.unproven[KNOWN_FAILURE]
+        if campaign.completed < (share_min := self.runner.options.share_min) * taken:
+            share = f"{100 * campaign.completed / taken:.1f}% of {taken:,} runs"
             return f"only {share} completed enough operations during faults; {100 * share_min:g}% required"
         return ""
 

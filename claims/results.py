@@ -51,6 +51,7 @@ class DistinctResult(FailureResult, frozen=True, kw_only=True):
     """A distinct failure: the runs with the same first violation. The inherited fields describe the first run.
 
     Attributes:
+        runs: The number of failing seeds. It is 0 if only saved runs or calibration runs failed.
         id: The name of the failure, for `--known`.
         claim: The claim that is violated first.
         check: The check that failed, if that claim is composite, or else "".
@@ -247,7 +248,7 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
         if cause and kind not in leading and kind == cause.consequences[claim].kind:
             story = cause.consequences[claim].headline, f"It follows the failure {cause.violation.failure}."
             saved = _failure(cause.first, result.runs, module)
-            result = msgspec.structs.replace(saved, anomaly=kind, seed=result.seed, story=story)
+            result = msgspec.structs.replace(saved, anomaly=kind, story=story)
         results.append(result)
     return tuple(results)
 
@@ -256,7 +257,7 @@ def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
     """Return the result of a distinct failure. `module` ends its replay command."""
     violation, first = failure.violation, _failure(failure.first, failure.runs, module)
     return DistinctResult(
-        **{**msgspec.structs.asdict(first), "story": first.story or (violation.headline,)},
+        **{**msgspec.structs.asdict(first), "runs": failure.runs, "story": first.story or (violation.headline,)},
         id=violation.failure,
         claim=violation.claim,
         check=violation.check,

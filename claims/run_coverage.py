@@ -165,7 +165,8 @@ class RunAccount:
                 command = self._rerun_command(killed, is_for_claim=False)
                 yield _runs_entry("killed", self._treatment("killed"), killed.runs, killed.reason, command)
             if undecided.runs:
-                reason, command = f"seed {undecided.seed}: {undecided.reason}", self._rerun_command(undecided)
+                run = f"seed {undecided.seed}" if undecided.seed >= 0 else "a calibration run"
+                reason, command = f"{run}: {undecided.reason}", self._rerun_command(undecided)
                 yield _runs_entry("undecided", self._treatment("undecided"), undecided.runs, reason, command)
 
     def _treatment(self, name: str, *, is_required: bool = True) -> Treatment:
@@ -186,6 +187,8 @@ class RunAccount:
 
     def _rerun_command(self, count: RunCount, *, is_for_claim: bool = True) -> str:
         """Return the command that repeats the first of these runs. A varied plan needs all the seeds before it."""
+        if count.seed < 0:  # no seed draws an extra plan
+            return ""
         group, by = self.campaign.group, self.claim.by
         assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
         first = self.campaign.seeds[0] if group.is_guided else count.seed

@@ -70,7 +70,8 @@ def verify_claims(
         registry: The registry of their systems.
         options: How to run. `options.runs` is the number of conclusive runs that a claim needs.
         variants: Any of `reference`, `as-written`, `as-meant` and `as-stated`.
-        groups_failures: Whether to report distinct failures, and not the first of each claim. `options.known` implies it.
+        groups_failures: Whether to report the distinct failures of one system, and not the first failure of each
+            claim. `options.known` implies it. The corpus is then not run.
         shrinks_witnesses: Whether to shrink and save the witnesses of *sometimes* claims.
 
     Returns:
@@ -82,7 +83,13 @@ def verify_claims(
         UsageError: None of `options.faults` is within the fault budget of a system.
     """
     by_variant = _with_premises([each for each in claims if not lacks_feature(each)], variants, registry)
-    groups = [group for variant, tested in by_variant.items() for group in _groups(tested, registry, options, variant)]
+    exceptions = exception_claim(claims) if groups_failures else None
+    everywhere = [exceptions.id] if exceptions else []
+    groups = [
+        group
+        for variant, tested in by_variant.items()
+        for group in _groups(tested, registry, options, variant, everywhere)
+    ]
     distinct = DistinctFailures(options.known) if groups_failures or options.known else None
     create = partial(_campaign_until_decided, options=options, distinct=distinct, notes=defaultdict(set))
     regressions = [] if options.faults or distinct else list(map(_corpus_campaign, corpus_groups(groups)))
@@ -124,12 +131,12 @@ def _note_unknown_accepts(runner: Runner, campaigns: Sequence[Campaign]) -> None
             runner.control.notify(f"--accept {name} has no effect; the runs have {', '.join(sorted(known)) or 'none'}")
 
 
-def _groups(claims: Sequence[Claim], registry: Registry, options: Options, variant: str) -> list[RunGroup]:
+def _groups(
+    claims: Sequence[Claim], registry: Registry, options: Options, variant: str, everywhere: Sequence[str]
+) -> list[RunGroup]:
     """Return the run groups of a variant. `options.faults` does not apply to the claims about fault-free runs."""
     options = replace(options, variant=variant)
     calm = [claim for claim in claims if options.faults and isinstance(claim.by, Trials) and claim.by.faults == "calm"]
-    exceptions = exception_claim(claims) if len({registry.system_of(each) for each in claims}) == 1 else None
-    everywhere = [exceptions.id] if exceptions else []
     groups = run_groups([claim for claim in claims if claim not in calm], registry, options, everywhere)
     for group in groups:
         check_fault_budget(group.system, options)

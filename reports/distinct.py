@@ -67,9 +67,9 @@ def render_distinct(result: SystemResult | SuiteResult, white_box: Collection[st
 
 
 def _format_count(failure: DistinctResult, runs: int) -> str:
-    if failure.runs == 1:
+    if not failure.runs:
         return f"in {failure.found_in}"
-    return f"in {failure.runs:,} of {runs:,} runs, first in {failure.found_in}"
+    return f"in {failure.runs:,} of {counted(runs, 'run')}, first in {failure.found_in}"
 
 
 def _consequences(failure: DistinctResult) -> Iterator[RenderableType]:

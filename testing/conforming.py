@@ -84,7 +84,7 @@ class Conform(CampaignFixture):
                 known=as_names(known),
                 exits_first=exitfirst,
             )
-            saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism, *options.known)
+            saved = SavedFailures(shared, origin, tier, claims, skip, nodes, mutant, determinism, known=options.known)
             try:
                 saved.replay(control)
                 result = run_suite(origin, options, only=as_names(claims), skip=as_names(skip), tier=tier)

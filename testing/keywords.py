@@ -87,6 +87,7 @@ class Keywords:
             keeps_going=self.keep_going,
             accept=(ACCEPT_ALL,) if undecided == "accept" else as_names(self.accept),
             store=None if self.store is None else Store(Path(self.store)),
+            tries_saved=bool(others.get("known")) and self.expect == "upheld",
             control=control,
             **others,
         )

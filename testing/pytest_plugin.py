@@ -144,7 +144,7 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
         arguments = parse_markers(marks, item.path, runs)
         shared = keywords_of(arguments, seed=seed, store=_folder(item))
         tested = (arguments.system, arguments.claims, arguments.variant, arguments.mutant, arguments.fences)
-        saved = SavedFailures(shared, *tested, *arguments.known)
+        saved = SavedFailures(shared, *tested, known=arguments.known)
         with shared.control() as control:
             saved.replay(control, rerun)
         rows = find_unexpected_results(arguments, seed=seed, store=_folder(item))

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from hashlib import blake2b
 from pathlib import Path
@@ -42,9 +42,13 @@ SEARCH_KEYWORDS: Final = frozenset({"seed", "runs", "jobs", "keep_going"})
 
 
 class SavedFailures:
-    """The saved failures of one call in the current test. `arguments` are those that decide what the call tests."""
+    """The saved failures of one call in the current test. `arguments` are those that decide what the call tests.
 
-    def __init__(self, shared: Keywords, *arguments: object) -> None:
+    A replay would fail at a `known` failure, so with those the campaign tries the saved runs (`Options.tries_saved`).
+    """
+
+    def __init__(self, shared: Keywords, *arguments: object, known: Collection[str] = ()) -> None:
+        self._replays = not known
         test = os.environ.get("PYTEST_CURRENT_TEST")
         call = _describe((test, shared.faults, shared.accept, arguments))
         self._mark = MARK_PREFIX + _digest(call.encode(errors="backslashreplace"))
@@ -57,7 +61,7 @@ class SavedFailures:
             control: The control of the call.
             rerun: Returns the command that runs the test from a seed.
         """
-        if self._store is None:
+        if self._store is None or not self._replays:
             return
         options = ReplayOptions(store=self._store, control=control, saves_copy=False)
         for mark in sorted(self._store.glob(f"*/*/{self._mark}")):

@@ -54,7 +54,7 @@ class CheckService(CampaignFixture):
             options = shared.simulator_options(control, undecided, nodes=nodes, known=as_names(known))
             try:
                 module = load(self._origin_of(service))
-                saved = SavedFailures(shared, module.origin, nodes, *options.known)
+                saved = SavedFailures(shared, module.origin, nodes, known=options.known)
                 saved.replay(control)
                 result = run_system(module.origin, Registry((module,)), options)
                 saved.add_claims(result.claims)

@@ -189,7 +189,8 @@ class Campaign:
         distinct: The list to which it adds its failures, or None.
         notes: The kinds of note that the nodes have recorded, also in other campaigns.
         inapplicable: The kinds of note that were never recorded, for each claim that needs them.
-        killed: The number of runs without a result.
+        may_have_missed_notes: Whether a run was killed while notes were awaited.
+        untried: The numbers of the extra plans that have no result yet.
         fired: How often each fault kind fired.
         sizes: The cluster sizes of the runs.
         successes: The number of operations that completed ok, for each action that was invoked.
@@ -238,7 +239,8 @@ class Campaign:
         self.group, self.seeds, self.needed = replace(group, orders_violations=distinct is not None), seeds, needed
         self.distinct, self.notes = distinct, set() if notes is None else notes
         self.inapplicable: dict[str, tuple[str, ...]] = {}
-        self.killed = 0
+        self.may_have_missed_notes, self._killed = False, 0
+        self.untried: list[int] = []
         self.taken, self.first_digest, self.is_over = 0, "", not claims
         self.tallies = {claim: ClaimTally() for claim in claims}
         self.failing: dict[tuple[str, str], FailingRun] = {}
@@ -263,7 +265,6 @@ class Campaign:
         self._unnoted = [claim for claim in claims if self._properties[claim].notes]  # whose notes are awaited
         self._uncounted: list[UncountedRun] = []
         self._saved_names: dict[int, str] = {}
-        self._buffered: dict[int, SeedResult] = {}
         self._submitted, self._first = 0, min(first, UNGUIDED_RUNS) if group.is_guided else first
 
     @property
@@ -334,15 +335,16 @@ class Campaign:
         return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
 
     def add_extra_plan(self, plan: Plan, saved_name: str = "") -> int:
-        """Add a plan whose run counts only if it fails, and return the negative number that stands for its seed."""
+        """Add a plan whose run never counts toward a pass, and return the negative number that stands for its seed."""
         seed = -1 - len(self.group.extra_plans)
         self.group = replace(self.group, extra_plans={**self.group.extra_plans, seed: plan})
+        self.untried.append(seed)
         if saved_name:
             self._saved_names[seed] = saved_name
         return seed
 
     def take(self, seed_result: SeedResult) -> Iterator[tuple[str, str]]:
-        """Consume a result, along with buffered results of later seeds that are now next in order.
+        """Consume the result of the next seed, or of an extra plan.
 
         Yields:
             The claim and anomaly kind of each claim's first failure, or of the first failure of each kind if the
@@ -351,25 +353,25 @@ class Campaign:
         Raises:
             UsageError: A handler of the user's raised a programming error.
         """
-        if seed_result.seed < 0:
-            if seed_result.lost:  # it may have failed
-                for claim in self.open_claims:
-                    self.tallies[claim].killed.add(self.group.plan(seed_result.seed).original_seed, seed_result.lost)
-            yield from self._count(seed_result.seed, seed_result.result or RunResult(), "")
-            return
-        self._buffered[seed_result.seed] = seed_result
-        while not self.is_over and (next_result := self._buffered.pop(self.seeds[self.taken], None)) is not None:
+        seed, lost = seed_result.seed, seed_result.lost
+        if seed < 0:
+            lost = lost and f"{self._name_extra(seed)} {lost.removeprefix(f'seed {seed} ')}"
+            yield from self._count(seed, seed_result.result or RunResult(), lost)
+            self.untried.remove(seed)
+        elif not self.is_over:
+            assert seed == self.seeds[self.taken], "results must be taken in seed order"
             self.taken += 1
             self._submitted = max(self._submitted, self.taken)
-            yield from self._count(
-                next_result.seed, next_result.result or RunResult(lacking=next_result.lost), next_result.lost
-            )
+            yield from self._count(seed, seed_result.result or RunResult(lacking=lost), lost)
             if self._unnoted and self.taken == len(self.seeds):
                 self.seeds = range(self.seeds[0], self.seeds[-1] + 2)
                 self.extended_for = list(dict.fromkeys((*self.extended_for, AWAITED_NOTES)))
             self.is_over = self.taken == len(self.seeds) or self._is_complete()
             if self.taken >= self.needed and not (self.is_over or self._runs_all_seeds):
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
+
+    def _name_extra(self, seed: int) -> str:
+        return f"the saved run {self._saved_names[seed]}" if seed in self._saved_names else "a calibration run"
 
     def _seeds_wanted(self) -> int:
         """Return the number of seeds so far, or fewer if that should give every open claim enough runs.
@@ -385,7 +387,8 @@ class Campaign:
         if result.fatal_error:
             raise HandlerFailed(result.fatal_error, self.group, seed)
         self.notes.update(result.notes)
-        self.killed += bool(lost)
+        self._killed += bool(lost)
+        self.may_have_missed_notes |= bool(lost and self._unnoted)
         self._unnoted = [each for each in self._unnoted if missing_kinds(self._properties[each].notes, self.notes)]
         run = UncountedRun(seed, self.taken, result, lost, list(self.open_claims))
         self._uncounted.append(run)
@@ -398,18 +401,22 @@ class Campaign:
             self._unnoted.clear()
         if not self._unnoted:
             self._uncounted.clear()
-        if seed < 0:
-            return
-        self.first_digest = result.digest if self.taken == 1 else self.first_digest
+        if seed == self.seeds[0]:
+            self.first_digest = result.digest
         if run.failure and run.failure.is_known:
-            self.unproven[KNOWN_FAILURE] += 1
-        else:
-            self._add_statistics(seed, result)
+            self.unproven.update([KNOWN_FAILURE] if seed >= 0 else [])
+            return
+        self.findings.update(result.findings)
+        for error in result.errors:
+            _, count = self.errors.setdefault(error.site, (error, RunCount()))
+            count.add(seed if seed >= 0 else self.group.plan(seed).original_seed)
+        if seed >= 0:
+            self._add_statistics(result)
 
     def _note_wait(self) -> int:
         return NOTE_WAIT if self.notes else FIRST_NOTE_WAIT
 
-    def _add_statistics(self, seed: int, result: RunResult) -> None:
+    def _add_statistics(self, result: RunResult) -> None:
         self.fired.update(result.fired)
         self.sizes.update([result.nodes] if result.nodes else [])
         self.successes.update(result.successes)
@@ -419,9 +426,6 @@ class Campaign:
             self.lines.setdefault(digest, set()).update(lines)
         if result.course:
             self.search.add(result.course)
-        self.findings.update(result.findings)
-        for error in result.errors:
-            self.errors.setdefault(error.site, (error, RunCount()))[1].add(seed)
         self.unproven.update([result.lacking] if result.lacking else [])
 
     def _count_claims(self, run: UncountedRun) -> Iterator[tuple[str, str]]:
@@ -441,7 +445,8 @@ class Campaign:
                 tally.known += claim in refuted
                 tally.reasons.update([KNOWN_FAILURE] if run.seed >= 0 else [])
                 continue
-            if run.seed >= 0:
+            may_have_failed = summary.word in {"undecided", KILLED} and summary.at_risk and not summary.is_vacuous
+            if run.seed >= 0 or may_have_failed:
                 tally.add(run.seed, summary, run.result, needs_requests=self._properties[claim].needs_requests)
             if summary.word == "refuted" and (claim, summary.kind) not in self.failing:
                 tally.failures[summary.kind] = run.seed
@@ -474,7 +479,7 @@ class Campaign:
         return failing
 
     def _has_too_many_killed(self) -> bool:
-        return self._killed_max is not None and self.killed >= self._killed_max
+        return self._killed_max is not None and self._killed >= self._killed_max
 
     def _is_complete(self) -> bool:
         if self._has_too_many_killed():

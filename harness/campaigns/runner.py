@@ -112,7 +112,6 @@ class Runner:
         self._after_checks: list[Callable[[], None]] = []
         self._first_digests: dict[str, str] = {}
         self._calibrated: set[str] = set()
-        self._failed_calibrations: dict[Campaign, list[int]] = {}  # the extra plans that have yet to run
         self._distinct: list[FailingRun] = []  # the first run of each distinct failure that is not known
         self._unserving: set[str] = set()
         self._progress = CampaignProgress(0, 0, "")
@@ -139,7 +138,8 @@ class Runner:
         def remember(campaign: Campaign, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
             calibrations, failing = result
             known_calibrations(campaign.group.system).update(calibrations)
-            self._failed_calibrations[campaign] = list(map(campaign.add_extra_plan, failing))
+            for plan in failing:
+                campaign.add_extra_plan(plan)
 
         submitted = []
         for campaign in campaigns:
@@ -211,6 +211,7 @@ class Runner:
             self._resume(campaigns, journal)
         # The lines of the journal must not depend on where it was resumed, so the checked claims change only once.
         journal = self._run_seeds(campaigns, seeds[campaigns[0].taken : NOTE_WAIT], journal, known)
+        self._run_extra_plans(campaigns, RunGroup.result)
         self._run_seeds(campaigns, seeds[campaigns[0].taken :], journal, known)
         self._run_rounds(campaigns)
         self._shrink_later_failures()
@@ -292,14 +293,24 @@ class Runner:
             return
         with self.control.saving(store.root):
             store.require_writable(each.group.system.name for each in campaigns)
-        jobs = {}
         for campaign in campaigns if self.options.tries_saved else ():
-            saved = find_saved_plans(store, campaign.group)
-            if seeds := [campaign.add_extra_plan(plan, folder.name) for folder, plan in saved]:
-                work = partial(try_saved_plan, campaign.group, campaign.open_claims)
-                jobs[campaign] = Job(campaign.group.name, work, seeds)
+            for folder, plan in find_saved_plans(store, campaign.group):
+                campaign.add_extra_plan(plan, folder.name)
+        self._run_extra_plans(campaigns, try_saved_plan)
+
+    def _run_extra_plans(
+        self,
+        campaigns: Sequence[Campaign],
+        work: Callable[[RunGroup, Sequence[str], int], RunResult],
+        on_failure: OnFailure = lambda *_: None,
+    ) -> None:
+        jobs = {
+            each: Job(each.group.name, partial(work, each.group, each.open_claims), tuple(each.untried))
+            for each in campaigns
+            if each.untried
+        }
         if jobs:
-            self._run_round(campaigns, jobs)
+            self._run_round(campaigns, jobs, on_failure)
 
     def _run_rounds(
         self,
@@ -309,18 +320,14 @@ class Runner:
     ) -> None:
         """Run rounds of seeds until all campaigns are over. The plans that failed in a calibration follow its round."""
         while not (self._stop_reason or should_end()):
-            jobs = {
-                each: Job(each.group.name, partial(each.group.result, each.open_claims), seeds)
-                for each in campaigns
-                if (seeds := self._failed_calibrations.pop(each, None))
-            }
-            if not jobs:
-                if not (active := [each for each in campaigns if not each.is_over]):
-                    return
+            if any(each.untried for each in campaigns):
+                self._run_extra_plans(campaigns, RunGroup.result, on_failure)
+            elif active := [each for each in campaigns if not each.is_over]:
                 share = ceil(ROUND_MIN / len(active))
                 self.calibrate(active, partial(Campaign.next_seeds, share=share))
-                jobs = {each: each.next_round(share) for each in active}
-            self._run_round(campaigns, jobs, on_failure)
+                self._run_round(campaigns, {each: each.next_round(share) for each in active}, on_failure)
+            else:
+                return
 
     def _run_round(
         self, campaigns: Sequence[Campaign], jobs: Mapping[Campaign, Job], on_failure: OnFailure = lambda *_: None

@@ -49,15 +49,21 @@ def _allows(group: RunGroup, plan: Plan) -> bool:
     return has_faults and has_size and not plan.expect.anomaly.keys().isdisjoint(group.claims)
 
 
+def is_still_drawn(group: RunGroup, plan: Plan) -> bool:
+    """Return whether the seed of a saved failure generates what it did when the failure was found."""
+    found = plan.expect.found
+    return found is not None and found.drawn == group.digest_drawn(plan.original_seed, plan.profile, found.nodes)
+
+
 def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResult:
-    """Run the saved plan that is `group.plan(seed)`, and return only its violations.
+    """Run the saved plan that is `group.plan(seed)`, and return only its violations and exceptions.
 
     Shrinking kept the preconditions of the saved anomaly alone. Any other one counts if it does not depend on the time
     to recover, and if this run has the notes that its claim needs.
     """
     plan = group.plan(seed)
     found = plan.expect.found
-    if found is None or found.drawn != group.digest_drawn(plan.original_seed, plan.profile, found.nodes):
+    if found is None or not is_still_drawn(group, plan):
         return RunResult()
     run, refutations = group.run(plan), []
     notes = recorded_kinds(run.evidence.trace)
@@ -75,4 +81,4 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
         each.summarize("" if index else each.identify(group.system))
         for index, each in enumerate(in_causal_order(refutations))
     )
-    return RunResult(digest=run.digest, notes=notes, violations=tuple(violations))
+    return RunResult(digest=run.digest, errors=run.errors, notes=notes, violations=tuple(violations))

@@ -10,6 +10,7 @@ import pytest
 from upheld.claims.conformance import loading
 from upheld.harness.campaigns import explainer, runner
 from upheld.harness.styles import calibration
+from upheld.usercode.time_limits import TimeUp
 
 RAFT = str(Path(__file__).with_name("planted_raft.py"))
 STORE = """
@@ -80,7 +81,8 @@ def test_each_failure_has_a_saved_run_and_the_first_is_the_latest(conform, uphel
 
 def test_a_failure_of_the_first_seed_needs_no_calibration(conform, monkeypatch):
     monkeypatch.setattr(calibration, "_run", lambda *_, **__: pytest.fail("it calibrates"))
-    result = conform("-x", on_put="assert False")
+    result = conform("-x", "--known", "later", on_put="assert False")
+    assert result["known_absent"] == []
     assert (ids(result), [each["runs"] for each in result["groups"]]) == ([RAISES], [1])
     assert [row["verdict"] for row in result["claims"]] == ["refuted", "undecided"]
 
@@ -91,10 +93,22 @@ def test_a_violation_in_a_calibration_run_is_reported(conform):
     assert any([each["found_in"] for each in result["failures"]] == ["a calibration run"] for result in results)
 
 
+@pytest.mark.slow
+def test_a_time_limit_before_a_failing_calibration_is_repeated_is_no_pass(conform, monkeypatch):
+    def stop(self, campaigns, *_):
+        if any(each.untried for each in campaigns):
+            raise TimeUp
+
+    monkeypatch.setattr(runner.RunGroup, "calibrate", lambda group, *_: ({}, [group.plan(0)]))
+    monkeypatch.setattr(runner.Runner, "_run_extra_plans", stop)
+    result = conform("--runs", 2, "--accept", "all")
+    assert (result["verdict"], "during the calibration" in result["claims"][0]["reason"]) == ("undecided", True)
+
+
 def test_an_unchanged_saved_failure_is_reported_without_seeds_or_shrinking(conform):
     (first,) = conform("-x", sync="pass")["failures"]
     result = conform("-x", sync="pass")
-    assert result["failures"] == [first | {"found_in": "a saved run"}]
+    assert result["failures"] == [first | {"found_in": "a saved run", "runs": 0}]
     assert (result["groups"][0]["runs"], result["claims"][0]["evidence"]["replays"]) == (0, 1)
 
 

@@ -10,8 +10,11 @@ import pytest
 
 from upheld.checkers.verdict import Upheld
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.executors import SeedResult
+from upheld.harness.campaigns.executors import Inline, Job, SeedResult
+from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import Property, RunGroup, RunResult, VerdictSummary
+from upheld.harness.campaigns.runner import Runner
+from upheld.histories.node_error import NodeError
 
 toys = import_module("toys")
 
@@ -53,10 +56,21 @@ def test_the_last_round_has_only_the_seeds_that_are_still_needed(until: str, exp
 RUNS = [run(0), run(1, "refuted", kind="x"), run(2, "refuted", kind="y"), run(3)]
 
 
+def take_in_order_of_arrival(group, results):
+    """Let a runner pass on results that arrive in this order, and return the failures."""
+    executor, found = Inline(), []
+    executor.completed = lambda: (replace(each, key=group.group.name) for each in results)
+    job = Job(group.group.name, int, range(len(results)))
+    Runner(Options(engine=executor))._run_round(
+        [group], {group: job}, lambda _, run: found.append((run.claim, run.kind))
+    )
+    return found
+
+
 @pytest.mark.parametrize("order", list(permutations(range(4))), ids=str)
 def test_the_lowest_failing_seed_is_the_first_failure_in_any_order_of_arrival(order: tuple[int, ...]) -> None:
     group = campaign(needed=10)
-    found = [failure for number in order for failure in group.take(RUNS[number])]
+    found = take_in_order_of_arrival(group, [RUNS[number] for number in order])
     assert found == [("a", "x")]
     assert group.is_over
     assert group.tallies["a"].runs == 2
@@ -144,7 +158,7 @@ FAILING = [
 @pytest.mark.parametrize("order", list(permutations(range(5)))[::7], ids=str)
 def test_one_that_keeps_going_counts_every_seed_and_tells_the_first_of_each_kind(order: tuple[int, ...]) -> None:
     group = campaign(seeds=5, until="end")
-    found = [failure for number in order for failure in group.take(FAILING[number])]
+    found = take_in_order_of_arrival(group, [FAILING[number] for number in order])
     assert found == [("a", "x"), ("a", "y")]
     assert group.is_over
     tally = group.tallies["a"]
@@ -158,3 +172,32 @@ def test_what_proves_nothing_is_told_with_its_reasons_and_the_rest_completed_its
         list(group.take(run))
     assert group.unproven == {"no read completed while faults acted": 1, "seed 4 hung for more than 1 s": 1}
     assert (group.completed, group.taken) == (3, 5)
+
+
+def test_an_extra_plan_counts_against_a_pass_but_not_toward_one():
+    group, error = campaign(), NodeError("n1", "KeyError", "", "node.py:3")
+    passes, undecided, raises, hangs = (group.add_extra_plan(group.group.plan(0), name) for name in ("", "", "", "old"))
+    lost = SeedResult("key", hangs, None, f"seed {hangs} hung")
+    for result in (
+        run(passes),
+        run(undecided, "undecided"),
+        SeedResult("key", raises, RunResult(errors=(error,))),
+        lost,
+    ):
+        list(group.take(result))
+    tally = group.tallies["a"]
+    assert (group.taken, tally.runs, group.untried, dict(group.fired)) == (0, 0, [], {})
+    assert (tally.undecided.runs, tally.killed.reason, [*group.errors]) == (1, "the saved run old hung", [error.site])
+
+
+@pytest.mark.parametrize(("noted_in", "is_refuted"), [(19, True), (20, False)])
+def test_a_refutation_counts_only_if_the_first_runs_have_the_notes_of_its_claim(noted_in, is_refuted):
+    prop = Property(claim="a", checker=lambda _: Upheld(), notes=(("rare",),))
+    group = Campaign(replace(campaign().group, properties=(prop,)), ["a"], range(30), needed=1, until="end")
+    for seed in range(29):
+        judged = {"a": VerdictSummary("upheld" if seed else "refuted", "x")}
+        result = RunResult(judged=judged, notes=("rare" if seed == noted_in else "common",))
+        list(group.take(SeedResult("key", seed, result)))
+    list(group.take(SeedResult("key", 29, None, "seed 29 hung")))
+    assert (bool(group.refuted), group.inapplicable) == (is_refuted, {} if is_refuted else {"a": ("rare",)})
+    assert not group.may_have_missed_notes
