@@ -16,7 +16,9 @@ from ..harness.campaigns.campaign import Campaign
 from .claim import Claim
 from .conformance.suite import SuiteClaim, tier_of
 
-KILLED: Final = "a run was killed during the search for notes; find the handler that hangs or ends its process"
+NOTES_UNKNOWN: Final = (
+    "its notes may be missing because the first runs were killed or had a known failure; fix that first"
+)
 
 
 class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,7 +30,7 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
         tier: `black-box` or `white-box`.
         reason: What would enable it.
         missing_notes: The kinds of note that it needs and that no node recorded.
-        is_undecided: Whether the claim might apply, because a killed run ended the search for notes.
+        is_undecided: Whether the claim might apply, because killed runs or known failures may have hidden its notes.
     """
 
     id: str
@@ -56,7 +58,7 @@ def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) 
             if not missing or claim.id in campaign.failed:
                 continue
             if campaign.may_have_missed_notes:
-                found[claim.id] = untested(reason=KILLED, is_undecided=True)
+                found[claim.id] = untested(reason=NOTES_UNKNOWN, is_undecided=True)
             else:
                 found[claim.id] = untested(reason=describe_missing(missing), missing_notes=missing)
     return found

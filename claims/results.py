@@ -261,7 +261,7 @@ def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
         id=violation.failure,
         claim=violation.claim,
         check=violation.check,
-        found_in=failure.found_in,
+        found_in=failure.first.found_in,
         consequences={claim: each.headline for claim, each in failure.consequences.items()},
         is_known=failure.is_known,
     )

@@ -31,6 +31,8 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     has_exited = any(group.cut_short == EXITED_FIRST for group in result.groups)
     counts = tally(row.verdict for row in result.claims) if result.claims else "no claim tested"
     counts += f", {len(result.not_applicable)} not applicable" if result.not_applicable else ""
+    if known := sum(each.is_known for each in result.failures):
+        counts += f", apart from {counted(known, 'known failure')}"
     subject = result.implementation if result.is_program else display_path(result.implementation)
     head = Text.assemble(verdict_word(result.verdict), "  ", (escape(subject), "bold"))
     parts: list[RenderableType] = [

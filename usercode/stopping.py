@@ -137,10 +137,11 @@ class RunControl:
             problem = f"{display_path(error.filename)}: {error.strerror}" if error.filename else error.strerror or error
             self.store_error = f"cannot save the run in {store}: {problem}; pass another --store"
 
-    def announce_failure(self, subject: str, run: int, summary: str, folder: Path | None = None) -> None:
-        """Report that `subject` was refuted in this run, counted from 1, before the failure is shrunk."""
+    def announce_failure(self, subject: str, run: int | str, summary: str, folder: Path | None = None) -> None:
+        """Report that `subject` was refuted in a run, counted from 1 or described, before the failure is shrunk."""
         where = f"; the original run is saved in {display_path(folder)}" if folder else ""
-        self.notify(f"{subject} was refuted in run {run:,}: {summary.rstrip(':.')}. Shrinking{where}")
+        which = run if isinstance(run, str) else f"run {run:,}"
+        self.notify(f"{subject} was refuted in {which}: {summary.rstrip(':.')}. Shrinking{where}")
 
     def suggest_shrinking(self, folder: Path) -> None:
         """Report that the failure in `folder` may not be minimal, with the command that continues to shrink it."""

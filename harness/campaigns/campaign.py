@@ -24,7 +24,7 @@ from ...histories.node_error import NodeError
 from ..plan import Plan
 from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job, SeedResult
-from .failures import FailingRun, name_run
+from .failures import FailingRun
 from .guided_search import UNGUIDED_RUNS, GuidedSearch
 from .notes import missing_kinds
 from .run_group import RunGroup, RunResult, VerdictSummary
@@ -172,6 +172,10 @@ class UncountedRun:
     claims: list[str]
     failure: DistinctFailure | None = None
 
+    @property
+    def is_known(self) -> bool:
+        return self.failure is not None and self.failure.is_known
+
 
 class Campaign:
     """The state of a campaign for one run group, which consumes results in seed order.
@@ -189,7 +193,8 @@ class Campaign:
         distinct: The list to which it adds its failures, or None.
         notes: The kinds of note that the nodes have recorded, also in other campaigns.
         inapplicable: The kinds of note that were never recorded, for each claim that needs them.
-        may_have_missed_notes: Whether a run was killed while notes were awaited.
+        may_have_missed_notes: Whether a run was killed while notes were awaited, or all had a known failure.
+        saved_names: The names of the saved runs among the extra plans, by number.
         untried: The numbers of the extra plans that have no result yet.
         fired: How often each fault kind fired.
         sizes: The cluster sizes of the runs.
@@ -264,7 +269,7 @@ class Campaign:
         self._properties = {each.claim: each for each in group.properties}
         self._unnoted = [claim for claim in claims if self._properties[claim].notes]  # whose notes are awaited
         self._uncounted: list[UncountedRun] = []
-        self._saved_names: dict[int, str] = {}
+        self.saved_names: dict[int, str] = {}
         self._submitted, self._first = 0, min(first, UNGUIDED_RUNS) if group.is_guided else first
 
     @property
@@ -340,7 +345,7 @@ class Campaign:
         self.group = replace(self.group, extra_plans={**self.group.extra_plans, seed: plan})
         self.untried.append(seed)
         if saved_name:
-            self._saved_names[seed] = saved_name
+            self.saved_names[seed] = saved_name
         return seed
 
     def take(self, seed_result: SeedResult) -> Iterator[tuple[str, str]]:
@@ -371,7 +376,7 @@ class Campaign:
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
 
     def _name_extra(self, seed: int) -> str:
-        return f"the saved run {self._saved_names[seed]}" if seed in self._saved_names else "a calibration run"
+        return f"the saved run {self.saved_names[seed]}" if seed in self.saved_names else "a calibration run"
 
     def _seeds_wanted(self) -> int:
         """Return the number of seeds so far, or fewer if that should give every open claim enough runs.
@@ -398,12 +403,14 @@ class Campaign:
             self.inapplicable |= {
                 each: missing_kinds(self._properties[each].notes, self.notes) for each in self._unnoted
             }
+            if self._unnoted and all(each.is_known for each in self._uncounted):
+                self.may_have_missed_notes = True
             self._unnoted.clear()
         if not self._unnoted:
             self._uncounted.clear()
         if seed == self.seeds[0]:
             self.first_digest = result.digest
-        if run.failure and run.failure.is_known:
+        if run.is_known:
             self.unproven.update([KNOWN_FAILURE] if seed >= 0 else [])
             return
         self.findings.update(result.findings)
@@ -430,7 +437,7 @@ class Campaign:
 
     def _count_claims(self, run: UncountedRun) -> Iterator[tuple[str, str]]:
         """Count a run for the claims that are known to apply by now, and yield the failures of new kinds."""
-        deferred = () if run.seed in self._saved_names else self._unnoted  # `try_saved_plan` has checked the notes
+        deferred = () if run.seed in self.saved_names else self._unnoted  # `try_saved_plan` has checked the notes
         claims = [each for each in self.open_claims if each in run.claims and each not in deferred]
         run.claims = [each for each in run.claims if each not in claims]
         self._assign_failure(run, claims)
@@ -441,7 +448,7 @@ class Campaign:
             summary = VerdictSummary(KILLED, reason=run.lost) if run.lost else summaries.get(claim)
             if summary is None:
                 continue
-            if run.failure and run.failure.is_known:
+            if run.is_known:
                 tally.known += claim in refuted
                 tally.reasons.update([KNOWN_FAILURE] if run.seed >= 0 else [])
                 continue
@@ -470,12 +477,12 @@ class Campaign:
     def _describe_failing(self, run: UncountedRun, first: Violation) -> FailingRun:
         others = (each for each in self.open_claims if each not in self._unnoted and each not in self._sometimes)
         failing = FailingRun(self.group, run.seed, first.claim, first.kind, run.number, (first.claim, *others))
-        failing.name = name_run(self.group, first.claim, failing.original_seed)
-        if run.seed in self._saved_names:
+        if run.seed in self.saved_names:
             expect = self.group.plan(run.seed).expect
             if expect.found and expect.anomaly == {first.claim: first.kind}:
-                failing.name = self._saved_names[run.seed]
-                failing.is_minimal = expect.found.is_shrunk and expect.digest == run.result.digest
+                failing.is_minimal = expect.found.is_shrunk
+                if failing.is_minimal or expect.digest == run.result.digest:
+                    failing.name = self.saved_names[run.seed]
         return failing
 
     def _has_too_many_killed(self) -> bool:

@@ -28,14 +28,6 @@ class DistinctFailure:
     runs: int = 0
     consequences: dict[str, Violation] = field(default_factory=dict)
 
-    @property
-    def found_in(self) -> str:
-        """The first run, as a phrase such as `run 3`."""
-        first = self.first
-        if first.seed >= 0:
-            return f"run {first.number:,}"
-        return "a saved run" if first.group.plan(first.seed).expect.found else "a calibration run"
-
     def add_consequences(self, violations: Sequence[Violation]) -> None:
         for each in violations:
             if each.claim != self.violation.claim:

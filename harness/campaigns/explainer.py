@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from itertools import count
+from itertools import chain, count
 from typing import Final
 from uuid import uuid4
 
@@ -13,7 +13,7 @@ from ...platforms import shell
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl
 from ...usercode.time_limits import Stop
-from .failures import FailingRun, ShrinkProgress, is_known_finding, reproduce_failure, shrink_slice
+from .failures import FailingRun, ShrinkProgress, is_known_finding, name_run, reproduce_failure, shrink_slice
 from .jobs import Jobs
 from .options import Options
 
@@ -29,22 +29,25 @@ class Explainer:
 
     Attributes:
         reported: The failures that need a saved run, even if the test stops early.
+        taken_names: The names of the distinct failures, including the saved ones that were tried.
     """
 
     def __init__(self, options: Options, control: RunControl, jobs: Jobs) -> None:
         self._options, self._control, self._jobs = options, control, jobs
         self._announced: set[str] = set()
         self.reported: list[FailingRun] = []
+        self.taken_names: set[str] = set()
 
-    def report(self, failing: FailingRun) -> None:
-        """Add a failure to `reported`, under a name that no other one has."""
-        system = failing.group.system.name
-        taken = {each.name for each in self.reported if each.group.system.name == system}
-        if failing.name and failing.name in taken:
-            failing.name = next(name for number in count(2) if (name := f"{failing.name}-{number}") not in taken)
+    def report_distinct(self, failing: FailingRun) -> None:
+        """Add a distinct failure to `reported`, under a name that does not replace the run of another one."""
+        if not failing.name:
+            usual = name_run(failing.group, failing.claim, failing.original_seed)
+            names = chain([usual], (f"{usual}-{number}" for number in count(2)))
+            failing.name = next(name for name in names if name not in self.taken_names)
+        self.taken_names.add(failing.name)
         self.reported.append(failing)
 
-    def announce_and_shrink(self, failing: FailingRun) -> None:
+    def announce_and_shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
         """Shrink a failure. If it is one that the user waits for, first save and announce the original run."""
         group, claim = failing.group, failing.claim
 
@@ -55,8 +58,8 @@ class Explainer:
             elif original := failing.shrunk:
                 subject = claim if is_under_test else f"{claim} ({group.variant})"
                 summary = next(iter(original.story), failing.kind)
-                self._control.announce_failure(subject, failing.number, summary, original.folder)
-            self.shrink(failing)
+                self._control.announce_failure(subject, failing.found_in, summary, original.folder)
+            self.shrink(failing, prints_result=prints_result)
 
         is_under_test = group.variant == self._options.variant
         is_among_first = len(self._announced) < ANNOUNCED_MAX and group.system.name not in self._announced
@@ -64,7 +67,7 @@ class Explainer:
             self._announced.add(group.system.name)
             self._submit(failing, "saving", reproduce_failure, announce)
         else:
-            self.shrink(failing)
+            self.shrink(failing, prints_result=prints_result)
 
     def shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
         """Shrink a failure in slices, and save the result of each."""
@@ -81,7 +84,10 @@ class Explainer:
             elif prints_result:
                 self._print_explanation(failing)
 
-        submit_slice(0)
+        if failing.is_minimal:
+            self._submit(failing, "saving", reproduce_failure, continue_after)
+        else:
+            submit_slice(0)
 
     def _print_explanation(self, failing: FailingRun) -> None:
         """Show a shrunk failure while the test goes on."""

@@ -92,8 +92,9 @@ class FailingRun:
         claim, kind: The claim and the kind of anomaly.
         number: The number of seeds that the campaign had run by then.
         compared: For a distinct failure, the claims among which it must stay the first violation while it is shrunk.
-        name: The name to save it under, or "" for the usual one.
-        is_minimal: Whether it is identical to a saved run that was shrunk.
+        name: The name to save it under. Unless it replaces a saved run, that is chosen when it is reported.
+        is_minimal: Whether its plan is a saved one that was shrunk. It is kept as it is, because shrinking it for a
+            new bug could lose the old one.
         shrunk: The smallest form so far, or None if the run has not been repeated.
     """
 
@@ -120,6 +121,13 @@ class FailingRun:
         """The seed from which the plan was generated."""
         return self.seed if self.seed >= 0 else self.group.plan(self.seed).original_seed
 
+    @property
+    def found_in(self) -> str:
+        """The run, as a phrase such as `run 3`."""
+        if self.seed >= 0:
+            return f"run {self.number:,}"
+        return "a saved run" if self.group.plan(self.seed).expect.found else "a calibration run"
+
     def prepare(self) -> tuple[Reproduction, Plan, int]:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
         reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
@@ -127,8 +135,7 @@ class FailingRun:
         if (found := plan.expect.found) is None:
             return reproduction, plan, plan.seed
         reproduction = replace(reproduction, group=replace(reproduction.group, nodes=found.nodes))
-        start = plan if self.is_minimal else msgspec.structs.replace(plan, expect=Expectation())
-        return reproduction, start, plan.original_seed
+        return reproduction, msgspec.structs.replace(plan, expect=Expectation()), plan.original_seed
 
 
 class ShrinkProgress(NamedTuple):

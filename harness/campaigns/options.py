@@ -104,6 +104,10 @@ class Options:
     def __post_init__(self) -> None:
         if self.exits_first and self.keeps_going:
             raise UsageError("pass either --exitfirst or --keep-going, not both")
+        for name in self.known:
+            if ":" not in name and "*" not in name:
+                example = f"{name.rpartition('.')[2]}:*"
+                raise UsageError(f"{name!r} is not the id of a failure; copy one from the output, or write {example!r}")
         known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", "panic", "assertions", *FAULTS)
         object.__setattr__(self, "accept", split_faults(self.accept, FAULTS))
         if self.faults is not None:

@@ -296,6 +296,7 @@ class Runner:
         for campaign in campaigns if self.options.tries_saved else ():
             for folder, plan in find_saved_plans(store, campaign.group):
                 campaign.add_extra_plan(plan, folder.name)
+                self._explainer.taken_names.add(folder.name)
         self._run_extra_plans(campaigns, try_saved_plan)
 
     def _run_extra_plans(
@@ -366,6 +367,10 @@ class Runner:
         for failure in campaign.distinct.new[len(self._distinct) :] if campaign.distinct else ():
             self._report_distinct(failure)
         group = campaign.group
+        if result.seed in campaign.saved_names and result.result and result.result.lacking:
+            self.control.notify(
+                f"skipped the saved failure {campaign.saved_names[result.seed]}: {result.result.lacking}"
+            )
         if campaign.serves_nothing and not names_built_in(group.origin) and group.subject not in self._unserving:
             self._unserving.add(group.subject)
             self.control.notify(NO_SUCCESS.format(subject=group.subject, runs=campaign.taken))
@@ -376,22 +381,19 @@ class Runner:
         """Announce a new failure. Shrink it now if it is the first one."""
         failing, is_first, options = failure.first, not self._distinct, self.options
         self._distinct.append(failing)
-        if len(self._distinct) <= SHRUNK_MAX:
-            news = f"found {failure.violation.failure} in {failure.found_in}: {escape(failure.violation.headline)}"
-            is_shrunk_now = is_first and options.shrinks and not failing.is_minimal
-            self.control.notify(news.rstrip(":. ") + (". Shrinking" if is_shrunk_now else ""))
-        if not options.shrinks:
-            return
-        self._explainer.report(failing)
-        if not is_first:
-            return
+        if options.shrinks:
+            self._explainer.report_distinct(failing)
         if options.exits_first:
             self._stop_reason = EXITED_FIRST
-        shrink = partial(self._explainer.shrink, failing, prints_result=not options.exits_first)
-        if failing.is_minimal:
-            shrink()
-        else:
-            self._when_checked(shrink)
+        explains_now, goes_on = is_first and options.shrinks, not options.exits_first
+        if explains_now and not failing.is_minimal:
+            self._when_checked(partial(self._explainer.announce_and_shrink, failing, prints_result=goes_on))
+            return
+        if len(self._distinct) <= SHRUNK_MAX:
+            headline = escape(failure.violation.headline.rstrip(":."))
+            self.control.notify(f"found {failure.violation.failure} in {failing.found_in}: {headline}")
+        if explains_now:
+            self._explainer.shrink(failing, prints_result=goes_on)
 
     def _shrink_later_failures(self) -> None:
         unshrunk = [each for each in self._distinct[1:] if self.options.shrinks and not each.is_minimal]
@@ -399,7 +401,7 @@ class Runner:
             self._when_checked(partial(self._explainer.shrink, failing))
 
     def _shrink(self, failing: FailingRun) -> None:
-        self._explainer.report(failing)
+        self._explainer.reported.append(failing)
         self._when_checked(partial(self._explainer.announce_and_shrink, failing))
 
     def _start_checks(self) -> None:

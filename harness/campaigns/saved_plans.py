@@ -64,7 +64,7 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
     plan = group.plan(seed)
     found = plan.expect.found
     if found is None or not is_still_drawn(group, plan):
-        return RunResult()
+        return RunResult(lacking="it has other settings, features or faults; `upheld replay` runs it with those")
     run, refutations = group.run(plan), []
     notes = recorded_kinds(run.evidence.trace)
     for prop in group.properties:

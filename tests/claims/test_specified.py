@@ -18,6 +18,7 @@ from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.runner import Runner
 from upheld.histories.errors import UsageError
 from upheld.specs.maps.two_phase import MAP
 from upheld.specs.protocols.two_phase import TwoPhase
@@ -46,8 +47,10 @@ def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) ->
     (group,) = run_groups([registry.claim(claim)], registry, options)
     campaign = Campaign(with_state_coverage(group, registry, options), [claim], range(runs), needed=1, until="failed")
     job = campaign.next_round()
-    for seed in reversed(job.seeds) if is_backwards else job.seeds:
-        assert not list(campaign.take(SeedResult(job.key, seed, job.work(seed))))
+    seeds = reversed(job.seeds) if is_backwards else job.seeds
+    options.engine.completed = lambda: (SeedResult(job.key, seed, job.work(seed)) for seed in seeds)
+    Runner(options)._run_round([campaign], {campaign: job})
+    assert not campaign.failing
     campaign.next_round()
     sent = pickle.loads(pickle.dumps(campaign.group))  # our own
     return [(sent, seed) for seed in sent.varied]

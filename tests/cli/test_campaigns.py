@@ -26,8 +26,10 @@ needs_dask = pytest.mark.skipif(find_spec("distributed") is None, reason="dask.d
 def test_every_seed_is_counted_and_the_report_says_what_the_runs_are_worth(upheld: Callable[..., Any]) -> None:
     result = upheld("run", CELL, "--variant", "as-written", "--keep-going", "--runs", "30", *INLINE, "--details")
     assert result.status == 1
-    assert re.search(r"✗ refuted +cell\.linearizable +about cell as-written, failed in \d+ of 30 runs", result.out)
-    assert re.search(r"^not-linearizable: \d+ runs, first with seed \d+$", result.out, re.MULTILINE)
+    assert re.search(r"✗ refuted +cell as-written +claims: 1 refuted", result.out)
+    assert re.search(
+        r"^failure 1: linearizable:not-linearizable +in \d+ of 30 runs, first in run 1$", result.out, re.MULTILINE
+    )
     assert len(re.findall(r"^    upheld replay cell/", result.out, re.MULTILINE)) == 1
     assert "    30 of 30 runs (100%) completed enough operations during faults" in result.out
     assert result.out.count("upheld replay") == 1

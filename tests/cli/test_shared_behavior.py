@@ -274,7 +274,7 @@ def launch(tmp_path):
 def test_the_result_does_not_depend_on_the_number_of_jobs(launch, command):
     reports = []
     for jobs in (1, 2):
-        out, _ = launch(command.words("--jobs", jobs), SUBJECT="broken").communicate()
+        out, _ = launch(command.words("--jobs", jobs, "--seed", 0), SUBJECT="broken").communicate()
         reports.append({**json.loads(out), "timing": None})
     assert reports[0] == reports[1]
 

@@ -113,7 +113,7 @@ def test_one_note_enables_only_the_claims_that_need_no_other(upheld):
 def test_a_failure_replays_from_another_directory(upheld, tmp_path, monkeypatch):
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--json")
     first = json.loads(result.out)["claims"][0]
-    assert (result.status, first["id"]) == (1, "raft.durable")
+    assert (result.status, first["id"]) == (1, "raft.linearizable")
     (tmp_path / "elsewhere").mkdir()
     monkeypatch.chdir(tmp_path / "elsewhere")
     assert upheld("replay", first["plan"]).status == 1
@@ -133,7 +133,7 @@ def test_the_first_failure_can_be_replayed_while_the_suite_goes_on(upheld, monke
     notes = []
     monkeypatch.setattr(Output, "print_note", interrupt_at_the_command)
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--runs", "1000")
-    assert (result.status, notes[0].startswith("found ")) == (130, True)
+    assert (result.status, " was refuted in run " in notes[0]) == (130, True)
     assert re.search(
         r"^\? raft\..*: .*the test was interrupted", " ".join(result.out.split()).replace(" ? ", "\n? "), re.MULTILINE
     )

@@ -81,7 +81,7 @@ def test_each_failure_has_a_saved_run_and_the_first_is_the_latest(conform, uphel
 
 def test_a_failure_of_the_first_seed_needs_no_calibration(conform, monkeypatch):
     monkeypatch.setattr(calibration, "_run", lambda *_, **__: pytest.fail("it calibrates"))
-    result = conform("-x", "--known", "later", on_put="assert False")
+    result = conform("-x", "--known", "later:*", on_put="assert False")
     assert result["known_absent"] == []
     assert (ids(result), [each["runs"] for each in result["groups"]]) == ([RAISES], [1])
     assert [row["verdict"] for row in result["claims"]] == ["refuted", "undecided"]
@@ -109,7 +109,7 @@ def test_an_unchanged_saved_failure_is_reported_without_seeds_or_shrinking(confo
     (first,) = conform("-x", sync="pass")["failures"]
     result = conform("-x", sync="pass")
     assert result["failures"] == [first | {"found_in": "a saved run", "runs": 0}]
-    assert (result["groups"][0]["runs"], result["claims"][0]["evidence"]["replays"]) == (0, 1)
+    assert (result["groups"][0]["runs"], result["claims"][0]["evidence"]["replays"]) == (0, 0)
 
 
 @pytest.mark.slow
@@ -156,6 +156,20 @@ def test_runs_with_a_known_failure_count_for_no_claim(conform):
     assert [row["failure_rate_below"] for row in result["claims"] if row["runs_known"]] == [None]
 
 
+@pytest.mark.slow
+def test_a_temporary_bug_does_not_replace_the_saved_plan_of_another(conform):
+    rare = "assert not self.context.stored"
+    (first,) = conform("-x", on_put=rare)["failures"]
+    assert ids(conform("-x", on_put="self.typo")) == ["no_exceptions:AttributeError:kv.py:17"]
+    (again,) = conform("-x", on_put=rare)["failures"]
+    assert (again["found_in"], again["digest"]) == ("a saved run", first["digest"])
+
+
+def test_a_claim_is_not_the_id_of_a_failure(upheld):
+    done = upheld("conform", "raft", "--reference", "--known", "raft.durable")
+    assert (done.status, "'durable:*'" in done.err) == (2, True)
+
+
 def test_a_known_failure_in_every_run_is_no_pass(conform):
     assert conform("--known", "*", "--runs", 2, "--accept", "all", on_put="assert False")["verdict"] == "undecided"
 
@@ -169,8 +183,8 @@ def test_known_failures_in_pytest(request, tmp_path):
     options = {"claims": "no_exceptions", "faults": "crash"}
     with pytest.raises(pytest.fail.Exception, match="failure 1: no_exceptions:AssertionError"):
         conform("linearizable-store", file, exitfirst=True, **options)
-    with pytest.warns(UserWarning, match="the known failure fixed did not occur"):
-        conform("linearizable-store", file, known=["no_exceptions:AssertionError:*", "fixed"], **options)
+    with pytest.warns(UserWarning, match="the known failure fixed:bug did not occur"):
+        conform("linearizable-store", file, known=["no_exceptions:AssertionError:*", "fixed:bug"], **options)
 
 
 @pytest.mark.slow
