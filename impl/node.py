@@ -141,8 +141,8 @@ class Outbox(Protocol):
     def store(self, key: Key, value: Value | Message, /) -> None:
         """Write a value to disk. A crash loses the write unless a later `sync` has finished.
 
-        The value is None, a boolean, a number, a string, a message, or a tuple or dictionary of JSON values and
-        messages. A list on its own, a set, a dataclass and `bytes` are rejected.
+        The value is None, a boolean, a number, a string, a message, or a tuple or dictionary of JSON values. A list, a
+        set and `bytes` are rejected.
         """
         ...
 

@@ -39,7 +39,9 @@ class Freezer:
         Raises:
             MalformedHistory: A part is neither JSON nor a message, or lists and mappings are nested too deeply.
         """
-        if value is previous or type(value) is int or isinstance(value, Message):
+        if value is previous or type(value) is int:
+            return value
+        if isinstance(value, Message) and depth_max == DEPTH_MAX:  # lists and mappings hold only JSON
             return value
         if isinstance(value, (tuple, list)):
             known = previous if type(previous) is tuple else ()

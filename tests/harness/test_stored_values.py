@@ -26,7 +26,7 @@ class Pair(NamedTuple):
     command: Any
 
 
-LEAVES = (1, True, 1.0, 0, False, 0.0, -0.0, None, "1", "é", 2**70, Entry(1), Entry(True), np.float64(1))
+LEAVES = (1, True, 1.0, 0, False, 0.0, -0.0, None, "1", "é", 2**70, np.float64(1))
 
 
 def copy_plainly(value):
@@ -93,14 +93,21 @@ ENTRIES = {
     "message": Entry,
     "tuple": lambda term: (term, ("put", "x", 1.5)),
     "tuple with a message": lambda term: (term, Entry(term)),
-    "named tuple": lambda term: Pair(term, Entry(term)),
+    "named tuple with a message": lambda term: Pair(term, Entry(term)),
     "dict": lambda term: {"term": term, "command": ["put", "x"]},
     "recovered dict": lambda term: Map({"term": term}),
 }
 
 
-@pytest.mark.parametrize("layout", LAYOUTS)
-@pytest.mark.parametrize("entry", ENTRIES)
+@pytest.mark.parametrize(
+    ("entry", "layout"),
+    [
+        (entry, layout)
+        for entry in ENTRIES
+        for layout in LAYOUTS
+        if "message" not in entry or layout.startswith("tuple")  # lists and dicts hold only JSON
+    ],
+)
 def test_old_entries_are_not_copied_again(entry, layout, monkeypatch) -> None:
     disk, log, visited, original = NodeDisk(0), [], [], Freezer.freeze
     monkeypatch.setattr(Freezer, "freeze", lambda *arguments: visited.append(1) or original(*arguments))
@@ -117,7 +124,7 @@ def cycle() -> list:
     return entry
 
 
-@pytest.mark.parametrize("invalid", [float("nan"), ["\ud800"], {1}, bytes(8), np.int64(0), object(), cycle()])
+@pytest.mark.parametrize("invalid", [float("nan"), ["\ud800"], {1}, bytes(8), np.int64(0), object(), cycle(), Entry(1)])
 def test_an_entry_that_becomes_invalid_is_rejected(invalid) -> None:
     disk, log = NodeDisk(0), tuple([zero] for zero in [np.float64(0)] * 20)
     write(disk, log)
