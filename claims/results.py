@@ -245,10 +245,9 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
     tally, results = campaign.tallies[claim], []
     for kind in sorted(tally.failures, key=lambda kind: kind not in leading):
         result = _failure(leading.get(kind) or campaign.failing[claim, kind], tally.refuted[kind], module)
-        if cause and kind not in leading and kind == cause.consequences[claim].kind:
+        if cause and not result.story and kind == cause.consequences[claim].kind:
             story = cause.consequences[claim].headline, f"It follows the failure {cause.violation.failure}."
-            saved = _failure(cause.first, result.runs, module)
-            result = msgspec.structs.replace(saved, anomaly=kind, story=story)
+            result = msgspec.structs.replace(result, story=story)
         results.append(result)
     return tuple(results)
 

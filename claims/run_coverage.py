@@ -165,7 +165,7 @@ class RunAccount:
                 command = self._rerun_command(killed, is_for_claim=False)
                 yield _runs_entry("killed", self._treatment("killed"), killed.runs, killed.reason, command)
             if undecided.runs:
-                run = f"seed {undecided.seed}" if undecided.seed >= 0 else "a calibration run"
+                run = campaign.name_run(undecided.seed)
                 reason, command = f"{run}: {undecided.reason}", self._rerun_command(undecided)
                 yield _runs_entry("undecided", self._treatment("undecided"), undecided.runs, reason, command)
 

@@ -87,7 +87,7 @@ def run_suite(
     if exception_claim(claim for claim in everything if claim.id in left_out):
         options = replace(options, accept=(*options.accept, "panic"))
     options = replace(options, records_lines=True)
-    result = verify_claims(selected, registry, options, groups_failures=True, shrinks_witnesses=bool(named))
+    result = verify_claims(selected, registry, options, groups_failures=True, saves_each_claim=bool(named))
     rows, others = result.claims, result.not_applicable
     applicable = [registry.claim(row.id) for row in rows]
     of_tier = {

@@ -61,7 +61,7 @@ def verify_claims(
     variants: Sequence[str] = ("reference",),
     *,
     groups_failures: bool = False,
-    shrinks_witnesses: bool = True,
+    saves_each_claim: bool = True,
 ) -> SystemResult:
     """Test each claim on each of the variants that it applies to.
 
@@ -72,7 +72,7 @@ def verify_claims(
         variants: Any of `reference`, `as-written`, `as-meant` and `as-stated`.
         groups_failures: Whether to report the distinct failures of one system, and not the first failure of each
             claim. `options.known` implies it. The corpus is then not run.
-        shrinks_witnesses: Whether to shrink and save the witnesses of *sometimes* claims.
+        saves_each_claim: Whether witnesses, and the consequences of distinct failures, also get saved runs.
 
     Returns:
         One result per claim and variant, ordered by claim and then by variant, and one per run group. Results do not
@@ -107,7 +107,7 @@ def verify_claims(
         if not options.keeps_going:
             broken = {(each.group.origin, each.group.variant) for each in regressions if each.refuted}
             campaigns = [create(group, failed, is_broken=(group.origin, group.variant) in broken) for group in groups]
-        runner.run(campaigns, shrinks_witnesses=shrinks_witnesses)
+        runner.run(campaigns, saves_each_claim=saves_each_claim)
         runner.finish_checks(campaigns)
     _note_unknown_accepts(runner, campaigns)
     return Outcomes(runner, registry, [*regressions, *campaigns], examined).summarize(claims, variants)

@@ -229,12 +229,14 @@ class Discovery(msgspec.Struct, frozen=True, omit_defaults=True):
     """How a campaign found a failure, so that a later one can try its plan first (`campaigns.saved_plans`).
 
     Attributes:
+        failure: The id of the failure.
         drawn: The digest of what the original seed generates.
         nodes: The cluster size that the command asked for, or None.
         notes: The kinds of note in the saved run.
         is_shrunk: Whether shrinking had ended.
     """
 
+    failure: str
     drawn: str
     nodes: int | None = None
     notes: tuple[str, ...] = ()

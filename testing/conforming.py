@@ -90,7 +90,7 @@ class Conform(CampaignFixture):
                 result = run_suite(origin, options, only=as_names(claims), skip=as_names(skip), tier=tier)
             finally:
                 close_servers()
-            saved.add_claims(result.claims)
+            saved.add_distinct(result.failures)
             warn_of_absent(result.known_absent)
             shared.conclude(control, result.verdict, lambda: render_suite(result, has_hints=False))
         return result

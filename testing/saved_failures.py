@@ -29,7 +29,7 @@ from ..usercode.naming import source_of
 from .keywords import Keywords, render_text
 
 if TYPE_CHECKING:
-    from ..claims.results import ClaimResult
+    from ..claims.results import ClaimResult, DistinctResult
     from ..usercode.stopping import RunControl
 
 __all__ = ["ReplayAll"]
@@ -80,6 +80,10 @@ class SavedFailures:
     def add_claims(self, rows: Iterable[ClaimResult]) -> None:
         """Record the saved runs of the refuted claims."""
         self.add(Path(row.plan).parent for row in rows if row.verdict == "refuted" and row.plan)
+
+    def add_distinct(self, failures: Iterable[DistinctResult]) -> None:
+        """Record the saved runs of distinct failures, of which one claim may have several."""
+        self.add(Path(each.plan).parent for each in failures if each.plan)
 
 
 class ReplayAll:

@@ -58,6 +58,7 @@ class CheckService(CampaignFixture):
                 saved.replay(control)
                 result = run_system(module.origin, Registry((module,)), options)
                 saved.add_claims(result.claims)
+                saved.add_distinct(result.failures)
             finally:
                 close_servers()
             warn_of_absent(result.known_absent)

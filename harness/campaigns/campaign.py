@@ -193,7 +193,6 @@ class Campaign:
         distinct: The list to which it adds its failures, or None.
         notes: The kinds of note that the nodes have recorded, also in other campaigns.
         inapplicable: The kinds of note that were never recorded, for each claim that needs them.
-        may_have_missed_notes: Whether a run was killed while notes were awaited, or all had a known failure.
         saved_names: The names of the saved runs among the extra plans, by number.
         untried: The numbers of the extra plans that have no result yet.
         fired: How often each fault kind fired.
@@ -244,7 +243,8 @@ class Campaign:
         self.group, self.seeds, self.needed = replace(group, orders_violations=distinct is not None), seeds, needed
         self.distinct, self.notes = distinct, set() if notes is None else notes
         self.inapplicable: dict[str, tuple[str, ...]] = {}
-        self.may_have_missed_notes, self._killed = False, 0
+        self._killed, self._was_wait_killed = 0, False
+        self._notes_of_known: set[str] | None = None  # at the end of a wait in which every seed had a known failure
         self.untried: list[int] = []
         self.taken, self.first_digest, self.is_over = 0, "", not claims
         self.tallies = {claim: ClaimTally() for claim in claims}
@@ -290,6 +290,13 @@ class Campaign:
     def _deciding_claims(self) -> list[str]:
         """Return the claims whose runs decide when the campaign is over."""
         return [claim for claim in self._undecided_claims() if claim not in self.group.auxiliary]
+
+    @property
+    def may_have_missed_notes(self) -> bool:
+        """Whether a killed run or known failures may have hidden notes from the first runs."""
+        if self._was_wait_killed or self._notes_of_known is None:
+            return self._was_wait_killed
+        return self.notes != self._notes_of_known or self.unproven[KNOWN_FAILURE] == self.taken
 
     @property
     def serves_nothing(self) -> bool:
@@ -360,9 +367,11 @@ class Campaign:
         """
         seed, lost = seed_result.seed, seed_result.lost
         if seed < 0:
-            lost = lost and f"{self._name_extra(seed)} {lost.removeprefix(f'seed {seed} ')}"
+            lost = lost and f"{self.name_run(seed)} {lost.removeprefix(f'seed {seed} ')}"
             yield from self._count(seed, seed_result.result or RunResult(), lost)
             self.untried.remove(seed)
+            if self._has_too_many_killed():
+                self.is_over, self.untried = True, []
         elif not self.is_over:
             assert seed == self.seeds[self.taken], "results must be taken in seed order"
             self.taken += 1
@@ -375,7 +384,9 @@ class Campaign:
             if self.taken >= self.needed and not (self.is_over or self._runs_all_seeds):
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
 
-    def _name_extra(self, seed: int) -> str:
+    def name_run(self, seed: int) -> str:
+        if seed >= 0:
+            return f"seed {seed}"
         return f"the saved run {self.saved_names[seed]}" if seed in self.saved_names else "a calibration run"
 
     def _seeds_wanted(self) -> int:
@@ -393,7 +404,7 @@ class Campaign:
             raise HandlerFailed(result.fatal_error, self.group, seed)
         self.notes.update(result.notes)
         self._killed += bool(lost)
-        self.may_have_missed_notes |= bool(lost and self._unnoted)
+        self._was_wait_killed |= bool(lost and self._unnoted)
         self._unnoted = [each for each in self._unnoted if missing_kinds(self._properties[each].notes, self.notes)]
         run = UncountedRun(seed, self.taken, result, lost, list(self.open_claims))
         self._uncounted.append(run)
@@ -403,8 +414,8 @@ class Campaign:
             self.inapplicable |= {
                 each: missing_kinds(self._properties[each].notes, self.notes) for each in self._unnoted
             }
-            if self._unnoted and all(each.is_known for each in self._uncounted):
-                self.may_have_missed_notes = True
+            if self._unnoted and all(each.is_known for each in self._uncounted if each.seed >= 0):
+                self._notes_of_known = set(self.notes)
             self._unnoted.clear()
         if not self._unnoted:
             self._uncounted.clear()
@@ -476,7 +487,9 @@ class Campaign:
 
     def _describe_failing(self, run: UncountedRun, first: Violation) -> FailingRun:
         others = (each for each in self.open_claims if each not in self._unnoted and each not in self._sometimes)
-        failing = FailingRun(self.group, run.seed, first.claim, first.kind, run.number, (first.claim, *others))
+        failing = FailingRun(
+            self.group, run.seed, first.claim, first.kind, run.number, (first.claim, *others), first.failure
+        )
         if run.seed in self.saved_names:
             expect = self.group.plan(run.seed).expect
             if expect.found and expect.anomaly == {first.claim: first.kind}:

@@ -8,11 +8,14 @@ from itertools import chain, count
 from typing import Final
 from uuid import uuid4
 
+from ...histories.errors import UsageError
 from ...histories.text import escape
 from ...platforms import shell
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl
 from ...usercode.time_limits import Stop
+from ..plan import read_plan
+from ..world import PLAN_FILE
 from .failures import FailingRun, ShrinkProgress, is_known_finding, name_run, reproduce_failure, shrink_slice
 from .jobs import Jobs
 from .options import Options
@@ -43,9 +46,21 @@ class Explainer:
         if not failing.name:
             usual = name_run(failing.group, failing.claim, failing.original_seed)
             names = chain([usual], (f"{usual}-{number}" for number in count(2)))
-            failing.name = next(name for name in names if name not in self.taken_names)
+            failing.name = next(
+                name for name in names if name not in self.taken_names and self._may_replace(name, failing)
+            )
         self.taken_names.add(failing.name)
         self.reported.append(failing)
+
+    def _may_replace(self, name: str, failing: FailingRun) -> bool:
+        """Return whether the store has no distinct failure with another id under this name."""
+        if (store := self._options.store) is None:
+            return True
+        try:
+            found = read_plan(store.run_folder(failing.group.system.name, name) / PLAN_FILE).expect.found
+        except UsageError:
+            return True
+        return found is None or found.failure == failing.failure_id
 
     def announce_and_shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
         """Shrink a failure. If it is one that the user waits for, first save and announce the original run."""

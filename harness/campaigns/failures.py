@@ -92,6 +92,7 @@ class FailingRun:
         claim, kind: The claim and the kind of anomaly.
         number: The number of seeds that the campaign had run by then.
         compared: For a distinct failure, the claims among which it must stay the first violation while it is shrunk.
+        failure_id: The id of the distinct failure, or "".
         name: The name to save it under. Unless it replaces a saved run, that is chosen when it is reported.
         is_minimal: Whether its plan is a saved one that was shrunk. It is kept as it is, because shrinking it for a
             new bug could lose the old one.
@@ -104,6 +105,7 @@ class FailingRun:
     kind: str
     number: int = 0
     compared: tuple[str, ...] = ()
+    failure_id: str = ""
     name: str = ""
     is_minimal: bool = False
     shrunk: ShrunkFailure | None = None
@@ -132,10 +134,14 @@ class FailingRun:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
         reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
         plan = self.group.plan(self.seed)
-        if (found := plan.expect.found) is None:
+        if not self.failure_id:
             return reproduction, plan, plan.seed
-        reproduction = replace(reproduction, group=replace(reproduction.group, nodes=found.nodes))
-        return reproduction, msgspec.structs.replace(plan, expect=Expectation()), plan.original_seed
+        found = plan.expect.found
+        if not self.is_minimal:
+            nodes = found.nodes if found else self.group.nodes
+            found = Discovery(self.failure_id, self.group.digest_drawn(plan.original_seed, plan.profile, nodes), nodes)
+        start = msgspec.structs.replace(plan, expect=Expectation())
+        return replace(reproduction, found=found), start, plan.original_seed
 
 
 class ShrinkProgress(NamedTuple):
@@ -256,7 +262,7 @@ def rerun_unrefuted(group: RunGroup, undecided: str | None, store: Store, seed: 
 
 
 def with_hints(group: RunGroup, prop: Property, run: Run, verdict: Refuted) -> Refuted:
-    """Append each hint whose rerun upholds the claim to the explanation. This costs runs, so it is only for reports."""
+    """Append each hint whose rerun passes its check to the explanation. This costs runs, so it is only for reports."""
     lines = list(verdict.anomaly.parts)
     for hint in prop.hints(run, verdict.anomaly) if prop.hints else ():
         changed = replace(group, system=hint.system or group.system, store=None)
@@ -281,9 +287,10 @@ def _rerun(
     expect = reproduction.expected(shrunk.run)
     if shrunk.plan.seed != seed:
         expect = msgspec.structs.replace(expect, original_seed=seed)
-    if reproduction.compared:
-        drawn, notes = group.digest_drawn(seed, shrunk.plan.profile, group.nodes), shrunk.run.evidence.trace
-        found = Discovery(drawn, group.nodes, recorded_kinds(notes), is_shrunk=step.is_final)
+    if found := reproduction.found:
+        if not found.is_shrunk:
+            notes = recorded_kinds(shrunk.run.evidence.trace)
+            found = msgspec.structs.replace(found, notes=notes, is_shrunk=step.is_final)
         expect = msgspec.structs.replace(expect, found=found)
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=expect)
     if store is not None:
@@ -297,7 +304,8 @@ def _rerun(
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
-    verdict = with_hints(group, reproduction.prop, run, verdict)
+    if step.is_final:
+        verdict = with_hints(group, reproduction.prop, run, verdict)
     operations, faults = minimal.size
     failure = ShrunkFailure(
         kind=reproduction.kind,
@@ -325,6 +333,7 @@ class Reproduction:
         preconditions: The conditions that a smaller plan must preserve.
         compared: The claims whose first violation identifies a distinct failure.
         failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
+        found: The record to save with a distinct failure, or None.
     """
 
     group: RunGroup
@@ -333,6 +342,7 @@ class Reproduction:
     preconditions: Preconditions = NO_PRECONDITIONS
     compared: tuple[str, ...] = ()
     failure_id: str = ""
+    found: Discovery | None = None
 
     def __call__(self, plan: Plan) -> Failure | None:
         """Run a plan and return its failure, or None if it does not fail in the same way."""

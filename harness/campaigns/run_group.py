@@ -401,9 +401,9 @@ class RunGroup:
         run = self._complete(first)
         properties = [each for each in self.properties if each.claim in selected]
         extended: list[Run] = []
-        if failed := self._fatal_result(run, first.digest, seed):
+        if failed := self.fatal_result(run, first.digest, seed):
             return failed
-        notes = recorded_kinds(run.evidence.trace) if any(each.notes for each in properties) else ()
+        notes = recorded_kinds(run.evidence.trace) if any(each.notes for each in self.properties) else ()
         judged, refutations = {}, []
         for prop in properties:
             try:
@@ -417,7 +417,7 @@ class RunGroup:
             if self.orders_violations and isinstance(verdict, Refuted) and not prop.is_sometimes:
                 refutations.append(Refutation(prop, checked, verdict))
         for longer in extended:
-            if failed := self._fatal_result(longer, first.digest, seed):
+            if failed := self.fatal_result(longer, first.digest, seed):
                 return failed
         errors: dict[str, NodeError] = {}
         for error in chain(run.errors, *(longer.errors for longer in extended)):
@@ -439,13 +439,13 @@ class RunGroup:
         )
 
     def _list_violations(self, refutations: Iterable[Refutation], notes: Sequence[str]) -> Iterator[Violation]:
-        """Yield the violations in causal order. Each has an id, up to the first whose claim certainly applies."""
+        """Yield the violations in causal order. Each has its full id, up to the first whose claim certainly applies."""
         may_be_first = True
         for each in in_causal_order(refutations):
-            yield each.summarize(each.identify(self.system) if may_be_first else "")
+            yield each.summarize(self.system if may_be_first else None)
             may_be_first = may_be_first and bool(missing_kinds(each.prop.notes, notes))
 
-    def _fatal_result(self, run: Run, digest: str, seed: int) -> RunResult | None:
+    def fatal_result(self, run: Run, digest: str, seed: int) -> RunResult | None:
         """Return the result that ends the command, if the run has a programming error that must do so."""
         error = find_fatal_error(run, self.origin, (each.checker for each in self.properties))
         if error is None:

@@ -168,16 +168,22 @@ class Runner:
             work = partial(_check_determinism, batch, hash_seeds.PINNED)
             submit(key, work, self.options.seed, self._first_digests.update)
 
-    def run(self, campaigns: Sequence[Campaign], *, shrinks_witnesses: bool = True) -> None:
-        """Run until each campaign is over. Shrink the distinct failures, or else each claim's first failure."""
+    def run(self, campaigns: Sequence[Campaign], *, saves_each_claim: bool = True) -> None:
+        """Run until each campaign is over. Shrink the distinct failures, or else each claim's first failure.
+
+        With `saves_each_claim`, witnesses are shrunk too, and a claim that fails only as a consequence gets a saved run.
+        """
 
         def on_failure(campaign: Campaign, failing: FailingRun) -> None:
-            if shrinks_witnesses if failing.is_witness else campaign.distinct is None:
+            if saves_each_claim if failing.is_witness else campaign.distinct is None:
                 self._shrink(failing)
 
         self._begin(campaigns, _one_per_built_in(each for each in campaigns if not each.group.saved_plans))
         self._run_rounds(campaigns, on_failure)
         self._shrink_later_failures()
+        for failing in _failures(campaigns) if saves_each_claim and self._distinct and not self._stop_reason else ():
+            if all(each.claim != failing.claim for each in self._explainer.reported):
+                self._explainer.report_distinct(failing)
 
     def run_until_failure(self, campaigns: Sequence[Campaign]) -> None:
         """Run until each campaign is over or a claim fails, then save and shrink the most specific failure."""
@@ -350,7 +356,7 @@ class Runner:
                 arrived[result.key, result.seed] = result
             while expected:
                 campaign, seed = expected[0]
-                if self._stop_reason or (campaign.is_over and seed >= 0):
+                if self._stop_reason or (campaign.is_over and seed not in campaign.untried):
                     self._executor.cancel(campaign.group.name)
                 elif (campaign.group.name, seed) in arrived:
                     self._take(campaign, arrived.pop((campaign.group.name, seed)), on_failure)
@@ -453,6 +459,8 @@ class Runner:
         """Load the results in a journal, after checking that the systems still produce the same first runs."""
         for line in journal.read():
             self._distribute(campaigns, line)
+            if campaigns[0].taken == NOTE_WAIT:  # as in an uninterrupted campaign
+                self._run_extra_plans(campaigns, RunGroup.result)
         for campaign in campaigns:
             if campaign.first_digest not in {"", self._first_digests.get(campaign.group.name, campaign.first_digest)}:
                 raise UsageError(

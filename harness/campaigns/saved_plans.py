@@ -20,7 +20,7 @@ from ..world import PLAN_FILE
 from .failures import Reproduction
 from .nearby import is_replay_name
 from .notes import missing_kinds, recorded_kinds
-from .run_group import RunGroup, RunResult
+from .run_group import RunGroup, RunResult, VerdictSummary
 from .store import Store
 from .violations import Refutation, in_causal_order
 
@@ -56,7 +56,7 @@ def is_still_drawn(group: RunGroup, plan: Plan) -> bool:
 
 
 def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResult:
-    """Run the saved plan that is `group.plan(seed)`, and return only its violations and exceptions.
+    """Run the saved plan that is `group.plan(seed)`, and return only what counts against a pass.
 
     Shrinking kept the preconditions of the saved anomaly alone. Any other one counts if it does not depend on the time
     to recover, and if this run has the notes that its claim needs.
@@ -66,6 +66,8 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
     if found is None or not is_still_drawn(group, plan):
         return RunResult(lacking="it has other settings, features or faults; `upheld replay` runs it with those")
     run, refutations = group.run(plan), []
+    if failed := group.fatal_result(run, run.digest, plan.original_seed):
+        return failed
     notes = recorded_kinds(run.evidence.trace)
     for prop in group.properties:
         saved_kind = plan.expect.anomaly.get(prop.claim)
@@ -78,7 +80,8 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
             if kind == saved_kind or not Reproduction(group=group, prop=prop, kind=kind).depends_on_heal(run.evidence):
                 refutations.append(Refutation(prop, run, verdict))
     violations = (
-        each.summarize("" if index else each.identify(group.system))
-        for index, each in enumerate(in_causal_order(refutations))
+        each.summarize(None if index else group.system) for index, each in enumerate(in_causal_order(refutations))
     )
-    return RunResult(digest=run.digest, errors=run.errors, notes=notes, violations=tuple(violations))
+    unfinished = set(claims) - {each.prop.claim for each in refutations} if run.is_cut_off else ()
+    judged = {claim: VerdictSummary("undecided", reason=run.findings[-1]) for claim in sorted(unfinished)}
+    return RunResult(digest=run.digest, judged=judged, errors=run.errors, notes=notes, violations=tuple(violations))

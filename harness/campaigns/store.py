@@ -97,7 +97,7 @@ class Store:
 
     def with_module(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module relative to the run's folder."""
-        folder = self._run_folder(plan.system, name)
+        folder = self.run_folder(plan.system, name)
         return replace(plan, module="" if names_built_in(origin) else relative_origin(origin, folder))
 
     def with_relative_program(self, plan: Plan, name: str) -> Plan:
@@ -106,7 +106,7 @@ class Store:
             return plan
         home = Path(plan.program.home).absolute()
         command = tuple(relative_word(word, home) for word in plan.program.command)
-        relative_home = relative_path(home, self._run_folder(plan.system, name))
+        relative_home = relative_path(home, self.run_folder(plan.system, name))
         return replace(plan, program=replace(plan.program, command=command, home=relative_home))
 
     def write(
@@ -131,7 +131,7 @@ class Store:
             history: The history for `upheld show`, `report` and `check`, or None to write none.
             verdicts: The verdicts on the run, or None to write none.
         """
-        folder = distinct_path(self._run_folder(system, name).absolute())
+        folder = distinct_path(self.run_folder(system, name).absolute())
         folder.mkdir(parents=True, exist_ok=True)
         (folder / STEPS_FILE).unlink(missing_ok=True)  # it belongs to the run that is replaced
         if history is not None:
@@ -179,7 +179,7 @@ class Store:
         with path.open("ab", buffering=0) as file:
             yield _Stream(file)
 
-    def _run_folder(self, system: str, name: str) -> Path:
+    def run_folder(self, system: str, name: str) -> Path:
         return self.system_folder(system) / portable_name(name)
 
     def folders(self, *files: str) -> list[Path]:

@@ -36,7 +36,7 @@ class Violation(msgspec.Struct, frozen=True, omit_defaults=True):
         claim, kind: The claim and the kind of anomaly.
         headline: The first line of the explanation.
         check: The checker that failed, if the claim is composite, or else "".
-        failure: The id of the failure if this is the run's first violation, or "" if it cannot be the first.
+        failure: The id of the failure if this is the run's first violation.
     """
 
     claim: str
@@ -61,18 +61,21 @@ class Refutation(NamedTuple):
     def check(self) -> str:
         return self.verdict.checker if self.prop.is_composite else ""
 
-    def summarize(self, failure: str) -> Violation:
-        anomaly = self.verdict.anomaly
+    def summarize(self, system: System | None) -> Violation:
+        anomaly, failure = self.verdict.anomaly, self.identify(system)
         return Violation(self.prop.claim, anomaly.kind, next(iter(anomaly.explanation), ""), self.check, failure)
 
-    def identify(self, system: System) -> str:
-        """Return the id of the failure that begins with this violation. For liveness, the run may be repeated."""
+    def identify(self, system: System | None) -> str:
+        """Return the id of the failure that begins with this violation.
+
+        Finding the messages of a liveness failure may take another run. Without the system, they are omitted.
+        """
         parts = [self.check or self.prop.claim.rpartition(".")[2], self.verdict.anomaly.kind]
         if raised := self.find_exception():
             parts[1:] = raised[1].type, raised[1].location
         elif "site" in self.verdict.evidence:
             parts.append(str(self.verdict.evidence["site"]))
-        elif self.is_liveness:
+        elif self.is_liveness and system:
             parts.append("+".join(_repeated_messages(self.run, system)) or "silent")
         return NEEDS_QUOTING.sub("-", ":".join(filter(None, parts)))
 

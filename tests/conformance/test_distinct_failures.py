@@ -157,12 +157,22 @@ def test_runs_with_a_known_failure_count_for_no_claim(conform):
 
 
 @pytest.mark.slow
-def test_a_temporary_bug_does_not_replace_the_saved_plan_of_another(conform):
+@pytest.mark.parametrize("options", [(), ("--seed", 0)])
+def test_a_temporary_bug_does_not_replace_the_saved_plan_of_another(conform, options):
     rare = "assert not self.context.stored"
     (first,) = conform("-x", on_put=rare)["failures"]
-    assert ids(conform("-x", on_put="self.typo")) == ["no_exceptions:AttributeError:kv.py:17"]
+    assert ids(conform("-x", *options, on_put="self.typo")) == ["no_exceptions:AttributeError:kv.py:17"]
     (again,) = conform("-x", on_put=rare)["failures"]
     assert (again["found_in"], again["digest"]) == ("a saved run", first["digest"])
+
+
+@pytest.mark.slow
+def test_a_named_claim_that_is_only_a_consequence_has_a_run_that_refutes_it(conform, upheld):
+    result = conform("--claim", "no_exceptions", "--claim", "available_after_heal", on_put="assert False")
+    assert ids(result) == [RAISES]
+    for row in result["claims"]:
+        (replayed,) = json.loads(upheld("replay", row["plan"], "--json").out)["claims"]
+        assert (replayed["id"], replayed["verdict"]) == (row["id"], "refuted")
 
 
 def test_a_claim_is_not_the_id_of_a_failure(upheld):
