@@ -10,7 +10,8 @@ from typing import Any, Final
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.options import Options
-from ..harness.campaigns.run_group import Property, RunGroup
+from ..harness.campaigns.properties import Property
+from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import user_sources
 from ..harness.modules import names_service
 from ..harness.plan import Plan, read_plan

@@ -13,7 +13,8 @@ from ..harness.campaigns.failures import with_hints
 from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.nearby import NearbyResult, let_clients_finish, name_replay, overall_verdict
 from ..harness.campaigns.options import Options
-from ..harness.campaigns.run_group import Property, RunGroup
+from ..harness.campaigns.properties import Property
+from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
 from ..harness.modules import program_of

@@ -48,7 +48,8 @@ from .checking import apply_checker
 from .determinism import check_program
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
-from .run_group import Property, RunGroup
+from .properties import Property
+from .run_group import RunGroup
 from .store import EncodedRun, Store
 from .violations import Refutation, in_causal_order
 

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from ...checkers.step_limits import RECHECKED
 from ...checkers.traces.reached import Arrival
 from ...checkers.traces.refines import fields_compared, steps_taken
-from ...checkers.verdict import Refuted, RunChecker, Undecided, Upheld, Verdict, is_vacuous, verdict_name
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UpheldError, UsageError
 from ...histories.event import Kind
@@ -44,10 +44,10 @@ from ..system import System
 from ..workloads import GetsAndPuts
 from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
-from .features import Feature, count_successes, count_uses
+from .features import count_successes, count_uses
 from .handler_errors import find_fatal_error
-from .hints import ProposeHints
-from .notes import NeededNotes, missing_kinds, recorded_kinds
+from .notes import missing_kinds, recorded_kinds
+from .properties import Property
 from .source import line_recorder
 from .store import Store
 from .variation import Variation
@@ -70,41 +70,6 @@ PLAN_ADVICE: Final = (
     "a workload needs `minimum` (counts by action) and `operations(stage, rng)`, which returns a list of "
     "PlannedOperation; each value of `ranges` is a function of an RNG; `sizes` is a tuple of ints"
 )
-
-
-@dataclass(frozen=True, kw_only=True)
-class Property:
-    """The part of a claim that can be checked on a single run.
-
-    Attributes:
-        claim: The claim id.
-        checker: The checker, which takes the evidence of one run.
-        antecedent: Counts how often the claim was at risk in a run. None means that it always is.
-        features: What must work in at least one run.
-        blames: The fault kinds that a refutation must depend on: without them, the same plan must not be refuted.
-        is_sometimes: Whether a refuted run demonstrates the claim instead of being a failure.
-        nodes: The cluster size that the claim is about, or None for any size that the system supports.
-        vagueness: The reporting order if several claims fail. The lowest value is the most specific and comes first.
-        notes: What the nodes must record in some run for the claim to apply.
-        needs_requests: Whether a run is vacuous unless the workload's minimum of requests succeeded under faults.
-        is_required: Whether a refutation affects the exit status.
-        is_composite: Whether the checker is a conjunction of the checks of other claims.
-        hints: Proposes changes that may remove a failure. Each is shown only if its rerun upholds the claim.
-    """
-
-    claim: str
-    checker: RunChecker
-    antecedent: Callable[[Evidence], int] | None = None
-    features: tuple[Feature, ...] = ()
-    blames: frozenset[str] = frozenset()
-    is_sometimes: bool = False
-    nodes: int | None = None
-    vagueness: int = 0
-    notes: NeededNotes = ()
-    needs_requests: bool = True
-    is_required: bool = True
-    is_composite: bool = False
-    hints: ProposeHints | None = None
 
 
 Load: TypeAlias = Callable[[], tuple[System, tuple[Property, ...]]]

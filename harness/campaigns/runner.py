@@ -120,7 +120,7 @@ class Runner:
     @property
     def cut_short(self) -> str:
         """Why the campaigns stopped early, or "": the time limit, an interrupt, `exits_first` or a lack of workers."""
-        return self.control.reason or self._stop_reason
+        return self._stop_reason or self.control.reason
 
     def why_unchecked(self, group: RunGroup) -> str:
         """Return why the determinism check of a group did not finish, or "" if it did or the user accepts its loss."""

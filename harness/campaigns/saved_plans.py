@@ -64,7 +64,7 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
     plan = group.plan(seed)
     found = plan.expect.found
     if found is None or not is_still_drawn(group, plan):
-        return RunResult(lacking="it has other settings, features or faults; `upheld replay` runs it with those")
+        return RunResult(lacking="the settings, features or fault budget have changed; delete it if it is outdated")
     run, refutations = group.run(plan), []
     if failed := group.fatal_result(run, run.digest, plan.original_seed):
         return failed

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -19,9 +19,7 @@ from ..shrinking.shrink import count_events
 from ..simulator.run import Run, run_plan
 from ..steps.selection import is_liveness
 from ..system import System
-
-if TYPE_CHECKING:
-    from .run_group import Property
+from .properties import Property
 
 EXCEPTION_KINDS: Final = frozenset({"exception", "assertion", "invariant"})
 """The kinds of anomaly that report an entry of `Evidence.raised`."""
@@ -74,7 +72,7 @@ class Refutation(NamedTuple):
         if raised := self.find_exception():
             parts[1:] = raised[1].type, raised[1].location
         elif "site" in self.verdict.evidence:
-            parts.append(str(self.verdict.evidence["site"]))
+            parts[1] = str(self.verdict.evidence["site"])
         elif self.is_liveness and system:
             parts.append("+".join(_repeated_messages(self.run, system)) or "silent")
         return NEEDS_QUOTING.sub("-", ":".join(filter(None, parts)))

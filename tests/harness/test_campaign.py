@@ -12,7 +12,8 @@ from upheld.checkers.verdict import Upheld
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import Inline, Job, SeedResult
 from upheld.harness.campaigns.options import Options
-from upheld.harness.campaigns.run_group import Property, RunGroup, RunResult, VerdictSummary
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup, RunResult, VerdictSummary
 from upheld.harness.campaigns.runner import Runner
 from upheld.histories.node_error import NodeError
 

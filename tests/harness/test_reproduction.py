@@ -13,7 +13,8 @@ from upheld.claims import nearby
 from upheld.claims.groups import CORPUS
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.failures import Reproduction
-from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Delivery, Fault, Plan, PlannedOperation, read_plan
 from upheld.harness.shrinking.shrink import ShrinkResult, ShrinkSearch, count_events, shrink, weight
 from upheld.histories.evidence import Evidence

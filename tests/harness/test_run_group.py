@@ -10,7 +10,8 @@ from msgspec.structs import replace
 
 from upheld.checkers.runs.progress import Progress
 from upheld.checkers.verdict import Undecided, Upheld, Verdict, verdict_name
-from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Delay, Link, Phases, PlannedOperation
 from upheld.harness.simulator.run import Run
 from upheld.histories.evidence import Evidence

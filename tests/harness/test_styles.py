@@ -16,7 +16,8 @@ from upheld import Linearizable, Refuted, on_history
 from upheld.checkers.runs.timeline import Timeline
 from upheld.claims.conformance.stores.workloads import INTERRUPTED_EVERY
 from upheld.harness.campaigns.failures import shrink_failure
-from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.faults import FAULTS
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.checks import check_plan

@@ -26,7 +26,7 @@ def check_calls(evidence: Evidence) -> Verdict:
         headline = f"The library must accept every call; `{note.fact('method')}` raised {note.fact('error')}."
         anomaly = Anomaly(f"exception-in-{note.fact('method')}", (headline,), facts=(note,))
         place = str(note.fact("error")).rpartition(" (")[2].removesuffix(")")  # the digest rules out another fact
-        details["site"] = f"{note.fact('type')}:{place}"
+        details["site"] = f"{note.fact('type')}:{note.fact('method')}:{place}"
     method = "every call of the adapter"
     return conclude(anomaly, checker="crdt-no-exceptions", method=method, operations=calls, evidence=details)
 

@@ -10,7 +10,8 @@ import pytest
 
 from upheld import Service, Upheld, UsageError, generate_plan
 from upheld.claims.registry import load, open_registry
-from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.testing.services import CheckService
 
 FILE = Path(__file__).resolve().parent / "programs" / "small_stores.py"

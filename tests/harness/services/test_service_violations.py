@@ -8,7 +8,8 @@ import pytest
 from upheld import Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.exceptions import check_no_mistakes, find_violation
-from upheld.harness.campaigns.run_group import Property, RunGroup
+from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases, PlannedOperation
 from upheld.harness.services.host import ServiceHost
 from upheld.harness.system import Budget, System, Variant
