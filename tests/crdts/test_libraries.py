@@ -1,6 +1,6 @@
 """The CRDT suites uphold correct libraries and find known bugs, with their default settings. Run by `tox -e crdts`.
 
-Only the first few refuted claims are shrunk, so the tests of bugs look at one of those.
+Only the first few distinct failures are shrunk, so the tests of bugs look at one of those.
 """
 
 from __future__ import annotations
@@ -75,10 +75,11 @@ def test_old_pycrdt_loses_a_delete_that_arrives_before_its_put(tmp_path: Path) -
 
 def test_old_pycrdt_diverges_on_characters_beyond_ascii(tmp_path: Path) -> None:
     """Causal delivery rules out the bug with early deletes. The same adapter is upheld with ASCII, see below."""
-    claim = conform(tmp_path, "text", "pycrdt_adapters.py:CausalText", old="pycrdt-0.10.9")["converges"]
-    assert claim["verdict"] == "refuted"
-    assert claim["plan_operations"] <= OPERATIONS_MAX + 1  # shrinking does not combine two insertions into one
-    assert "`index_unit" in claim["story"][-1]
+    claims = conform(tmp_path, "text", "pycrdt_adapters.py:CausalText", old="pycrdt-0.10.9")
+    assert claims["converges"]["verdict"] == "refuted"
+    cause = claims["local_effect"]  # in most runs, a wrong local edit precedes the divergence
+    assert cause["plan_operations"] <= OPERATIONS_MAX
+    assert "`index_unit" in cause["story"][-1]
 
 
 def test_the_pn_counter_of_crdts_loses_concurrent_increments(tmp_path: Path) -> None:
