@@ -20,7 +20,7 @@ from ...event import MISSING, Kind, Process
 from ...io.sources import Source
 from ...values import Value
 from ..codec import OTHER_LOG_LINES, PartialHistory
-from ..line_based.fields import decode, fault_name, kind_of, spaced_line_error, unspace
+from ..line_based.fields import damaged_line_error, decode, fault_name, kind_of, spaced_line_error, unspace
 from ..line_based.native_lines import NativeLines
 from ..line_based.reader import read_lines
 from ..parsing.edn import parse_edn, split_edn
@@ -34,8 +34,10 @@ _EVENT: Final = re.compile(
         (?::(?P<f>[^\s,;()\[\]{}"]+)|(?=[\["(]|nil\b))\s*(?P<rest>.*)""",
     re.DOTALL | re.VERBOSE,
 )
-_DAMAGED: Final = re.compile(rf"{_LOGGER.pattern}(?:[^\w\s]\s+)?\d+\s+:")
-"""The start of a client's event, for lines that `_EVENT` does not match."""
+_DAMAGED: Final = re.compile(
+    rf"{_LOGGER.pattern}(?:[^\w\s]\s+)?\d+(?:\s+:|\s*$)|^\d+\s+:(?:inv|ok\b|fail\b|info\b|[a-z]*\s*$)|^:ok\t:"
+)
+"""A part of a client's event, for lines that `_EVENT` does not match."""
 _NOT_OK: Final = frozenset({Kind.FAIL, Kind.INFO})
 
 
@@ -70,7 +72,7 @@ def _line(raw: bytes, number: int, draft: PartialHistory, *, may_be_truncated: b
         if may_be_truncated:
             raise MalformedHistory("not an event")
         if _DAMAGED.search(text):
-            raise MalformedHistory("the event is incomplete", hint="Repair the line, or pass --lenient to skip it")
+            raise damaged_line_error(number)
         if _event(unspace(text)):
             raise spaced_line_error(number)
         return False

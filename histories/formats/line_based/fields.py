@@ -129,6 +129,11 @@ def unspace(line: str) -> str:
     return text[::2] if text[1::2].isspace() else ""
 
 
+def damaged_line_error(line: int) -> MalformedHistory:
+    """Return the error for a line of a log that has only a part of an event, or parts of two."""
+    return MalformedHistory("the event is incomplete", line=line, hint="Repair the line, or pass --lenient to skip it")
+
+
 def spaced_line_error(line: int) -> MalformedHistory:
     return MalformedHistory("the event has a space after each character", line=line, hint=ENCODING_HINT)
 

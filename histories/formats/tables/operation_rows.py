@@ -34,6 +34,13 @@ _EMPTY_RESULT: Final = CoverageEntry(
 _VALUE_AS_ARGUMENT: Final = CoverageEntry(
     kind="value", name="value of a read with a result", treatment="interpreted", reason="read as its argument"
 )
+_CUT_READ: Final = CoverageEntry(
+    kind="line",
+    name="cut-reads",
+    treatment="unchecked",
+    reason="a read has a result but no end, so its line may be cut off",
+    remedy="record its end or its status",
+)
 
 
 def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
@@ -155,6 +162,7 @@ class _OperationBatch:
         words = fields.words_in(result, written) | fields.open_results(result, written)
         decisions = fields.decide([row for row in range(size) if end[row] is not None], action, argument, words)
         decisions.update({row: fields.unfinished(row) for row in range(size) if end[row] is None})
+        self._count_cut_reads(action, result if "result" in self._rows.columns else argument, end, words)
         outcome, error = [Kind.OK] * size, list[Value]([None]) * size
         for row, decision in decisions.items():
             if decision.kind is not Kind.OK or decision.is_absent:
@@ -173,6 +181,18 @@ class _OperationBatch:
         self._unlogged.find(reader, fields, action, decisions)
         self._place_results(action, argument, result, outcome)
         return outcome, error
+
+    def _count_cut_reads(self, action: Cells, result: Cells, end: Cells, words: Collection[int]) -> None:
+        """Record the reads that have a result, but neither an end nor a status. An empty result may be a placeholder."""
+        outcomes = [self._rows.columns[role] for role in ("status", "error") if role in self._rows.columns]
+        for row, time in enumerate(end):
+            if time is not None or result[row] is MISSING or not result[row] or row in words:
+                continue
+            is_explained = row in self._columns.invalid_rows or any(
+                each[row] not in ("", None, MISSING) for each in outcomes
+            )
+            if classify_action(action[row] or "") in {"read", "take"} and not is_explained:
+                self._draft.tally.add(_CUT_READ, self._rows.lines[row])
 
     def _place_results(self, action: Cells, argument: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
         """Give each ok read a result: its value if that is the only cell, and otherwise null.
