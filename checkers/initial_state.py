@@ -110,9 +110,11 @@ def account_for_start(verdict: Refuted, history: History, model: Model[Any] | No
 def find_zero_start(history: History, rechecks: Iterable[Recheck]) -> Iterator[CoverageEntry]:
     """Yield an entry that makes a refutation undecided, if every recheck upholds the history with the initial value 0.
 
-    A single register and the table of a transactional test often start with 0. The keys of a store start absent.
+    With any initial value, a deleted key may count as present. A history with deletes therefore needs a read of 0.
     """
-    if (history.columns.key != ABSENT).any():
+    if "delete" in history.columns.actions and not any(
+        each.action in READS and each.result == 0 for each in history.operations
+    ):
         return
     from_zero = with_initial_value(history, 0)
     if all(isinstance(_without_errors(each)(from_zero, "nothing"), Upheld) for each in rechecks):

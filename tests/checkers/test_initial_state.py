@@ -54,6 +54,7 @@ def test_a_violation_that_only_the_initial_state_causes_names_the_option(operati
     "operations",
     [
         pytest.param(["read -> 0", "write 1", "read -> 1"], id="register"),
+        pytest.param(["get x: -> 0", "put x: 1", "get y: -> 0", "get x: -> 1"], id="keys"),
         pytest.param(['txn [["r","x",null],["w","x",1]] -> [["r","x",0],["w","x",1]]'], id="transactions"),
     ],
 )
@@ -64,9 +65,9 @@ def test_a_guessed_register_may_start_with_zero(operations):
     assert isinstance(assess(history(*operations), accept=["state"]).verdict, Refuted)
 
 
-def test_a_named_register_or_a_key_starts_absent():
+def test_a_named_register_starts_absent():
     assert isinstance(assess(history("read -> 0", "write 1"), model="register").verdict, Refuted)
-    assert isinstance(assess(history("read x: -> 0", "write x: 1")).verdict, Refuted)
+    assert isinstance(assess(history("read x: -> 0", "write x: 1"), model="register").verdict, Refuted)
 
 
 def test_a_violation_that_remains_for_every_initial_state_is_shown_instead():
