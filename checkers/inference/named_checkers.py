@@ -60,6 +60,7 @@ NAMED_CHECKERS: Final[Mapping[str, NamedChecker]] = {
 def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> KnownWorkload:
     """Return the workload of a named checker, for operations that were interpreted for the workload `guessed`."""
     from ..invariants import INVARIANTS  # noqa: PLC0415  # slow to import
+    from ..invariants.jepsen import DEFINITIONS  # noqa: PLC0415
 
     named = NAMED_CHECKERS[name]
     is_broadcast = named.invariant in {"set", "set-full"} and view.actions - {"read"} == {"broadcast"}
@@ -72,5 +73,5 @@ def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> Kn
     if guessed.problem and guessed.name != "register":  # only the doubt whether reads are of a register is settled
         return KnownWorkload(name, problem=guessed.problem)
     options = {"adds": ("broadcast",)} if is_broadcast else {}
-    checker = INVARIANTS[named.invariant](**options)
+    checker = {**INVARIANTS, **DEFINITIONS}[named.invariant](**options)
     return KnownWorkload(name, checker=checker, is_transactional=guessed.is_transactional)

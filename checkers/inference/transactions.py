@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import chain
-from operator import itemgetter
+from operator import itemgetter, length_hint
 from typing import Any, Final, TypeGuard
 
 import numpy as np
@@ -53,7 +53,7 @@ def interpret_transactions(view: OperationView, model: Model[Any] | None) -> Kno
     if (
         any(_standard_name(step) not in {step, None} for step in steps)
         or (steps and has_empty_results(view))
-        or ("r" in steps and 2 in map(len, _all_steps(view)))
+        or ("r" in steps and _has_short_steps(view))
         or (not steps and view.actions == {TRANSACTION})
     ):
         normalize_steps(view)
@@ -154,6 +154,12 @@ def step_names(view: OperationView) -> frozenset[str]:
 def _all_steps(view: OperationView) -> Iterator[Any]:
     arguments: list[Any] = view.distinct_arguments(*view.actions - _CONTROL_ACTIONS)
     return chain.from_iterable(arguments)
+
+
+def _has_short_steps(view: OperationView) -> bool:
+    """Return whether a request or result has a step without a value, such as Elle's `[:r k]`."""
+    results = (each for each in view.distinct_results(*view.actions - _CONTROL_ACTIONS) if type(each) is tuple)
+    return 2 in map(length_hint, chain(_all_steps(view), chain.from_iterable(results)))
 
 
 def are_opaque(view: OperationView) -> bool:

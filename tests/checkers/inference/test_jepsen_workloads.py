@@ -127,3 +127,30 @@ def test_a_workload_is_not_taken_for_another(text: str, name: str, expected: str
 )
 def test_objects_that_a_register_may_hold_are_not_refuted_as_balances(text: str, outside: str) -> None:
     assert isinstance(assess(history(text), outside=outside).verdict, Upheld)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "expected"),
+    [
+        ("set-full", "add 1 > 1; add 2 > 2; read > [1]; read > [1]", Refuted),
+        ("set-full", "add 1 > 1; add 2 > 2; read > [1]; add 3 > 3", Refuted),
+        ("set-full", "add 1 > 1; read > []; read > [1]", Upheld),
+        ("set-full", "add 1 > 1; read > [1]; add 2 > 2", Upheld),
+        ("set-full", "read > []; add 1 > 1", Undecided),
+        ("jepsen-set", "add 1 > 1; read > [1]; read > []", Refuted),
+        ("jepsen-set", "add 1 > 1; read > []; read > [1]", Upheld),
+        ("jepsen-set", "add 1 > 1; read > [1]; add 2 > 2", Refuted),
+        ("total-queue", "enqueue 1 > 1; dequeue > 1", Upheld),
+        ("total-queue", "enqueue 1 > 1; enqueue 2 > 2; dequeue > 1", Refuted),
+        ("total-queue", "enqueue 1 > 1; enqueue 2 > 2; dequeue > ?; drain > [2]", Refuted),
+        ("jepsen-counter", "add 1 > 1; add 5 > ?; read > 3", Upheld),
+    ],
+)
+def test_a_named_checker_has_jepsens_definition(name: str, text: str, expected: type) -> None:
+    assert isinstance(assess(history(text), model=name).verdict, expected)
+
+
+def test_a_read_without_a_value_found_nothing() -> None:
+    append, read = 'txn [["append","x",1]] > [["append","x",1]]', 'txn [["r","x",null]] > [["r","x"%s]]'
+    assert isinstance(assess(history(f"{read % ''}; {append}; {read % ',[1]'}")).verdict, Upheld)
+    assert isinstance(assess(history(f"{append}; {read % ''}")).verdict, Refuted)
