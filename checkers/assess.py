@@ -41,7 +41,7 @@ from .linearizability import Linearizable
 from .linearizability.conditions import check_condition
 from .linearizability.portfolio import implied_invariant, invariant_may_be_shorter, quick_step_limit
 from .reads_from.relation import Outside
-from .verdict import Refuted, Undecided, Upheld, Verdict, undecided_on
+from .verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, undecided_on
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -262,15 +262,9 @@ class _Assessor:
             return
         if self.inferred.is_replicated and all(map(_is_convergence, question.ids)):
             self._decide_convergence()
-        is_usable = not self.inferred.problem and not self.history.header.initial_by_key
-        if question.consistency is None and self.inferred.checker is not None and is_usable:
-            workload_verdict = allow_for_omissions(
-                decide_operations(self.inferred.checker, self.history), question.outside
-            )
-            if self.inferred.model is None or isinstance(workload_verdict, Refuted):
-                notes = (*workload_verdict.notes, *self.inferred.notes)
-                self.assessment.own = replace(workload_verdict, notes=tuple(dict.fromkeys(notes)))
-                return
+        self.assessment.own = self._check_workload()
+        if self.assessment.own is not None:
+            return
         is_brief = self.is_about_isolation and question.frontier and question.is_frontier_brief
         if self.is_about_isolation and question.frontier and not is_brief:
             self.models.decide(LEVELS)
@@ -283,6 +277,29 @@ class _Assessor:
         if question.consistency is None and self.assessment.includes_frontier and not self.assessment.is_in_doubt:
             self.models.decide_all()
         self.models.conclusions()  # raises if two checkers contradict each other
+
+    def _check_workload(self) -> Verdict | None:
+        """Return the verdict of the workload's checker, or None if that does not answer the question.
+
+        It stands in for linearizability if there is no model, unless that was asked for by name and is known to fail.
+        """
+        question, inferred = self.question, self.inferred
+        if inferred.checker is None or inferred.problem or self.history.header.initial_by_key:
+            return None
+        is_named = question.consistency is not None
+        if is_named and (question.ids != (LINEARIZABLE,) or inferred.model is not None):
+            return None
+        verdict = allow_for_omissions(decide_operations(inferred.checker, self.history), question.outside)
+        if inferred.model is not None and not isinstance(verdict, Refuted):
+            return None
+        verdict = replace(verdict, notes=tuple(dict.fromkeys((*verdict.notes, *inferred.notes))))
+        if not is_named or not isinstance(verdict, Upheld):
+            return verdict
+        scope = f"only the rule of the checker {verdict.checker} is upheld"
+        if verdict.evidence.get("stale") or verdict.evidence.get("linearizable") is False:
+            reason = f"{scope}, and some results are stale or repeated; pass --model to check linearizability"
+            return Undecided(reason, **finding_fields(verdict))
+        return replace(verdict, notes=(f"{scope}: no linearizability model was inferred", *verdict.notes))
 
     def _decide_convergence(self) -> None:
         """Decide the convergence of a list or map, with what inference found out about it."""
@@ -456,8 +473,12 @@ class _Assessor:
 
 
 def _defaults_to_isolation(question: Question, inferred: InferenceResult) -> bool:
-    """Return whether a question that names no consistency model is about strict serializability."""
-    if question.consistency is not None or question.condition is not None or inferred.checker is not None:
+    """Return whether a question that names no isolation level is about strict serializability."""
+    if question.ids != (LINEARIZABLE,) or question.condition is not None or inferred.checker is not None:
+        return False
+    if inferred.model is None:  # only the isolation checker knows lists together with registers
+        return inferred.is_transactional
+    if question.consistency is not None:
         return False
     is_linearizability = type(inferred.model) is objects.MultiRegister and question.model is not None
     return inferred.is_transactional and question.prefers_isolation and not is_linearizability

@@ -14,7 +14,7 @@ from .fields import Field, account_for_fields, leaves, other_fields
 from .grammar import KEY, RESULT_FIELDS, field, payload
 from .results import interpret_success
 from .view import OperationView
-from .workloads import KnownWorkload, StrongerReading
+from .workloads import KnownWorkload, LossCheck, StrongerReading
 
 WRAPPER_FIELDS_MAX: Final = 4
 """The most fields of a message that wraps balances. A larger object is the balances themselves."""
@@ -66,6 +66,7 @@ def reads_balances(view: OperationView) -> bool:
 def bank_workload(view: OperationView) -> KnownWorkload:
     """Return the checks of a bank. Transfers can be checked only if the initial balances are known."""
     from ..invariants import Bank  # noqa: PLC0415  # slow to import
+    from .lost_updates import find_lost_transfer  # noqa: PLC0415
 
     reason = "the history has transfers" if "transfer" in view.actions else "reads return balances"
     note = f"treated as a bank: {reason}"
@@ -74,20 +75,21 @@ def bank_workload(view: OperationView) -> KnownWorkload:
     note += ". The initial balances are unknown, so only totals are compared; pass --initial to check each transfer"
     reads, pairing = view.has_action("read") & view.is_ok, view.pairing
     first_transfer = pairing.began[view.has_action("transfer") & ~view.has_outcome(Kind.FAIL)].min(initial=2**62)
+    option, stronger = "--initial", None
     match view.values_at(view.result, reads & (pairing.ended < first_transfer))[:1]:
         case [Map() as first] if first and all(type(each) is int for each in first.values()):
             option = f"--initial {shell.quote(to_json(first))}" if len(first) <= QUOTED_ACCOUNTS_MAX else "--initial"
             stronger = StrongerReading(
                 "a linearizable bank that starts as the first read shows", BankModel(first), option
             )
-            return KnownWorkload("bank", note, checker=Bank(), stronger=stronger)
-    return KnownWorkload("bank", note, checker=Bank())
+    losses = LossCheck(find_lost_transfer, "bank", option)
+    return KnownWorkload("bank", note, checker=Bank(), stronger=stronger, losses=losses)
 
 
 def named_bank_workload(view: OperationView, model: BankModel) -> KnownWorkload:
     """Return the check of a bank that the user has named. Without its initial balances, it is Jepsen's checker."""
     has_balances = model.initial() or not isinstance(view.header.initial, Missing)
-    return KnownWorkload("bank", model=model) if has_balances else bank_workload(view)
+    return KnownWorkload("bank", model=model) if has_balances else bank_workload(view)._replace(losses=None)
 
 
 def _fields_beside_transfer(recorded: Value, _transfer: Value) -> Iterator[Field]:

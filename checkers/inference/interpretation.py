@@ -361,7 +361,7 @@ def _weigh(view: OperationView, workload: KnownWorkload, model: Model[Any] | Non
     if model is None and not workload.problem and (doubt := find_doubtful_set(view)):
         return workload._replace(problem=doubt)
     is_empty = is_empty_run(view, model)
-    if workload.problem or not (is_empty or workload.alternative or workload.stronger):
+    if workload.problem or not (is_empty or workload.alternative or workload.stronger or workload.losses):
         return workload
     from .readings import compare_readings, is_refuted
 

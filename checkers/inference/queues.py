@@ -13,7 +13,7 @@ from ...specs.objects.reporting_queue import ReportingQueue
 from .decisions import checked, ignored, unchecked
 from .names import names_in, recorded_names
 from .view import OperationView
-from .workloads import Alternative, KnownWorkload, StrongerReading
+from .workloads import Alternative, KnownWorkload, LossCheck, StrongerReading
 
 _OPPOSITE_ENDS: Final = (
     ({"lpush"}, {"rpop", "brpop"}),
@@ -28,10 +28,11 @@ def infer_queue(view: OperationView) -> KnownWorkload:
     """Return the workload of a history of enqueues, dequeues, peeks and drains."""
     if "drain" not in view.actions and _is_fifo(view):
         return KnownWorkload("queue", "treated as a FIFO queue: the actions name opposite ends", model=Queue())
-    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue")
+    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue", is_about_order=True)
     if "peek" in view.actions and "drain" not in view.actions:
         return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
     from .. import invariants  # noqa: PLC0415  # slow to import
+    from .lost_updates import find_lost_enqueue  # noqa: PLC0415
 
     empty = view.has_action("dequeue") & view.is_ok & ~view.has_value(view.result)
     if "drain" in view.actions:
@@ -41,14 +42,22 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         view.apply(decision, view.has_action("peek") & view.is_ok)
         note = "treated as a drained queue: every enqueued element must be dequeued"
         description = "a queue that keeps each client's order and has no duplicates"
-        stronger = StrongerReading(description, None, checker=invariants.Queue(fifo=True))
+        unordered = StrongerReading(
+            "an unordered queue without duplicates", None, "--model jepsen-queue", invariants.Queue()
+        )
+        stronger = StrongerReading(
+            description, None, checker=invariants.Queue(fifo=True), otherwise=unordered, is_about_order=True
+        )
         return KnownWorkload("queue", note, checker=invariants.TotalQueue(), stronger=stronger)
     if empty.any():
         decision = ignored("result", "an unordered queue may return nothing although it has elements")
         view.apply(decision._replace(remedy="to check it, pass --model bag or --model queue"), empty)
         bag = StrongerReading("an unordered queue that returns nothing only if it is empty", Bag(), "--model bag")
         fifo = fifo._replace(otherwise=bag)
-    return KnownWorkload("queue", "treated as an unordered queue", checker=invariants.Queue(), stronger=fifo)
+    losses = LossCheck(find_lost_enqueue, "jepsen-queue", "--model bag or --model queue") if empty.any() else None
+    return KnownWorkload(
+        "queue", "treated as an unordered queue", checker=invariants.Queue(), stronger=fifo, losses=losses
+    )
 
 
 def suggest_containers(view: OperationView) -> str:

@@ -15,17 +15,24 @@ or has some of the added elements can still show a loss.
 | lock that anyone may release, if another client did | `--model owned-mutex` |
 | bank totals | a linearizable bank, tried if a read precedes all transfers; `--initial` selects it |
 | long forks | `--model multi-register` |
+| set of writes whose order is checked | `--actions write=add --model set` |
+
+A note gives the verdict of the stronger reading. If a result misses an acknowledged update and no later one shows it, a
+guessed reading gives no pass: the verdict is undecided, and names the options that select each reading.
 
 A counter is checked for its bounds and then for linearizability, so it has no weaker reading.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from itertools import starmap
 from typing import Any
 
-from ...histories.errors import UpheldError
+from ...histories.coverage import CoverageEntry
+from ...histories.errors import MalformedHistory, UpheldError
 from ...histories.event import MISSING
 from ...histories.history import History
 from ...specs.model import Model
@@ -35,7 +42,7 @@ from ..linearizability.portfolio import quick_step_limit
 from ..verdict import Checker, Refuted, Undecided, Upheld, Verdict
 from .decisions import Decision
 from .view import OperationView
-from .workloads import Alternative, KnownWorkload, StrongerReading
+from .workloads import Alternative, KnownWorkload, LossCheck, StrongerReading
 
 
 def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkload:
@@ -55,10 +62,9 @@ def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkl
                 reason = f"{decision.reason} ({_first_sentence(verdict).rstrip('.')})"
                 _apply(view, alternative, action, decision._replace(reason=reason))
             return workload._replace(model=alternative.model, note=alternative.note or workload.note)
-    if stronger is not None and workload.checker is not None:
-        return workload._replace(checker=WithStrongerReading(workload.checker, stronger))
-    if stronger is not None:
-        view.notes += describe_reading(stronger, history)
+    if (stronger or workload.losses) and workload.checker is not None:
+        return workload._replace(checker=WithStrongerReading(workload.checker, stronger, workload.losses))
+    view.notes += starmap(_describe, _check_readings(stronger, history))
     return workload
 
 
@@ -93,31 +99,58 @@ def is_refuted(history: History, workload: KnownWorkload) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class WithStrongerReading:
-    """A checker that adds a note on a stronger reading to its upheld verdicts."""
+    """A checker whose pass has notes on the stronger readings, and is undecided if they would find lost updates."""
 
     checker: Checker
-    stronger: StrongerReading
+    stronger: StrongerReading | None
+    losses: LossCheck | None
 
     def check(self, history: History, /) -> Verdict:
         verdict = decide_operations(self.checker, history)
         if not isinstance(verdict, Upheld):
             return verdict
-        return replace(verdict, notes=(*verdict.notes, *describe_reading(self.stronger, history)))
+        results = list(_check_readings(self.stronger, history))
+        if not any(isinstance(result, Upheld) for _, result in results):
+            verdict = replace(verdict, coverage=verdict.coverage.with_entries(self._account_for_losses(history)))
+        if any(isinstance(result, Refuted) and not reading.is_about_order for reading, result in results):
+            verdict = replace(verdict, evidence={**verdict.evidence, "linearizable": False})
+        return replace(verdict, notes=(*verdict.notes, *starmap(_describe, results)))
+
+    def _account_for_losses(self, history: History) -> Iterator[CoverageEntry]:
+        if self.losses is None or not history.header.has_real_time:
+            return
+        find, allowed_by, refuted_by = self.losses
+        with suppress(MalformedHistory):  # the updates are invalid in the stronger reading
+            if loss := find(history):
+                yield CoverageEntry(
+                    kind="model",
+                    name="lost-updates",
+                    treatment="unchecked",
+                    reason=f"the guessed model allows acknowledged updates to have no effect: {loss}",
+                    remedy=f"pass {refuted_by} to forbid that, or --model {allowed_by} to allow it",
+                )
 
 
-def describe_reading(reading: StrongerReading, history: History) -> tuple[str, ...]:
-    """Check the history in a stronger reading, and return a note with the verdict of each reading that was tried."""
-    checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
-    assert checker is not None, "a reading has a model or a checker"
+def _check_readings(
+    reading: StrongerReading | None, history: History
+) -> Iterator[tuple[StrongerReading, Verdict | None]]:
+    """Yield a stronger reading with its verdict, and then ever weaker ones until one is upheld."""
+    while reading is not None:
+        checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
+        assert checker is not None, "a reading has a model or a checker"
+        verdict = _check_quickly(checker, history)
+        yield reading, verdict
+        reading = None if isinstance(verdict, Upheld) else reading.otherwise
+
+
+def _describe(reading: StrongerReading, verdict: Verdict | None) -> str:
     subject = f"as {reading.description}" + (f" ({reading.option})" if reading.option else "")
-    match _check_quickly(checker, history):
-        case Refuted() as refuted:
-            note = f"{subject} the history is refuted: {_first_sentence(refuted)}"
+    match verdict:
+        case Refuted():
+            return f"{subject} the history is refuted: {_first_sentence(verdict)}"
         case Upheld():
-            return (f"{subject} the history is also upheld",)
-        case _:
-            note = f"{subject} the history was not decided by a quick check"
-    return note, *(() if reading.otherwise is None else describe_reading(reading.otherwise, history))
+            return f"{subject} the history is also upheld"
+    return f"{subject} the history was not decided by a quick check"
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:

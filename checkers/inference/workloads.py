@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from ...histories.history import History
 from ...histories.values import identity
 from ...specs.model import Model, model_name
 from ...specs.objects.append_list import AppendList
@@ -35,6 +36,7 @@ class StrongerReading(NamedTuple):
         option: The option that selects it, or "".
         checker: Its checker, if it has no model.
         otherwise: A reading between this and the chosen one, which is reported unless this one is upheld.
+        is_about_order: Whether it adds an order of elements, without which the object can still be linearizable.
     """
 
     description: str
@@ -42,6 +44,21 @@ class StrongerReading(NamedTuple):
     option: str = ""
     checker: Checker | None = None
     otherwise: StrongerReading | None = None
+    is_about_order: bool = False
+
+
+class LossCheck(NamedTuple):
+    """A check for lost updates, for a guessed checker that allows them.
+
+    Attributes:
+        find: A function of `lost_updates.py`.
+        allowed_by: The name by which `--model` selects the guessed checker.
+        refuted_by: The options that select a reading which forbids the loss.
+    """
+
+    find: Callable[[History], str]
+    allowed_by: str
+    refuted_by: str
 
 
 class Alternative(NamedTuple):
@@ -69,6 +86,7 @@ class KnownWorkload(NamedTuple):
     Attributes:
         note: Why this workload was chosen, or "" if the user chose it.
         stronger: A reading that promises more, or None.
+        losses: The check for lost updates, or None if `checker` finds them or the user chose it.
         alternative: Another plausible reading, or None.
         is_unrecognized: Whether the problem is that no model has all of the actions.
         is_transactional: Whether the operations are transactions on lists and registers.
@@ -81,6 +99,7 @@ class KnownWorkload(NamedTuple):
     checker: Checker | None = None
     problem: str = ""
     stronger: StrongerReading | None = None
+    losses: LossCheck | None = None
     alternative: Alternative | None = None
     is_unrecognized: bool = False
     is_transactional: bool = False
@@ -108,6 +127,7 @@ def log() -> KnownWorkload:
 
 def long_forks() -> KnownWorkload:
     from ..invariants import LongFork
+    from .lost_updates import find_lost_write
 
     note = "treated as a long-fork test: each key is written once, and read with others"
     return KnownWorkload(
@@ -115,6 +135,7 @@ def long_forks() -> KnownWorkload:
         note,
         checker=LongFork(),
         stronger=StrongerReading("a strictly serializable store", MultiRegister(), "--model multi-register"),
+        losses=LossCheck(find_lost_write, "long-fork", "--model multi-register"),
     )
 
 
@@ -185,10 +206,14 @@ def _match_write_set(view: OperationView) -> KnownWorkload | None:
         return None
     if not _reads_list_writes(view):
         return KnownWorkload("register", problem=_AMBIGUOUS_ARRAYS)
-    from ..invariants import WriteOrder
+    from ..invariants import SetFull, WriteOrder
+    from .lost_updates import find_lost_element
 
     note = "treated as a set of writes whose order is checked: reads return arrays of written values"
-    return KnownWorkload(WRITE_SET_NAME, note, checker=WriteOrder())
+    option = "--actions write=add --model set"
+    stronger = StrongerReading("a set without stale reads", None, option, SetFull(adds=("write",), linearizable=True))
+    losses = LossCheck(find_lost_element, "causal-reverse", option)
+    return KnownWorkload(WRITE_SET_NAME, note, checker=WriteOrder(), stronger=stronger, losses=losses)
 
 
 def _reads_list_writes(view: OperationView) -> bool:

@@ -1,9 +1,11 @@
 """A guess does not refute, and a weak reading does not hide the violation of a stronger one."""
 
+from contextlib import nullcontext
+
 import pytest
 from shorthand import history
 
-from upheld import Refuted, Undecided, Upheld
+from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability
 from upheld.checkers.assess import assess
 from upheld.platforms.shell import quote
 
@@ -78,7 +80,7 @@ BALANCES = '1 read -> {"a":5,"b":0};'
         ("0 lock -> true; 0 lock -> true; 0 unlock -> true", "(--model mutex) the history is refuted"),
         ("0 lock -> true; 1 unlock -> true; 1 lock -> true", "(--model owned-mutex) the history is refuted"),
         (
-            BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES,
+            BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES + '1 read -> {"a":3,"b":2}',
             f"""(--initial {quote('{"a":5,"b":0}')}) the history is refuted""",
         ),
         (
@@ -109,3 +111,56 @@ def test_a_weak_reading_reports_the_verdict_of_a_stronger_one(text, note):
 )
 def test_a_guess_refutes_only_if_every_plausible_reading_does(text, expected):
     assert isinstance(assess(history(text)).verdict, expected)
+
+
+def transactions(*steps):
+    return "".join(f"{process} txn {each} -> {each};" for process, each in enumerate(steps))
+
+
+TRANSFER = '0 transfer ["a","b",2] -> true;'
+UNSEEN = '[["r",8,null],["r",9,null]]'
+
+
+@pytest.mark.parametrize(
+    ("text", "weak", "later"),
+    [
+        (QUEUE + "1 dequeue -> 1; 1 dequeue -> null;", "jepsen-queue", "1 dequeue -> 2"),
+        (QUEUE + "1 dequeue -> 1; 1 dequeue -> null;", "jepsen-queue", "1 dequeue"),
+        (BALANCES + TRANSFER + BALANCES, "bank", '1 read -> {"a":3,"b":2}'),
+        (TRANSFER + BALANCES + TRANSFER + BALANCES, "bank", '1 read -> {"a":3,"b":2}'),
+        (transactions('[["w",8,1]]', UNSEEN, UNSEEN), "long-fork", transactions('[["r",8,1],["r",9,null]]')),
+        ("0 write 1 -> 1; 0 write 2 -> 2; 0 write 3 -> 3; 1 read -> [1,2];", "causal-reverse", "1 read -> [1,2,3]"),
+    ],
+)
+def test_a_guess_allows_delayed_updates_but_no_lost_ones(text, weak, later):
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, Undecided)
+    assert f"--model {weak} to allow it" in verdict.reason
+    assert isinstance(assess(history(text), model=weak).verdict, Upheld)
+    assert isinstance(assess(history(text + later)).verdict, Upheld)
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        pytest.param(QUEUE + "1 drain -> [1,2]", Upheld, id="drained"),
+        pytest.param(QUEUE + "1 dequeue -> 2; 1 drain -> [1]", Upheld, id="reordered"),
+        pytest.param(QUEUE + "1 drain -> [2]", Refuted, id="lost"),
+        pytest.param(QUEUE + "1 dequeue -> 1; 1 dequeue -> null", Undecided, id="perhaps lost"),
+        pytest.param("0 add 1 -> null; 1 read -> [1]", Upheld, id="set"),
+        pytest.param("0 generate -> 1; 0 generate -> 1", Refuted, id="ids"),
+        pytest.param(transactions('[["w","x",1],["append","y",1]]', '[["r","y",[]]]'), Refuted, id="mixed steps"),
+    ],
+)
+def test_all_entry_points_agree(text, expected, check_history):
+    recorded = history(text)
+    verdicts = assess(recorded).verdict, check_linearizability(recorded), Consistent("linearizable").check(recorded)
+    assert {*map(type, verdicts)} == {expected}
+    with nullcontext() if expected is Upheld else pytest.raises((AssertionError, pytest.fail.Exception)):
+        check_history(recorded)
+
+
+@pytest.mark.parametrize("add", ["add", "broadcast"])
+def test_a_stale_read_is_not_called_linearizable(add):
+    stale = history(f"0 {add} 1 -> null; 1 read -> []; 0 {add} 2 -> null; 1 read -> [1,2]")
+    assert isinstance(Consistent("linearizable").check(stale), Undecided)
