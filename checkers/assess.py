@@ -281,7 +281,7 @@ class _Assessor:
     def _check_workload(self) -> Verdict | None:
         """Return the verdict of the workload's checker, or None if that does not answer the question.
 
-        It stands in for linearizability if there is no model, unless that was asked for by name and is known to fail.
+        It stands in for linearizability if there is no model, but if that was asked for by name, a pass must prove it.
         """
         question, inferred = self.question, self.inferred
         if inferred.checker is None or inferred.problem or self.history.header.initial_by_key:
@@ -293,13 +293,11 @@ class _Assessor:
         if inferred.model is not None and not isinstance(verdict, Refuted):
             return None
         verdict = replace(verdict, notes=tuple(dict.fromkeys((*verdict.notes, *inferred.notes))))
-        if not is_named or not isinstance(verdict, Upheld):
-            return verdict
-        scope = f"only the rule of the checker {verdict.checker} is upheld"
-        if verdict.evidence.get("stale") or verdict.evidence.get("linearizable") is False:
-            reason = f"{scope}, and some results are stale or repeated; pass --model to check linearizability"
+        is_proof = inferred.is_exact or verdict.evidence.get("linearizable")
+        if is_named and isinstance(verdict, Upheld) and not is_proof:
+            reason = f"only the rule of the checker {verdict.checker} is upheld; pass --model to check linearizability"
             return Undecided(reason, **finding_fields(verdict))
-        return replace(verdict, notes=(f"{scope}: no linearizability model was inferred", *verdict.notes))
+        return verdict
 
     def _decide_convergence(self) -> None:
         """Decide the convergence of a list or map, with what inference found out about it."""

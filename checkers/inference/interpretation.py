@@ -191,6 +191,7 @@ def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> 
         history=view.history(),
         model=workload.model,
         checker=workload.checker,
+        is_exact=workload.is_exact,
         name=workload.name,
         notes=(*filter(None, (note,)), *view.notes),
         coverage=view.coverage(),

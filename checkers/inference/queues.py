@@ -28,13 +28,14 @@ def infer_queue(view: OperationView) -> KnownWorkload:
     """Return the workload of a history of enqueues, dequeues, peeks and drains."""
     if "drain" not in view.actions and _is_fifo(view):
         return KnownWorkload("queue", "treated as a FIFO queue: the actions name opposite ends", model=Queue())
-    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue", is_about_order=True)
+    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue")
     if "peek" in view.actions and "drain" not in view.actions:
         return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
     from .. import invariants  # noqa: PLC0415  # slow to import
     from .lost_updates import find_lost_enqueue  # noqa: PLC0415
 
     empty = view.has_action("dequeue") & view.is_ok & ~view.has_value(view.result)
+    is_exact = not empty.any()  # the elements of an unordered queue are independent, unless it is found empty
     if "drain" in view.actions:
         view.apply(ignored("result", "a dequeue may find nothing until the last enqueue has completed"), empty)
         reason = "a drained queue is checked without its peeks"
@@ -43,10 +44,10 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         note = "treated as a drained queue: every enqueued element must be dequeued"
         description = "a queue that keeps each client's order and has no duplicates"
         unordered = StrongerReading(
-            "an unordered queue without duplicates", None, "--model jepsen-queue", invariants.Queue()
+            "an unordered queue without duplicates", None, "--model jepsen-queue", invariants.Queue(), is_exact=is_exact
         )
         stronger = StrongerReading(
-            description, None, checker=invariants.Queue(fifo=True), otherwise=unordered, is_about_order=True
+            description, None, checker=invariants.Queue(fifo=True), otherwise=unordered, is_exact=is_exact
         )
         return KnownWorkload("queue", note, checker=invariants.TotalQueue(), stronger=stronger)
     if empty.any():
@@ -56,7 +57,12 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         fifo = fifo._replace(otherwise=bag)
     losses = LossCheck(find_lost_enqueue, "jepsen-queue", "--model bag or --model queue") if empty.any() else None
     return KnownWorkload(
-        "queue", "treated as an unordered queue", checker=invariants.Queue(), stronger=fifo, losses=losses
+        "queue",
+        "treated as an unordered queue",
+        checker=invariants.Queue(),
+        stronger=fifo,
+        losses=losses,
+        is_exact=is_exact,
     )
 
 

@@ -112,8 +112,8 @@ class WithStrongerReading:
         results = list(_check_readings(self.stronger, history))
         if not any(isinstance(result, Upheld) for _, result in results):
             verdict = replace(verdict, coverage=verdict.coverage.with_entries(self._account_for_losses(history)))
-        if any(isinstance(result, Refuted) and not reading.is_about_order for reading, result in results):
-            verdict = replace(verdict, evidence={**verdict.evidence, "linearizable": False})
+        if any(isinstance(result, Upheld) and reading.is_exact for reading, result in results):
+            verdict = replace(verdict, evidence={**verdict.evidence, "linearizable": True})
         return replace(verdict, notes=(*verdict.notes, *starmap(_describe, results)))
 
     def _account_for_losses(self, history: History) -> Iterator[CoverageEntry]:

@@ -22,6 +22,7 @@ class InferenceResult:
         history: The same events, with keys, arguments and results in the form that the checkers expect.
         model: The model for linearizability, or None if there is none.
         checker: The workload checker that replaces linearizability, or None.
+        is_exact: Whether a pass of `checker` proves linearizability.
         name: The name of the model or workload, for output.
         notes: The interpretations that were made. Show them with every verdict that depends on them.
         coverage: Each decision, and each part of the input that the interpretation used or set aside.
@@ -35,6 +36,7 @@ class InferenceResult:
     history: History
     model: Model[Any] | None = None
     checker: Checker | None = None
+    is_exact: bool = False
     name: str = ""
     notes: tuple[str, ...] = ()
     coverage: tuple[CoverageEntry, ...] = ()

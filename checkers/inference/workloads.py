@@ -36,7 +36,7 @@ class StrongerReading(NamedTuple):
         option: The option that selects it, or "".
         checker: Its checker, if it has no model.
         otherwise: A reading between this and the chosen one, which is reported unless this one is upheld.
-        is_about_order: Whether it adds an order of elements, without which the object can still be linearizable.
+        is_exact: Whether its pass proves linearizability.
     """
 
     description: str
@@ -44,7 +44,7 @@ class StrongerReading(NamedTuple):
     option: str = ""
     checker: Checker | None = None
     otherwise: StrongerReading | None = None
-    is_about_order: bool = False
+    is_exact: bool = True
 
 
 class LossCheck(NamedTuple):
@@ -87,6 +87,7 @@ class KnownWorkload(NamedTuple):
         note: Why this workload was chosen, or "" if the user chose it.
         stronger: A reading that promises more, or None.
         losses: The check for lost updates, or None if `checker` finds them or the user chose it.
+        is_exact: Whether a pass of `checker` proves linearizability.
         alternative: Another plausible reading, or None.
         is_unrecognized: Whether the problem is that no model has all of the actions.
         is_transactional: Whether the operations are transactions on lists and registers.
@@ -100,6 +101,7 @@ class KnownWorkload(NamedTuple):
     problem: str = ""
     stronger: StrongerReading | None = None
     losses: LossCheck | None = None
+    is_exact: bool = False
     alternative: Alternative | None = None
     is_unrecognized: bool = False
     is_transactional: bool = False
@@ -211,7 +213,8 @@ def _match_write_set(view: OperationView) -> KnownWorkload | None:
 
     note = "treated as a set of writes whose order is checked: reads return arrays of written values"
     option = "--actions write=add --model set"
-    stronger = StrongerReading("a set without stale reads", None, option, SetFull(adds=("write",), linearizable=True))
+    current = SetFull(adds=("write",), linearizable=True)
+    stronger = StrongerReading("a set without stale reads", None, option, current, is_exact=False)
     losses = LossCheck(find_lost_element, "causal-reverse", option)
     return KnownWorkload(WRITE_SET_NAME, note, checker=WriteOrder(), stronger=stronger, losses=losses)
 
@@ -269,7 +272,10 @@ def _match_unique_ids(view: OperationView) -> KnownWorkload | None:
     from ..invariants import UniqueIds
 
     return KnownWorkload(
-        "unique ids", "treated as a unique ID generator: the only action is generate", checker=UniqueIds()
+        "unique ids",
+        "treated as a unique ID generator: the only action is generate",
+        checker=UniqueIds(),
+        is_exact=True,
     )
 
 
@@ -278,7 +284,7 @@ def _match_echo(view: OperationView) -> KnownWorkload | None:
         return None
     from ..invariants import Echo
 
-    return KnownWorkload("echo", "treated as an echo service", checker=Echo())
+    return KnownWorkload("echo", "treated as an echo service", checker=Echo(), is_exact=True)
 
 
 _MATCHERS: Final[Sequence[Callable[[OperationView], KnownWorkload | None]]] = (

@@ -164,3 +164,9 @@ def test_all_entry_points_agree(text, expected, check_history):
 def test_a_stale_read_is_not_called_linearizable(add):
     stale = history(f"0 {add} 1 -> null; 1 read -> []; 0 {add} 2 -> null; 1 read -> [1,2]")
     assert isinstance(Consistent("linearizable").check(stale), Undecided)
+
+
+def test_constant_totals_are_not_called_linearizable():
+    stale = history(TRANSFER + BALANCES + TRANSFER + BALANCES + '1 read -> {"a":3,"b":2}')
+    assert isinstance(assess(stale).verdict, Upheld)
+    assert isinstance(Consistent("linearizable").check(stale), Undecided)
