@@ -7,7 +7,7 @@ from typing import Final, Literal, TypeAlias
 import msgspec
 
 from .event import MISSING, NOTHING, Missing
-from .values import Map, Value, to_json
+from .values import Map, Value, normalize_numbers, to_json
 
 NilRead: TypeAlias = Literal["absent", "unknown"]
 Order: TypeAlias = Literal["lines", "time"]
@@ -65,4 +65,4 @@ EMPTY_HEADER: Final = Header()
 
 def key_name(key: Value) -> str:
     """Return the name of a key in `initial_by_key`: a string as it is, and any other key as JSON."""
-    return key if isinstance(key, str) else to_json(key)
+    return key if isinstance(key, str) else to_json(normalize_numbers(key))

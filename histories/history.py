@@ -12,6 +12,7 @@ import numpy.typing as npt
 from . import export
 from .columnar.builder import ColumnsBuilder
 from .columnar.columns import ABSENT, CODES, KINDS, NO_TIME, Columns
+from .columnar.numbers import normalize_columns, normalize_header
 from .columnar.pages import Page
 from .columnar.pairing import Pairing, nil_reads, operations, pair, times_go_back
 from .columnar.real_time import keeps_own_order, ranks, real_time_positions
@@ -52,8 +53,12 @@ BACKWARD_TIMES_NOTE: Final = (
 class History(Sequence[Event]):
     """An immutable sequence of the events that clients observed. Event and operation objects are created on demand.
 
+    A whole number such as 1.0 appears as an integer in keys, values and initial values, but is saved as recorded.
+
     Attributes:
         header: Metadata for the whole history.
+        recorded_header: The header with its numbers as recorded.
+        recorded_columns: The events with their numbers as recorded.
         notes: Remarks from reading the history, such as skipped lines.
         lines: The source line of each event, by index; empty if the history did not come from a file.
         path: The source file, or None.
@@ -70,8 +75,9 @@ class History(Sequence[Event]):
         lines: Sequence[int] = (),
         coverage: Coverage = NO_COVERAGE,
     ) -> None:
-        self.columns, self.header, self.notes, self.path, self.lines = columns, header, tuple(notes), path, lines
-        self.coverage = coverage
+        self.recorded_columns, self.recorded_header = columns, header
+        self.notes, self.path, self.lines, self.coverage = tuple(notes), path, lines, coverage
+        self.columns, self.header = normalize_columns(columns), normalize_header(header, columns)
 
     def replace(
         self,
@@ -82,19 +88,23 @@ class History(Sequence[Event]):
         entries: Iterable[CoverageEntry] = (),
     ) -> History:
         """Return a history from the same source with other columns, header or notes, and more coverage entries."""
-        return History(
-            self.columns if columns is None else columns,
-            header=self.header if header is None else header,
-            notes=self.notes if notes is None else notes,
-            path=self.path,
-            lines=self.lines,
-            coverage=self.coverage.with_entries(entries),
-        )
+        other = self._copy_as(History)
+        if columns is not None:
+            other.recorded_columns, other.columns = columns, normalize_columns(columns)
+        if header is not None and header is not self.header:
+            other.recorded_header, other.header = header, normalize_header(header, other.recorded_columns)
+        other.notes = self.notes if notes is None else tuple(notes)
+        other.coverage = self.coverage.with_entries(entries)
+        return other
 
-    def _copy_as(self, cls: type[H], columns: Columns) -> H:
-        return cls(
-            columns, header=self.header, notes=self.notes, path=self.path, lines=self.lines, coverage=self.coverage
-        )
+    def _copy_as(self, cls: type[H], selection: Any = None) -> H:
+        """Return a copy with all rows or the selected ones, without normalizing the numbers again."""
+        columns = self.columns if selection is None else self.columns.take(selection)
+        other = cls(columns, notes=self.notes, path=self.path, lines=self.lines, coverage=self.coverage)
+        other.header, other.recorded_header = self.header, self.recorded_header
+        if (recorded := self.recorded_columns) is not self.columns:
+            other.recorded_columns = recorded if selection is None else recorded.take(selection)
+        return other
 
     @classmethod
     def of_events(cls, events: Iterable[Event], *, header: Header = EMPTY_HEADER, notes: Sequence[str] = ()) -> History:
@@ -171,7 +181,7 @@ class History(Sequence[Event]):
 
     def pages(self) -> Iterator[Page]:
         """Yield all events as a single page, the form that format writers take."""
-        yield Page(columns=self.columns)
+        yield Page(columns=self.recorded_columns)
 
     def __repr__(self) -> str:
         return f"History({len(self)} events" + (f", {self.path}" if self.path else "") + ")"
@@ -181,7 +191,7 @@ class History(Sequence[Event]):
         return self._select(np.sort(np.fromiter(rows, dtype=np.int64)))
 
     def _select(self, selection: Any) -> History:
-        return self._copy_as(type(self), self.columns.take(selection))
+        return self._copy_as(type(self), selection)
 
     # --- selecting events
 
@@ -278,7 +288,7 @@ class History(Sequence[Event]):
 
         If the header orders by time, this is one of the orders in which the events may have happened.
         """
-        return self._copy_as(_AsTimed, self.columns)
+        return self._copy_as(_AsTimed)
 
     def pinned(self) -> History:
         """Return the history with its real-time order fixed, so that subhistories inherit it.
@@ -287,7 +297,7 @@ class History(Sequence[Event]):
         """
         if self.header.order == "lines":
             return self
-        history = self._copy_as(_Pinned, self.columns)
+        history = self._copy_as(_Pinned)
         history.pinned_positions = self._positions
         return history
 
@@ -358,7 +368,7 @@ class _Pinned(History):
         return super()._positions if self.pinned_positions is None else self.pinned_positions
 
     def _select(self, selection: Any) -> History:
-        part = self._copy_as(_Pinned, self.columns.take(selection))
+        part = self._copy_as(_Pinned, selection)
         part.pinned_positions = self._positions[selection]
         return part
 

@@ -2,12 +2,16 @@
 
 In Python `True == 1 == 1.0`, but a register that stores `true` and returns `1` is wrong. `same` compares values by type
 as well, and `identity` returns a dict or set key with the same equality.
+
+A whole number is the same value with and without a decimal point; `normalize_numbers` defines this rule. `identity`
+follows it, and a `History` applies it to its keys and values, so that models and checkers need no conversions.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import ItemsView, Iterator, Mapping, Sequence, ValuesView
+from collections.abc import Callable, ItemsView, Iterator, Mapping, Sequence, ValuesView
+from itertools import repeat
 from math import isfinite
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
@@ -18,6 +22,8 @@ from .errors import MalformedHistory
 if TYPE_CHECKING:
     Value: TypeAlias = "None | bool | int | float | str | tuple[Value, ...] | Map"
 
+EXACT_FLOAT_LIMIT: Final = 2**53
+"""The magnitude from which several integers round to one float, so that a float does not identify an integer."""
 BULK_LENGTH_MIN: Final = 16
 DEPTH_MAX: Final = 100
 """The default limit on the nesting depth of a value."""
@@ -29,7 +35,7 @@ DEPTH_HINT: Final = (
 
 
 class Map(Mapping[str, "Value"]):
-    """An immutable, hashable JSON object. Two maps are equal if their keys and values are equal, including their types."""
+    """An immutable, hashable JSON object. Two maps are equal if they have the same keys, with the `same` values."""
 
     __slots__ = ("_hash", "_items")
 
@@ -138,34 +144,65 @@ PLAIN: Final = frozenset({int, str, type(None)})
 """The types whose values are their own `identity`. Testing for them first saves a call per value."""
 
 
-def identity(value: Any) -> Any:
-    """Return a hashable key that is equal for two values if and only if they are equal as JSON, including their types.
+def normalize_numbers(value: Any, limit: float = EXACT_FLOAT_LIMIT) -> Any:
+    """Return `value` with an integer for each whole float of a magnitude below `limit`, at any depth. -0.0 becomes 0."""
+    kind = type(value)
+    if kind is float:
+        return int(value) if value.is_integer() and abs(value) < limit else value
+    if kind is tuple:
+        return tuple([item if type(item) in PLAIN else normalize_numbers(item, limit) for item in value])
+    if kind is Map:
+        return Map({key: normalize_numbers(item, limit) for key, item in value.items()})
+    return value
+
+
+def float_as_written(number: float) -> Any:
+    """Return a key for `identity` that keeps 1.0 apart from 1, for code that must reproduce values exactly."""
+    return ("float", repr(number))
+
+
+def _float_as_number(number: float) -> Any:
+    normalized = normalize_numbers(number)
+    return float_as_written(number) if normalized is number else normalized
+
+
+def identity(value: Any, float_key: Callable[[float], Any] = _float_as_number) -> Any:
+    """Return a hashable key that is equal for two values if and only if they are the `same`.
 
     Values that Python's equality cannot confuse are their own key, so the common case is cheap. So is anything that is
-    not a JSON value, such as a model's state.
+    not a JSON value, such as a model's state. `float_key` returns the key of each float.
     """
     kind = type(value)
     if kind in PLAIN:
         return value
-    if kind is bool or kind is float:
-        return (kind.__name__, repr(value))
     if kind is tuple:
-        return ("tuple", identities(value))
+        return ("tuple", identities(value, float_key))
+    if kind is bool:
+        return ("bool", repr(value))
+    if kind is float:
+        return float_key(value)
     if kind is Map:
-        return ("Map", tuple(sorted([(key, identity(item)) for key, item in value.items()])))
+        return ("Map", tuple(sorted(zip(value, map(identity, value.values(), repeat(float_key)), strict=True))))
     return value
 
 
-def identities(values: tuple[Any, ...]) -> tuple[Any, ...]:
+def identities(values: tuple[Any, ...], float_key: Callable[[float], Any] = _float_as_number) -> tuple[Any, ...]:
     """Return the `identity` of each value."""
-    return values if PLAIN.issuperset(map(type, values)) else tuple([identity(value) for value in values])
+    return values if PLAIN.issuperset(map(type, values)) else tuple(map(identity, values, repeat(float_key)))
 
 
 def same(left: Any, right: Any) -> bool:
-    """Return whether two values are equal as JSON. `true`, `1` and `1.0` are all different."""
+    """Return whether two values are equal as JSON. `1` and `1.0` are the same, but `true` is neither."""
     if type(left) is not type(right):
-        return False
+        is_mixed = (type(left) is int and type(right) is float) or (type(left) is float and type(right) is int)
+        if not is_mixed:
+            return False
     return bool(identity(left) == identity(right))
+
+
+def same_as_written(left: Any, right: Any) -> bool:
+    """Return whether two values are the `same`, and also have floats in the same places."""
+    return bool(identity(left, float_as_written) == identity(right, float_as_written))
 
 
 def to_json(value: Any) -> str:

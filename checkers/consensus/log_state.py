@@ -30,7 +30,7 @@ def is_same(left: Value, right: Value) -> bool:
         left, right = tuple(left.values()), tuple(right.values())
     if type(left) is tuple and type(right) is tuple:
         return len(left) == len(right) and (all(map(is_, left, right)) or all(map(is_same, left, right)))
-    if type(left) in PLAIN:
+    if type(left) in PLAIN and type(right) in PLAIN:
         return type(left) is type(right) and left == right
     return same(left, right)
 

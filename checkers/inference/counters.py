@@ -33,8 +33,6 @@ DECREMENT_NAMES: Final = frozenset(
 _AMBIGUOUS_NAMES: Final = frozenset({"add", "read", "get", "load", "fetch"})
 """Action names that sets and registers also use."""
 
-_EXACT_FLOAT_MAX: Final = 2**53
-
 _UNANSWERED_READ: Final = "record a read that got no answer as a fail"
 
 _NAME_FIELDS: Final = (*KEY, "counter", "name", "id", "account")
@@ -51,7 +49,6 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
     Raises:
         Unclear: A result is ambiguous.
     """
-    _interpret_whole_floats(view)
     meanings = _parse_actions(view, is_declared=declared is not None)
     if meanings is None or not _extract_keys(view, meanings):
         return None
@@ -94,21 +91,6 @@ def infer_counter(view: OperationView, declared: Counter | None = None) -> Known
         tuple(action for action, meaning in meanings.items() if meaning.sign == sign) for sign in (1, -1)
     )
     return workload._replace(checker=CounterChecker(adds=increments, subtracts=decrements, read=(*reads, "read")[0]))
-
-
-def _interpret_whole_floats(view: OperationView) -> None:
-    """Treat 2.0 as 2 if the actions are those of a counter, it returns numbers, and each float is an exact integer."""
-    meanings = [parse_counter_action(plain_name(action)) for action in view.actions]
-    if None in meanings or not any(each and each.sign for each in meanings):
-        return
-    reads = [action for action, each in zip(view.actions, meanings, strict=True) if each and not each.sign]
-    if float not in view.results(*view.actions) or not _read_types(view, reads) <= NOTHING | {int, float}:
-        return
-    values = (*view.distinct_arguments(*view.actions), *view.distinct_results(*view.actions))
-    if all(each.is_integer() and abs(each) < _EXACT_FLOAT_MAX for each in values if type(each) is float):
-        from .whole_numbers import convert_whole_numbers  # noqa: PLC0415  # rarely needed
-
-        convert_whole_numbers(view)
 
 
 def interpret_sums(view: OperationView, reads: Sequence[str]) -> None:

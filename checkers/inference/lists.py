@@ -10,7 +10,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from ...histories.event import MISSING, Kind, Missing, Operation
-from ...histories.values import Map, Value, identity, same
+from ...histories.values import Map, Value, identity, normalize_numbers, same
 from ..convergence.edits import UNBOUNDED, Edit, Edits, elements_in
 from ..grouping import group_by
 from .decisions import Decision, Unclear, checked, interpreted
@@ -131,7 +131,8 @@ def _requests(view: OperationView, reads: Sequence[str], verbs: Mapping[str, str
     requests = []
     for each in view.history().operations:
         if each.action in verbs and each.outcome is not Kind.FAIL:
-            fields = {name: value for name, value in extras.get(each.invocation, {}).items() if name in FIELD_NAMES}
+            extra = extras.get(each.invocation, Map())
+            fields = {name: normalize_numbers(value) for name, value in extra.items() if name in FIELD_NAMES}
             fields |= {"index": each.key} if has_index and each.key is not None else {}
             requests.append(_Request(each, verbs[each.action], None if has_index else each.key, fields))
     return requests

@@ -22,18 +22,16 @@ and otherwise undecided.
 
 from __future__ import annotations
 
-from itertools import islice
 from typing import Any, Final
 
 from ...histories.event import MISSING
-from ...histories.values import Map, Value
+from ...histories.values import Map
 from ...specs.model import Model
 from ...specs.objects.counter import Counter
 from .counters import parse_counter_action
 from .decisions import Decision, ignored, interpreted
 from .names import plain_name
 from .view import NOTHING, OperationView
-from .whole_numbers import convert_whole_numbers
 
 READ_NAMES: Final = frozenset(
     "read get r load fetch value values list text items entries elements members content contents state snapshot "  # noqa: SIM905
@@ -51,9 +49,6 @@ _ADD_NAMES: Final = frozenset({"add", "sadd"})
 _SYNC_NAMES: Final = frozenset(
     "sync synchronize sync-all full-sync merge gossip replicate anti-entropy pull import export apply-update deliver".split()  # noqa: SIM905
 )
-
-_EXAMINED_VALUES_MAX: Final = 100
-"""The number of results, and of parts of each, that are examined for floating-point numbers."""
 
 
 def actions_named(view: OperationView, names: frozenset[str]) -> list[str]:
@@ -87,27 +82,12 @@ def _set_aside_syncs(view: OperationView) -> None:
 
 
 def prepare_for_convergence(view: OperationView, model: Model[Any] | None) -> OperationView:
-    """Bring numbers, counters and sets into the form that the convergence checkers take, and return the view."""
+    """Bring counters and sets into the form that the convergence checkers take, and return the view."""
     _set_aside_syncs(view)
-    _interpret_whole_numbers(view)
     if model is None or isinstance(model, Counter):
         _rename_counter_actions(view)
     _interpret_set(view)
     return view
-
-
-def _interpret_whole_numbers(view: OperationView) -> None:
-    """Treat 2.0 as 2 if reads return such numbers. Libraries that follow JavaScript store every number as a float."""
-    reads = view.result[
-        view.has_action(*actions_named(view, READ_NAMES)) & view.has_type(view.result, float, tuple, Map)
-    ]
-    if any(map(_has_float, view.distinct(reads[-_EXAMINED_VALUES_MAX:]).values())):
-        convert_whole_numbers(view)
-
-
-def _has_float(value: Value) -> bool:
-    parts = value.values() if isinstance(value, Map) else value if isinstance(value, tuple) else ()
-    return type(value) is float or any(map(_has_float, islice(parts, _EXAMINED_VALUES_MAX)))
 
 
 def _rename_counter_actions(view: OperationView) -> None:

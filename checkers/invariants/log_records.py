@@ -22,7 +22,7 @@ from ...histories.columnar.columns import ABSENT
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.values import Map, Value, identity, same, to_json
+from ...histories.values import Map, Value, identity, normalize_numbers, same, to_json
 from .invariant import malformed
 
 SEEK: Final = "seek-to-beginning?"
@@ -264,4 +264,4 @@ def extra_field(operation: Operation, name: str, history: History) -> Value:
     """Return an extra field of the invocation or the completion, or None."""
     extras = history.columns.extras
     events = (index for index in (operation.invocation, operation.completion) if index in extras)
-    return next((extras[index][name] for index in events if name in extras[index]), None)
+    return next((normalize_numbers(extras[index][name]) for index in events if name in extras[index]), None)

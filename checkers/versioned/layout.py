@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from math import inf
 from typing import Any, Final, NamedTuple
 
 import msgspec
@@ -12,7 +13,7 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.field_names import UNLOGGED_VALUE
 from ...histories.fields import extra_fields
 from ...histories.history import History
-from ...histories.values import Map, Value, identity, same
+from ...histories.values import Map, Value, identity, normalize_numbers, same
 from ..consistency import actions_of
 from . import vocabulary as words
 from .vocabulary import plain_name
@@ -74,7 +75,10 @@ def records_of(history: History) -> list[Record] | None:
             return None
         if action in {"get", "delete"} and each.key is None and each.argument is not None:
             return None
-        sent, received = (extras.get(-1 if index is None else index) for index in (each.invocation, each.completion))
+        sent, received = (
+            normalize_numbers(extras.get(-1 if index is None else index))
+            for index in (each.invocation, each.completion)
+        )
         request, response = dict(extra_fields(sent or Map())), dict(extra_fields(received or Map()))
         if action == "cas":
             _move_tokens(response, request)
@@ -92,8 +96,7 @@ def _move_tokens(source: dict[str, Value], target: dict[str, Value]) -> None:
 
 def version_of(value: Value, *, is_opaque: bool = False) -> Value:
     """Return a version in a form that can be compared: an integer if it is one, or else text without quotes."""
-    if isinstance(value, float) and value.is_integer():
-        value = int(value)
+    value = normalize_numbers(value, inf)  # a version may be a time in ns, which exceeds the usual limit
     if not isinstance(value, str | int) or isinstance(value, bool):
         return None
     text = str(value).removeprefix("W/").strip('"')

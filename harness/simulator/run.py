@@ -286,12 +286,12 @@ def header_of(plan: Plan) -> Header:
 def digest_of(order: array[int], evidence: Evidence) -> str:
     """Return the hex BLAKE2b digest of the event order and the canonical JSON of the history and notes.
 
-    Message, timer and output notes are excluded, because only a full trace has them. The `clients` column is excluded
-    because it is derived, and `spellings` because a simulated run has none.
+    Message, timer and output notes are excluded, because only a full trace has them. `clients` and
+    `has_whole_floats` are excluded because they are derived, and `spellings` because a simulated run has none.
     """
     digest = blake2b(order.tobytes(), digest_size=16)
-    columns = msgspec.structs.asdict(evidence.history.columns)
-    del columns["clients"], columns["spellings"]
+    columns = msgspec.structs.asdict(evidence.history.recorded_columns)
+    del columns["clients"], columns["has_whole_floats"], columns["spellings"]
     digest.update(_canonical({name: _plain(column) for name, column in columns.items()}))
     digest.update(_canonical(_digested_notes(evidence.trace)))
     return digest.hexdigest()

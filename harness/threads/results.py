@@ -16,8 +16,9 @@ from contextlib import suppress
 from enum import Enum
 from typing import Any, Final, NamedTuple
 
+from ...histories.values import normalize_numbers
+
 DEPTH_MAX: Final = 12
-EXACT_FLOAT_MAX: Final = 2**53
 ADDRESS: Final = re.compile(r" at 0x[0-9a-fA-F]+")
 SCALARS: Final = (type(None), int, float, complex, str, bytes, bytearray, range, Enum)
 
@@ -94,8 +95,8 @@ class Snapshots:
 
     def _take(self, value: Any, parents: tuple[int, ...]) -> Outcome:
         kind: type[Any] = type(value)
-        if kind is float and value.is_integer() and abs(value) < EXACT_FLOAT_MAX:
-            return Outcome(repr(int(value)))
+        if kind is float:
+            return Outcome(repr(normalize_numbers(value)))
         if issubclass(kind, SCALARS):
             return Outcome(hex(value) if kind is int and value.bit_length() > 4_000 else repr(value))
         if len(parents) > DEPTH_MAX or id(value) in parents:

@@ -11,7 +11,7 @@ import numpy.typing as npt
 
 from ..event import MISSING, NOTHING, RESERVED, Event, Kind, Missing, Process, fields_of, may_be_client
 from ..values import Map, Value
-from .columns import ABSENT, CODES, NO_TIME, Codes, Columns, StringTable, Table
+from .columns import ABSENT, CODES, NO_TIME, Codes, Columns, RecordedTable, StringTable, Table
 from .native_table import NativeTable
 
 
@@ -22,7 +22,7 @@ class ColumnsBuilder:
         self._kind, self._time = array("b"), array("q")
         self._process, self._action, self._key = array("i"), array("i"), array("i")
         self._value, self._session, self._node = array("i"), array("i"), array("i")
-        self._tables = Table(), StringTable(), Table(absent=None), Table(absent=None), Table()
+        self._tables = Table(), StringTable(), Table(absent=None), Table(absent=None), RecordedTable()
         self._texts: list[Any] = []
         self._set_tables(self._tables)
         self._errors: dict[int, Value] = {}
@@ -180,6 +180,7 @@ class ColumnsBuilder:
             nodes=tuple(self._nodes.values),
             errors=dict(self._errors),
             extras=dict(self._extras),
+            has_whole_floats=self._tables[-1].has_whole_floats,  # the Rust core leaves floats to Python
         )
 
 

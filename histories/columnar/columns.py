@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from itertools import count, filterfalse
+from itertools import count, filterfalse, repeat
 from typing import Any, Final, TypeAlias
 from unicodedata import normalize
 
@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ..event import MISSING, NOTHING, Event, Kind, Missing, Process
-from ..values import PLAIN, Map, Value, identity
+from ..values import PLAIN, Map, Value, float_as_written, identity
 
 Codes: TypeAlias = npt.NDArray[np.signedinteger[Any]]
 
@@ -34,7 +34,7 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     `process`, `action`, `key`, `value`, `session` and `node` are int32 codes into the tables. ABSENT (-1) means MISSING
     in `value`, and None in `key`, `session` and `node`. `kind` is an int8 code into KINDS. `time` is int64 nanoseconds,
     or NO_TIME. `index` is the position in the recorded history. The sparse fields are dicts keyed by index. Values are
-    interned by `identity`, so two codes are equal if and only if the values are equal as JSON.
+    interned by `identity`, so two codes are equal if and only if the values are the same, unless `has_whole_floats`.
     """
 
     index: npt.NDArray[np.int64]
@@ -58,6 +58,8 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
     extras: dict[int, Map]
     spellings: dict[str, str] = {}
     """The recorded name of each action that interpretation has renamed."""
+    has_whole_floats: bool = False
+    """Whether `values` may have numbers such as 1.0, with other codes than 1. It is false for `History.columns`."""
 
     def __post_init__(self) -> None:
         for name in ARRAYS:
@@ -113,7 +115,7 @@ class Table:
 
     def code(self, value: Any) -> int:
         """Return the code of `value`, assigning one if it is new."""
-        key = value if type(value) in _SELF_KEYED else identity(value)
+        key = value if type(value) in _SELF_KEYED else identity(value, self._float_key)
         code = self._codes.get(key)
         return self._intern(key, value) if code is None else code
 
@@ -122,11 +124,11 @@ class Table:
         types = {*map(type, values)}
         if types <= {type(self._absent)}:
             return np.full(len(values), ABSENT, dtype=np.int32)
-        keys = values if types <= _SELF_KEYED else [identity(value) for value in values]
+        keys = values if types <= _SELF_KEYED else [*map(identity, values, repeat(self._float_key))]
         try:
             return self._look_up(keys)
         except KeyError:  # some are new
-            if keys is values and type(self) is Table:  # each value is its own key, so add them in bulk
+            if keys is values and type(self) is not StringTable:  # each value is its own key, so add them in bulk
                 new = [*filterfalse(self._codes.__contains__, dict.fromkeys(keys))]
                 self._codes.update(zip(new, count(len(self.values))))
                 self.values += new
@@ -141,8 +143,21 @@ class Table:
         self.values.append(value)
         return code
 
+    def _float_key(self, number: float) -> Any:
+        return identity(number)
+
     def _look_up(self, keys: Sequence[Any]) -> npt.NDArray[np.int32]:
         return np.fromiter(map(self._codes.__getitem__, keys), dtype=np.int32, count=len(keys))
+
+
+class RecordedTable(Table):
+    """An interning table that keeps 1.0 apart from 1, and notes whether it has seen such a number."""
+
+    has_whole_floats = False
+
+    def _float_key(self, number: float) -> Any:
+        self.has_whole_floats = self.has_whole_floats or number.is_integer()
+        return float_as_written(number)
 
 
 class StringTable(Table):

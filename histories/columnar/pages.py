@@ -42,8 +42,8 @@ class Paged(Protocol):
     """The interface of a history that format writers use."""
 
     @property
-    def header(self) -> Header:
-        """Metadata for the whole history."""
+    def recorded_header(self) -> Header:
+        """Metadata for the whole history, with its numbers as recorded."""
         ...
 
     @property

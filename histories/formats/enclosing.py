@@ -9,7 +9,7 @@ import msgspec
 
 from ..coverage import CoverageEntry
 from ..field_names import field_role, is_metadata, plain_name, split_words, vocabulary
-from ..values import to_json
+from ..values import normalize_numbers, to_json
 from .codec import PartialHistory
 from .line_based.fields import frozen_field
 
@@ -30,7 +30,9 @@ def account_for_enclosing(fields: Mapping[str, Any], draft: PartialHistory) -> N
             initial = frozen_field(fields, name, draft.limits.depth_max)
             draft.header = msgspec.structs.replace(draft.header, initial=initial)
             reason = f"read from the field {name} of the enclosing object"
-            entry = CoverageEntry(kind="initial", name=to_json(initial), treatment="interpreted", reason=reason)
+            entry = CoverageEntry(
+                kind="initial", name=to_json(normalize_numbers(initial)), treatment="interpreted", reason=reason
+            )
             draft.tally.add(entry, count=0)
         elif (unchecked := _unchecked(name)) is not None:
             for event in range(len(draft)):

@@ -46,8 +46,8 @@ def write(history: Paged) -> Iterator[bytes]:
     Raises:
         UsageError: An extra field has the name of a standard field.
     """
-    if history.header != EMPTY_HEADER:
-        yield _HEADER + encode_header(history.header)
+    if history.recorded_header != EMPTY_HEADER:
+        yield _HEADER + encode_header(history.recorded_header)
     for page in history.pages():
         yield from _lines(page.own)
 

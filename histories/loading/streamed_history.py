@@ -9,6 +9,7 @@ import numpy as np
 
 from ..columnar.columns import NO_TIME
 from ..columnar.matching import Matcher, Where, validate_completions
+from ..columnar.numbers import normalize_columns
 from ..columnar.pages import Page, Paged
 from ..columnar.pairing import times_go_back
 from ..columnar.real_time import require_times
@@ -43,7 +44,7 @@ class StreamedHistory:
         where: Where = lambda _: {},
         in_order: Callable[[bool], Paged] | None = None,
     ) -> None:
-        self.header = header
+        self.recorded_header = header
         self.pages = pages
         self._size, self._in_order = size, in_order
         self._matcher = Matcher(lambda index: where(page.first - page.carried_over + index))
@@ -68,14 +69,14 @@ class StreamedHistory:
         The ranks are 0 for a missing time, 1 for an event that cannot be paired, and 2 for an invalid completion. The
         error with the lowest rank is reported, whichever page it is on.
         """
-        if self.header.order == "time":
+        if self.recorded_header.order == "time":
             with self._catching(0):
                 require_times(page.own, self._matcher.where)
         if 1 not in self._problems:
             with self._catching(1):
                 pairs = self._matcher.pair_unchecked(page.columns, page.carried_over)
                 with self._catching(2):
-                    validate_completions(page.columns, *pairs, self._matcher.where)
+                    validate_completions(normalize_columns(page.columns), *pairs, self._matcher.where)
 
     @contextmanager
     def _catching(self, rank: int) -> Iterator[None]:
@@ -95,6 +96,6 @@ class StreamedHistory:
 
     def in_order(self) -> Paged:
         """Return the history in real-time order."""
-        if self._in_order is None or not (self.has_late_completion or self.header.order == "time"):
+        if self._in_order is None or not (self.has_late_completion or self.recorded_header.order == "time"):
             return self
         return self._in_order(self.has_late_completion)

@@ -14,7 +14,7 @@ from typing import Final, Literal, TypeAlias
 
 from ..errors import UsageError
 from ..field_names import split_words
-from ..values import Map, Value, to_json
+from ..values import Map, Value, normalize_numbers, to_json
 
 Meaning: TypeAlias = Literal["ok", "absent", "conflict", "fail", "info", "error"]
 """`conflict` is a failed precondition. `error` says only that something went wrong; another field may say what."""
@@ -77,7 +77,7 @@ def word_of(value: Value) -> str:
         names = ("code", "statuscode", "type", "error", "message", "msg")
         words = [word_of(fields[name]) for name in names if fields.get(name)]
         return next((word for word in words if meaning_of(word)), words[-1] if words else to_json(value))
-    return value.strip() if isinstance(value, str) else to_json(value)
+    return value.strip() if isinstance(value, str) else to_json(normalize_numbers(value))
 
 
 def name_of(word: str) -> str:

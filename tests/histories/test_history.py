@@ -40,15 +40,15 @@ DISTINCT = [
     False,
     0,
     1,
-    0.0,
-    -0.0,
-    1.0,
+    0.25,
+    -0.25,
+    1.25,
     "",
     "1",
     "true",
     (),
     (1,),
-    (1.0,),
+    (1.25,),
     ((),),
     Map(),
     Map({"a": 1}),
@@ -120,7 +120,7 @@ def test_histories_are_equal_when_they_tell_the_same() -> None:
     assert parse(HISTORY) == parse(HISTORY)
     assert hash(parse(HISTORY)) == hash(parse(HISTORY))
     assert parse(HISTORY)[2:] == parse("\n".join(HISTORY.strip().splitlines()[2:]))
-    assert parse("0 ok get 1") != parse("0 ok get 1.0")
+    assert parse("0 ok get 1") == parse("0 ok get 1.0") != parse("0 ok get true")
     assert parse("0 ok get") != parse("0 ok get null")
     assert parse("0 ok get") != parse("0 ok get\n0 ok get")
 
@@ -139,7 +139,7 @@ def test_a_history_cannot_be_changed() -> None:
 
 def test_values_share_a_code_exactly_when_they_are_the_same() -> None:
     events = [Event(process=0, kind=Kind.OK, action="get", value=value) for value in (1, True, 1.0, 1, (1,), (True,))]
-    assert History.of_events(events).columns.value.tolist() == [0, 1, 2, 0, 3, 4]
+    assert History.of_events(events).columns.value.tolist() == [0, 1, 0, 0, 2, 3]
 
 
 def test_a_history_survives_a_pickle() -> None:

@@ -232,7 +232,7 @@ def test_a_process_that_is_spelt_with_digits_is_a_client_and_another_one_than_th
 # --- 8. values
 
 
-@pytest.mark.parametrize("seen", ["true", "1.0", '"1"'])
+@pytest.mark.parametrize("seen", ["true", "1.5", '"1"'])
 def test_values_compare_as_json_by_type(seen: str) -> None:
     assert verdict(f"0 invoke write 1\n0 ok write\n1 invoke read\n1 ok read {seen}") is Refuted
 

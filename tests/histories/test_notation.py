@@ -46,7 +46,7 @@ def test_a_line_is_an_event_and_a_comment_is_none() -> None:
     ],
 )
 def test_values_are_json_and_words_are_strings(word: str, value: Value) -> None:
-    (event,) = parse(f"0 ok read {word}")
+    event = parse(f"0 ok read {word}").recorded_columns.event(0)
     assert event == Event(index=0, process=0, kind=Kind.OK, action="read", value=value)
     assert type(event.value) is type(value)
 

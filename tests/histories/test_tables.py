@@ -246,7 +246,7 @@ def test_a_cell_is_the_value_that_it_spells(tmp_path: Path, cell: str, value: An
     quoted = cell.replace('"', '""')
     history = read(tmp_path, f'client,op,value,start,end\nA,put,"{quoted}",1,2\n')
     assert history[0].value == value
-    assert type(history[0].value) is type(value)
+    assert type(history.recorded_columns.event(0).value) is type(value)
 
 
 @pytest.mark.parametrize(

@@ -39,7 +39,7 @@ def test_a_transaction_reads_what_is_there_and_what_it_has_written_itself() -> N
 
 
 def test_keys_meet_as_json_values_do() -> None:
-    written = tuple(("w", key, number) for number, key in enumerate((1, True, "1", 1.0)))
+    written = tuple(("w", key, number) for number, key in enumerate((1, True, "1", 1.5)))
     read = tuple(("r", key, None) for _, key, _ in written)
     assert [value for _, _, value in after(written, read)] == [0, 1, 2, 3]
 

@@ -13,7 +13,7 @@ from ....histories.errors import UsageError
 from ....histories.event import MISSING, Missing
 from ....histories.values import Value, to_json
 from ....specs.model import Call, Model, acknowledgements, model_name
-from ....specs.objects import Counter, MultiRegister
+from ....specs.objects import MultiRegister
 from ....usercode.signatures import signature_of
 from ..caller import Instance
 from ..plan import ThreadOperation
@@ -119,9 +119,6 @@ class Subject:
         acknowledgement = acknowledgements(self.model).get(action, MISSING)
         if acknowledgement is None:
             return MISSING
-        counts_integers = type(self.model) is Counter and type(self.model.initial()) is int
-        if counts_integers and type(result) is float and result.is_integer():
-            return int(result)
         # A Python method that succeeds or raises, like `release`, returns None where the model says true.
         return True if acknowledgement is True and result is None and action != "cas" else result
 

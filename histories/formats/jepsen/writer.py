@@ -61,7 +61,7 @@ def jepsen_lines(history: Paged, notation: Notation) -> Iterator[bytes]:
         raise UsageError("this format cannot store an empty history; use JSON Lines")
     history = history.in_order()
     pairs = any((page.columns.key[page.columns.is_client()] != ABSENT).any() for page in history.pages())
-    header = header_fields(history.header) | {PAIRS: pairs}
+    header = header_fields(history.recorded_header) | {PAIRS: pairs}
     return chain.from_iterable(_lines(page, header, notation) for page in history.pages())
 
 

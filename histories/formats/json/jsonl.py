@@ -81,7 +81,7 @@ def write(history: Paged) -> Iterator[bytes]:
     Raises:
         UsageError: An extra field has the name of a standard field.
     """
-    yield encode_header(history.header)
+    yield encode_header(history.recorded_header)
     for page in history.pages():
         yield from _lines(page.own)
 

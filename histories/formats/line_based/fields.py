@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from math import inf
 from typing import Any, Final
 
 from ...columnar.columns import NO_TIME
@@ -11,7 +12,7 @@ from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, NOTHING, Kind, Process
 from ...io.encodings import CODE_PAGE, ENCODING_HINT
-from ...values import Map, Value, freeze, to_json
+from ...values import Map, Value, freeze, normalize_numbers, to_json
 from ..codec import PartialHistory
 from ..parsing.key_value_pairs import TRANSACTION
 from ..parsing.timestamps import TimestampParser
@@ -185,7 +186,9 @@ def as_integer(number: Any) -> Any:
     """Convert a whole float or a string of digits to an integer. Data frames with gaps store integers as floats."""
     if isinstance(number, str) and _NUMBER.fullmatch(number):
         return int(number)
-    return int(number) if type(number) is float and number.is_integer() else number
+    return (
+        normalize_numbers(number, inf) if type(number) is float else number
+    )  # a Unix time in ns exceeds the usual limit
 
 
 def _text(fields: Mapping[str, Any], name: str, expected: str) -> str:

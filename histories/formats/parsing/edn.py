@@ -17,7 +17,8 @@ from math import isfinite
 from typing import Any, Final, TypeAlias
 
 from ...errors import MalformedHistory
-from ...values import Map, Value, check_depth, to_json
+from ...header import key_name
+from ...values import Map, Value, check_depth, normalize_numbers, to_json
 
 _TOKEN: Final = re.compile(
     r"""[\s,]*+(
@@ -262,7 +263,7 @@ def _map(items: list[Any]) -> Map:
         raise MalformedHistory("a map has a key without a value")
     names = items[::2]
     if not {*map(type, names)} <= {str}:
-        names = [name if isinstance(name, str) else to_json(name) for name in names]
+        names = [*map(key_name, names)]
     mapping = dict(zip(names, items[1::2], strict=True))
     if len(mapping) < len(names):
         raise MalformedHistory("a map has two keys that are equal as JSON")
@@ -271,7 +272,9 @@ def _map(items: list[Any]) -> Map:
 
 def _sorted(items: list[Any]) -> list[Any]:
     """Sort the elements of a set, so that equal sets become equal arrays."""
-    return sorted(items) if {*map(type, items)} in ({int}, {str}) else sorted(items, key=to_json)
+    if {*map(type, items)} in ({int}, {str}) or all(type(normalize_numbers(item)) is int for item in items):
+        return sorted(items)
+    return sorted(items, key=lambda item: to_json(normalize_numbers(item)))
 
 
 def _string(quoted: str) -> str:

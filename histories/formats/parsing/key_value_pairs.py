@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...columnar.columns import ABSENT, CODES, Columns, Table
+from ...columnar.columns import ABSENT, CODES, Columns, RecordedTable, Table
 from ...columnar.native_table import NativeTable
 from ...event import Kind
 from ...values import Value
@@ -62,7 +62,7 @@ def split_pairs(columns: Columns, table: Table | NativeTable | None = None) -> C
     If `table` is given, it holds the values. Values that no event uses any longer are dropped.
     """
     if table is None:
-        table = Table()
+        table = RecordedTable()
         table.codes(columns.values)
     key, value = _split_codes(table).take(columns.value, axis=0).T
     others = np.flatnonzero(~columns.is_client() | (columns.value == ABSENT))

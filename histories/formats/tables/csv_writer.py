@@ -31,8 +31,8 @@ def write(history: Paged) -> Iterator[bytes]:
 
     Extra fields are omitted, because the table has no column for them.
     """
-    if history.header != EMPTY_HEADER:
-        yield f"{_quote(_escape_formulas(encode_header(history.header).decode().rstrip()))}\n".encode()
+    if history.recorded_header != EMPTY_HEADER:
+        yield f"{_quote(_escape_formulas(encode_header(history.recorded_header).decode().rstrip()))}\n".encode()
     yield _NAMES
     for page in history.pages():
         yield from _rows(page.own)

@@ -33,7 +33,7 @@ def given_out(*ids: str) -> History:
         (["3", "2", "1"], "upheld", "id-out-of-order", "id-out-of-order"),
         (['"a"', '"b"'], "upheld", "upheld", "upheld"),
         (["1", '"1"'], "upheld", "undecided", "undecided"),
-        (["1", "true", "1.0"], "upheld", "undecided", "undecided"),
+        (["1", "true", "1.5"], "upheld", "undecided", "undecided"),
         (["[1,2]", "[1,3]"], "upheld", "undecided", "undecided"),
         (["1"], "undecided", "undecided", "undecided"),
     ],

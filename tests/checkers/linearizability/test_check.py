@@ -197,7 +197,7 @@ def test_a_write_that_changes_nothing_now_may_be_needed_later(engine: Engine) ->
 
 
 @pytest.mark.parametrize(
-    ("written", "read"), [("true", "1"), ("1", "1.0"), ("0", "false"), ('"1"', "1"), ("[1]", "[true]")]
+    ("written", "read"), [("true", "1"), ("true", "1.0"), ("0", "false"), ('"1"', "1"), ("[1]", "[true]")]
 )
 def test_values_of_different_types_are_different_values(engine: Engine, written: str, read: str) -> None:
     history = parse(f"0 invoke write {written}\n0 ok write\n0 invoke read\n0 ok read {read}")
