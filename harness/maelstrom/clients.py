@@ -9,7 +9,7 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from ...histories.values import freeze, is_long_integer_array, same, to_json
+from ...histories.values import freeze, is_long_integer_array, same_as_written, to_json
 from ...impl.node import DEFINITE, ClientOutbox, Context, Error, Invocation, Message, NodeId
 from ..programs.protocol import Body, body_of, check_reply_fields, quoted
 from .services import Fields
@@ -196,7 +196,9 @@ class TxnClient(RpcClient):
 
     def perform(self, action: str, _: Any, argument: Any, /) -> Exchange:
         steps = _field((yield {"type": action, "txn": argument}), "txn", list[tuple[str, Any, Any]])
-        if not same(freeze([(kind, key, None if kind == "r" else value) for kind, key, value in steps]), argument):
+        if not same_as_written(
+            freeze([(kind, key, None if kind == "r" else value) for kind, key, value in steps]), argument
+        ):
             raise ValueError(f"`txn` must have the steps of {to_json(argument)}")
         if self._reads_lists and not all(isinstance(value, list | None) for kind, _, value in steps if kind == "r"):
             raise ValueError("a read must return a list or null")

@@ -9,7 +9,7 @@ from operator import itemgetter
 from typing import Any, ClassVar, Final, TypeAlias
 
 from ...histories.event import MISSING
-from ...histories.values import freeze, identity, same, to_json
+from ...histories.values import float_as_written, freeze, identity, same_as_written, to_json
 from ...impl.node import Context, Error, Message, NodeId, Outbox
 from ..programs.protocol import Body, body_of
 
@@ -42,7 +42,7 @@ class Service(ABC):
         assert isinstance(message, Body)
         request, sender = message.fields, message.src or sender
         if request.get("type") in self.request_types:
-            reply = self.handle(sender, identity(freeze(request.get("key"))), request)
+            reply = self.handle(sender, identity(freeze(request.get("key")), float_as_written), request)
         else:
             reply = error_body(Error.NOT_SUPPORTED, f"this service knows {', '.join(self.request_types)}")
         out.send(sender, body_of({**reply, "in_reply_to": request.get("msg_id")}))
@@ -60,7 +60,7 @@ class Service(ABC):
             return error_body(Error.KEY_DOES_NOT_EXIST, "key does not exist"), MISSING
         if action == "read":
             return {"type": "read_ok", "value": current}, MISSING
-        if current is not MISSING and not same(current, freeze(request.get("from"))):
+        if current is not MISSING and not same_as_written(current, freeze(request.get("from"))):
             held, expected = to_json(current), to_json(freeze(request.get("from")))
             text = f"current value {held} is not {expected}" if self.revision else f"the key holds {held}"
             return error_body(Error.PRECONDITION_FAILED, text), MISSING
@@ -85,7 +85,7 @@ class SeqKv(Service):
         state = oldest + self.rng.below(self._newest - oldest + 1)
         old = versions[bisect_right(versions, state, key=itemgetter(0)) - 1][1]
         reply, written = self.apply(request, old)
-        if written is not MISSING and not (self.revision and old is not MISSING and same(old, written)):
+        if written is not MISSING and not (self.revision and old is not MISSING and same_as_written(old, written)):
             reply, written = self.apply(request, versions[-1][1])
             state = self._newest = self._newest + 1
             if written is not MISSING:

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
-from ....histories.values import Value, identity
+from ....histories.values import Value, float_as_written, identity
 from ....usercode.blame import is_allocation_failure
 from ..caller import Caller, describe_call
 from ..control.points import format_place
@@ -119,7 +119,7 @@ class SequentialRuns:
     def root(self, argument: Value) -> Node:
         if self._size > NODES_MAX:
             self.clear()
-        if (key := identity(argument)) not in self._roots:
+        if (key := identity(argument, float_as_written)) not in self._roots:
             has_background_work = self._restart(argument).workers.has_background_work()
             self._roots[key] = self._position = Node(argument, has_background_work=has_background_work)
         return self._roots[key]
@@ -130,7 +130,7 @@ class SequentialRuns:
         Raises:
             Inconclusive: The object is not deterministic, or blocks outside the scheduler's control.
         """
-        key = (step, identity(step.operation.argument) if step.operation else None)
+        key = (step, identity(step.operation.argument, float_as_written) if step.operation else None)
         if key not in node.children:
             self._move_to(node)
             node.children[key] = self._position = self._take(node, step)
