@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Final, NamedTuple, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Map, Value, to_json
+from ...histories.values import Map, Value, normalize_numbers, to_json
 from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, lost_update
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
 from .base import BuiltinModel, CallMix
@@ -64,7 +64,7 @@ class Bank(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
-        self._initial = initial
+        self._initial: Value | Missing = normalize_numbers(initial)
 
     def with_initial(self, value: Value) -> Bank:
         return Bank(value) if isinstance(self._initial, Missing) else self

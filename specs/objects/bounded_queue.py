@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, to_json
+from ...histories.values import Value, normalize_numbers, to_json
 from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import Call, DequeShape
 from .queue import Elements, Queue
@@ -31,6 +31,7 @@ class BoundedQueue(Queue):
     takes_raw_history: ClassVar = True  # inference would reject an ok enqueue that returns false
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
+        initial = normalize_numbers(initial)
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
             raise MalformedHistory(
                 f"the initial value of a {self.name} is its capacity, an integer of at least 1; got {to_json(initial)}"

@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Final, Self
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, to_json
+from ...histories.values import Value, normalize_numbers, to_json
 from ..anomaly_scripts import STALE_READ_ANOMALIES, AnomalyScript, lost_update
 from ..model import IMPOSSIBLE_SHIFT, ActsAs, Call, Shift
 from .base import BuiltinModel, CallMix
@@ -37,7 +37,7 @@ class Counter(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**STALE_READ_ANOMALIES, "lost-update": lost_update}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
-        self._initial = initial
+        self._initial: Value | Missing = normalize_numbers(initial)
 
     @property
     def acts_as(self) -> ActsAs | None:

@@ -12,7 +12,7 @@ import numpy as np
 from ...histories.columnar.columns import ABSENT
 from ...histories.event import MISSING, Missing
 from ...histories.history import History
-from ...histories.values import Value, freeze, to_json
+from ...histories.values import Value, freeze, normalize_numbers, to_json
 from ..anomaly_scripts import AnomalyScript, stale_read
 from ..model import IMPOSSIBLE_TOUCH, ActsAs, Call, Touch
 from .base import BuiltinModel, CallMix, with_number
@@ -47,7 +47,7 @@ class ElementSet(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING, *, reports_changes: bool = False) -> None:
-        self._initial, self._reports_changes, self._is_per_element = initial, reports_changes, False
+        self._initial, self._reports_changes, self._is_per_element = normalize_numbers(initial), reports_changes, False
         self._all_elements: list[str] | None = None
 
     def with_initial(self, value: Value) -> ElementSet:

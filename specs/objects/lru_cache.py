@@ -7,7 +7,7 @@ from typing import Any, ClassVar, TypeAlias
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, same, to_json
+from ...histories.values import Value, normalize_numbers, same, to_json
 from ..anomaly_scripts import AnomalyScript, ScriptContext
 from ..model import Call, Touch
 from .base import BuiltinModel, CallMix, with_number
@@ -43,6 +43,7 @@ class LruCache(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": _stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
+        initial = normalize_numbers(initial)
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
             raise MalformedHistory(
                 f"the initial value of a cache is its capacity, an integer of at least 1; got {to_json(initial)}"

@@ -7,7 +7,7 @@ from typing import ClassVar
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, to_json
+from ...histories.values import Value, normalize_numbers, to_json
 from ..model import ActsAs, DequeShape
 from .queue import QUEUE_ACTIONS, Elements, Queue
 
@@ -23,6 +23,7 @@ class RelaxedQueue(Queue):
     is_sized: ClassVar = True
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
+        initial = normalize_numbers(initial)
         if not isinstance(initial, Missing) and (type(initial) is not int or initial < 1):
             raise MalformedHistory(
                 f"the initial value of a {self.name} is k, an integer of at least 1; got {to_json(initial)}"

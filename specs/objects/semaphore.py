@@ -7,7 +7,7 @@ from typing import Any, ClassVar, Final
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, to_json
+from ...histories.values import Value, normalize_numbers, to_json
 from ..anomaly_scripts import AnomalyScript, double_acquire
 from ..model import ActsAs, Call, Shift
 from .base import BuiltinModel, CallMix, without_argument
@@ -37,6 +37,7 @@ class Semaphore(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"double-acquire": double_acquire}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
+        initial = normalize_numbers(initial)
         permits = 1 if isinstance(initial, Missing) else initial
         if type(permits) is not int or permits < 1:
             raise MalformedHistory(

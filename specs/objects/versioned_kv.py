@@ -73,7 +73,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
-from ...histories.values import Map, Value, freeze, to_json
+from ...histories.values import Map, Value, freeze, normalize_numbers, to_json
 from ..anomaly_scripts import AnomalyScript, stale_read
 from ..model import Call
 from .base import BuiltinModel, CallMix, with_number
@@ -111,6 +111,7 @@ class VersionedKeyValue(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
+        initial = normalize_numbers(initial)
         if not isinstance(initial, Missing | None) and (type(initial) is not int or initial < 0):
             raise MalformedHistory(
                 f"the initial value of {self.name} is the revision of the empty store, got {to_json(initial)}",
