@@ -56,7 +56,8 @@ class TraceMapping(Protocol):
         The graph may have at most `--states` states. If TLC does not write the actions or arguments that are logged, a
         valid log is undecided until they are supplied or that is accepted. A rejected log is undecided if it may have
         left a `CONSTRAINT`, or if there is an `ACTION_CONSTRAINT`. A refutation names the constants that it holds for.
-        Invariants are left to `upheld spec explore`.
+        A log is refuted if every run that matches it violates an `INVARIANT`, even in a state between two events. A
+        `PROPERTY` is left to `upheld spec explore`.
 
     Optional members:
         - `unlogged_steps(event, state)` yields the steps that may have happened before the event. As few as possible

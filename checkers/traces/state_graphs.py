@@ -21,10 +21,13 @@ LISTED_STEPS_MAX: Final = 6
 
 
 class GraphState(Mapping[str, Any]):
-    """The variables of one node of a graph. There is one such object for each node."""
+    """The variables of one node of a graph, and the first invariant that the run to it has violated, or "".
 
-    def __init__(self, node: Hashable, variables: Mapping[str, Any]) -> None:
-        self.node, self._variables = node, variables
+    There is one such object for each pair. Remembering the invariant reveals a violation between two events.
+    """
+
+    def __init__(self, node: Hashable, variables: Mapping[str, Any], violated: str) -> None:
+        self.node, self._variables, self.violated = node, variables, violated
 
     def __getitem__(self, name: str) -> Any:
         return self._variables[name]
@@ -52,7 +55,7 @@ class StateGraph:
     """A graph with the `initial` nodes, and functions that return a node's variables and its edges.
 
     An edge is given as its action, its arguments and the node that it leads to. An edge whose action is one of the
-    `unnamed` ones may belong to any action.
+    `unnamed` ones may belong to any action. `violations` maps each node that violates an invariant to its name.
 
     Attributes:
         rules: The graph as a protocol whose steps are resolved.
@@ -69,26 +72,35 @@ class StateGraph:
         variables: Callable[[Any], Mapping[str, Any]],
         edges: Callable[[Any], Iterable[tuple[str, tuple[Any, ...], Hashable]]],
         unnamed: Collection[str] = (),
+        violations: Mapping[Any, str] | None = None,
     ) -> None:
+        violations = violations or {}
+
         @cache
-        def state_of(node: Hashable) -> GraphState:
-            return GraphState(node, variables(node))
+        def state_of(node: Hashable, violated: str) -> GraphState:
+            return GraphState(node, variables(node), violated)
+
+        def enter(node: Hashable, violated: str = "") -> GraphState:
+            return state_of(node, violated or violations.get(node, ""))
 
         @cache
         def steps_from(state: GraphState) -> list[SpecStep]:
-            return [SpecStep(action, (Edge(chosen, state_of(node)),)) for action, chosen, node in edges(state.node)]
+            return [
+                SpecStep(action, (Edge(chosen, enter(node, state.violated)),))
+                for action, chosen, node in edges(state.node)
+            ]
 
         def edges_from(state: GraphState) -> list[Edge]:
             return [each.chosen[0] for each in steps_from(state)]
 
         self._name, self._actions, self._steps_from = name, actions, steps_from
         self._unnamed = set(unnamed).intersection(actions)
-        first, *others = map(state_of, initial)
+        first, *others = map(enter, initial)
         self.rules = Rules(
             initial=first,
             other_initial=tuple(others),
             actions=tuple(Action(name=each, rule=_follow, domains=(edges_from,)) for each in actions),
-            invariants={},
+            invariants={name: _invariant(name) for name in dict.fromkeys(violations.values())},
         )
         self.has_reached_end = False
         self.with_arguments: dict[str, bool] = {}
@@ -152,6 +164,10 @@ class StateGraph:
                 return False
             raise UsageError(f"the mapping gave {wanted}, but {self._name} has steps such as {offered}")
         return all(each is None or agrees(each, value) for each, value in zip(wanted.chosen, arguments, strict=True))
+
+
+def _invariant(name: str) -> Callable[[GraphState], bool]:
+    return lambda state: state.violated != name
 
 
 def _follow(_state: GraphState, edge: Edge) -> GraphState | None:

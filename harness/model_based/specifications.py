@@ -111,10 +111,11 @@ def load_files(kind: SourceKind, given: Sequence[str | Path], folder: Path, labe
 
 def load_tla(model: TlaModel, labels: LabelOptions, states_max: int | None) -> Loaded:
     """Have TLC dump the graph of a TLA+ specification, and load that."""
-    graph = dump_graph(model, states_max)
-    source = source_of_graph(graph, labels)
+    dump = dump_graph(model, states_max)
+    source = source_of_graph(dump.graph, labels)
+    source.coverage += dump.coverage
     ambiguous = ", ".join(entry.name for entry in source.coverage if entry.kind == "action")
-    if ambiguous and not any(edge.arguments for edge in graph.edges):  # as with an old TLC
+    if ambiguous and not any(edge.arguments for edge in dump.graph.edges):  # as with an old TLC
         reason = f"TLC wrote none, so the driver could choose any outcome of {ambiguous}"
         remedy = "if an action has arguments, pass --labels, or use a TLC of March 2025 or later"
         source.coverage.append(

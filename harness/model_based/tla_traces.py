@@ -32,7 +32,8 @@ def check_against_model(
         UsageError: TLC cannot dump the graph, or the mapping failed.
     """
     options = LabelOptions(function=None if labels is None else load_object(labels, default="labels"))
-    source = source_of_graph(dump_graph(model, states_max), options)
+    dump = dump_graph(model, states_max, checks_invariants=True)
+    source = source_of_graph(dump.graph, options)
     graph = StateGraph(
         model.path.name,
         [each.target for each in source.initial()],
@@ -40,19 +41,21 @@ def check_against_model(
         source.variables,
         lambda node: [(each.action, tuple(each.arguments.values()), each.target) for each in source.transitions(node)],
         unnamed=model.next_state_names,
+        violations=dump.violations,
     )
     graph.attach_to(mapping)
     verdict = replace(check(), model=model.path.name)
     if isinstance(verdict, Refuted):
-        return _within_bounds(verdict, model, has_reached_end=graph.has_reached_end)
+        verdict = _within_bounds(verdict, model, has_reached_end=graph.has_reached_end)
+        return add_entries(verdict, dump.coverage, accept=accept)
     if omitted := [action for action, is_given in graph.with_arguments.items() if not is_given]:
         note = f"the mapping never gave the arguments of {', '.join(omitted)}, so any were allowed"
         verdict = replace(verdict, notes=(*verdict.notes, note))
-    entries = [
+    entries = dump.coverage + [
         CoverageEntry(
-            kind="invariant", name=name, treatment="ignored", reason="is checked only by `upheld spec explore`"
+            kind="property", name=name, treatment="ignored", reason="is checked only by `upheld spec explore`"
         )
-        for name in model.configuration.text_of("INVARIANT").split()
+        for name in model.configuration.text_of("PROPERTY").split()
     ]
     if graph.unlabeled:
         reason = f"TLC labels edges only {', '.join(graph.unlabeled)}, so they were allowed for any arguments or action"

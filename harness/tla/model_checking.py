@@ -20,6 +20,7 @@ from ...specs.formats.tla_values import StateParser, TlaSyntaxError, parse_call
 from ...specs.formats.values import FrozenMap
 from ...specs.protocols import SpecStep
 from ...usercode.time_limits import TimeUp, time_limit
+from .pluscal import find_stale_translations
 from .tlc import STOPPED, WARNING, TlaModel, TlcOutput, run_tlc
 
 # From `EC.java` in TLC.
@@ -111,7 +112,10 @@ def check_with_tlc(
         evidence=evidence,
         notes=tuple(_notes(model, output, is_complete=is_complete, checks_deadlock=deadlock)),
     )
-    verdict = add_entries(verdict, _constrained_liveness(model, output) if is_complete else (), accept=accept)
+    entries = list(find_stale_translations(model, output))
+    if is_complete:
+        entries += _constrained_liveness(model, output)
+    verdict = add_entries(verdict, entries, accept=accept)
     return PropertyResult(about="configuration", verdict=verdict, run=run)
 
 

@@ -7,7 +7,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -117,33 +117,36 @@ def run_tlc(model: TlaModel, options: Sequence[str], output: TlcOutput, should_s
     Raises:
         UsageError: Java or TLC is not installed.
     """
-    folder = model.path.absolute().parent
-    java, classpath = _java_and_classpath(folder)
     with ExitStack() as stack:
         scratch = Path(stack.enter_context(TemporaryDirectory(prefix="upheld-tlc-", ignore_cleanup_errors=True)))
         config = scratch / f"{model.path.stem}.cfg"
         config.write_text(str(model.configuration), "utf-8")
-        properties = {
-            "java.io.tmpdir": scratch,
-            "file.encoding": "UTF-8",
-            "stdout.encoding": "UTF-8",
-            "tlc2.TLC.progressInterval": 1,
-        }
-        command = [java, "-XX:+UseParallelGC", *(f"-D{name}={value}" for name, value in properties.items())]
-        command += ["-cp", classpath, "tlc2.TLC", "-tool", "-fp", "0", "-metadir", str(scratch / "states")]
-        command += ["-config", str(config), *options, model.path.name]
-        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        try:
-            process = stack.enter_context(process_group(command, folder=folder, environment=os.environ, **streams))  # type: ignore[arg-type]  # they are three keywords
-        except OSError as error:
-            raise UsageError(f"{java} cannot be started: {error.strerror}") from error
-        assert process.stdout is not None
-        for message in read_messages(line.decode(errors="replace") for line in stack.enter_context(process.stdout)):
+        arguments = [f"-Djava.io.tmpdir={scratch}", "-Dtlc2.TLC.progressInterval=1"]
+        arguments += ["tlc2.TLC", "-tool", "-fp", "0", "-metadir", str(scratch / "states")]
+        arguments += ["-config", str(config), *options, model.path.name]
+        lines = stack.enter_context(run_java(model, arguments, folder=model.path.absolute().parent))
+        for message in read_messages(lines):
             output.messages.append(message)
             if message.code in {PROGRESS, STATISTICS} and (counts := _COUNTS.search(message.text)):
                 output.generated, output.states = (int(re.sub(r"\D", "", each)) for each in counts.groups())
                 if should_stop():
                     return
+
+
+@contextmanager
+def run_java(model: TlaModel, arguments: Sequence[str], *, folder: Path) -> Iterator[Iterator[str]]:
+    """Run a program of the model's TLA+ tools until the block ends, and yield its output. Raise `UsageError` if it cannot start."""
+    java, classpath = _java_and_classpath(model.path.absolute().parent)
+    command = [java, "-XX:+UseParallelGC", "-Dfile.encoding=UTF-8", "-Dstdout.encoding=UTF-8"]
+    command += ["-cp", classpath, *arguments]
+    streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with ExitStack() as stack:
+        try:
+            process = stack.enter_context(process_group(command, folder=folder, environment=os.environ, **streams))  # type: ignore[arg-type]  # they are three keywords
+        except OSError as error:
+            raise UsageError(f"{java} cannot be started: {error.strerror}") from error
+        assert process.stdout is not None
+        yield (line.decode(errors="replace") for line in stack.enter_context(process.stdout))
 
 
 def read_messages(lines: Iterable[str]) -> Iterator[Message]:

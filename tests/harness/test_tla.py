@@ -121,3 +121,23 @@ def test_the_mapping_that_a_log_configures_keeps_the_graph(method):
 def test_a_protocol_that_cannot_be_replaced_is_an_error():
     with pytest.raises(UsageError, match="cannot be replaced"):
         Tosses().protocol.attach_to(type("Fixed", (), {"protocol": property()})())
+
+
+@pytest.mark.parametrize(
+    ("kind", "violating", "events", "expected"),
+    [
+        pytest.param(Tosses, 1, [{"step": ["Toss"], "side": 1}], "refuted", id="logged state"),
+        pytest.param(Tosses, 1, [{"step": ["Toss"], "side": 2}], "upheld", id="another state"),
+        pytest.param(Tosses, 0, [{"step": ["Toss"], "side": 2}], "refuted", id="initial state"),
+        pytest.param(UnloggedTosses, 1, [{"step": ["Win"], "side": 0}], "refuted", id="unlogged state"),
+    ],
+)
+def test_a_run_through_a_graph_must_satisfy_the_invariants(kind, violating, events, expected):
+    edges = {0: [("Toss", (), 1), ("Toss", (), 2)], 1: [("Win", (), 0)], 2: []}
+    mapping = kind()
+    mapping.protocol = StateGraph(
+        "M", [0], ["Toss", "Win"], lambda node: {"side": node}, edges.__getitem__, violations={violating: "Safe"}
+    )
+    verdict = check_logs(mapping, {"log": events})
+    assert verdict_name(verdict) == expected
+    assert expected == "upheld" or verdict.anomaly.explanation[0].endswith("an invariant is violated: Safe")
