@@ -54,8 +54,10 @@ def check_crdt(
     Raises:
         AssertionError: A property is violated.
         UsageError: States cannot be copied or compared. For native objects, use a CRDT conformance suite instead.
+            It is also raised if `update` or `merge` returns nothing.
     """
     _check_state(initial, equal)
+    update, merge = _requiring_result(update, "update"), _requiring_result(merge, "merge")
     indices = st.integers(0, len(REPLICAS) - 1)
 
     @given(st.lists(st.tuples(indices, indices, updates), max_size=8))
@@ -69,14 +71,24 @@ def check_crdt(
                 changes.append((before, current[target]))
             else:
                 current[target] = merge(deepcopy(before), deepcopy(current[source]))
-            if current[target] is None and before is not None:
-                raise UsageError(f"`{'update' if source == target else 'merge'}` returned None; return the new state")
             _check_state(current[target], equal)
             states.append(current[target])
         _require(merge_is_a_join(states, merge, equal=equal, tries_max=TRIES_MAX))
         _require(updates_inflate(changes, merge, equal=equal, tries_max=TRIES_MAX))
 
     run_property(converges)
+
+
+def _requiring_result(function: Callable[..., S], name: str) -> Callable[..., S]:
+    """Wrap a function of a state so that it raises `UsageError` if it returns None for a state that is not None."""
+
+    def call(state: S, *arguments: Any) -> S:
+        result = function(state, *arguments)
+        if result is None and state is not None:
+            raise UsageError(f"`{name}` returned None; return the new state, even if it was changed in place")
+        return result
+
+    return call
 
 
 def _check_state(state: S, equal: Callable[[S, S], bool]) -> None:

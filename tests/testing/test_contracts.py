@@ -457,3 +457,15 @@ def test_a_node_that_acts_is_caught(factory: Callable[[Context], Node], complain
 
 def test_a_quiet_node_without_requests_keeps_the_laws() -> None:
     check_node(Quiet)
+
+
+@pytest.mark.parametrize(
+    "merge",
+    [
+        pytest.param(set.update, id="in place"),
+        pytest.param(lambda one, other: None if one == other else one | other, id="early return"),
+    ],
+)
+def test_a_merge_that_returns_nothing_breaks_no_law(merge):
+    with pytest.raises(UsageError, match="`merge` returned None"):
+        check_crdt(set(), lambda state, element, _: state | {element}, st.integers(0, 2), merge)
