@@ -9,7 +9,7 @@ Source: Attiya et al., "Specification and Complexity of Collaborative Text Editi
 
 from __future__ import annotations
 
-from collections.abc import Container, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import NamedTuple, TypeAlias
@@ -19,7 +19,6 @@ from ..graphs import Edge, topological_sort
 from ..verdict import Anomaly, CheckResult, Refuted, Undecided, Verdict, finding_fields
 from .cycles import shortest_cycle
 from .execution import NOTHING, CrdtExecution, LocalOperation
-from .list_order import Before, Position, SearchLimitReached, find_order, minimal_core
 from .specification import CrdtSpecification, elements_of, not_a_collection_reason
 
 Edges: TypeAlias = dict[Hashable, dict[Hashable, LocalOperation]]
@@ -31,12 +30,12 @@ class StrongList(CrdtSpecification):
     """Checks the strong list specification.
 
     The list after an insertion is the insertion's own result, if it has one. Otherwise it is the result of a read that
-    sees exactly the insertion and the updates visible to it. If there is no such read, the checker searches for an
-    element order that satisfies the insertion's index, and is undecided if the search reaches its limit.
+    sees exactly the insertion and the updates visible to it. If there is no such read, the index cannot be checked,
+    and an execution without another violation is undecided.
 
     Precondition: each element is inserted only once.
 
-    Cost: O(updates) per read plus the total size of all reads, not counting the search.
+    Cost: O(updates) per read plus the total size of all reads.
 
     Attributes:
         insert: The action name of insertions. The argument is the element, and the key is its zero-based index. A key
@@ -76,22 +75,14 @@ class StrongList(CrdtSpecification):
         edges = _edges(lists)
         insertions = list(self._indexed_insertions(execution, lists))
         anomaly = next(filter(None, map(_check_position, insertions)), None) or _check_acyclic(edges)
-        order: Sequence[Hashable] | None = None
-        if anomaly is None:
-            positions = list(self._position_constraints(execution, insertions, returned=edges))
-            before = [Before(one, other, read) for one, others in edges.items() for other, read in others.items()]
-            try:
-                order = find_order([*before, *positions]) if positions else tuple(topological_sort(edges)[0])
-            except SearchLimitReached:
-                return Undecided(
-                    "the search for an element order that satisfies all insertions reached its limit",
-                    **finding_fields(verdict),
-                )
-            if order is None:
-                anomaly = _explain_conflict(minimal_core([*before, *positions]), execution)
         if anomaly is not None:
             return Refuted(anomaly, **finding_fields(verdict))
-        return replace(verdict, witness=order)
+        for insertion, _, after in insertions:
+            has_effect = not insertion.is_pending or identity(insertion.argument) in edges
+            if after is None and has_effect and insertion.visible:  # any index suits an empty list
+                reason = f"the index of {insertion} cannot be checked; record the list after each insertion"
+                return Undecided(reason, **finding_fields(verdict))
+        return replace(verdict, witness=tuple(topological_sort(edges)[0]))
 
     def check_read(self, execution: CrdtExecution, read: LocalOperation) -> CheckResult:
         """Check that the list contains exactly the visible, undeleted elements."""
@@ -150,19 +141,6 @@ class StrongList(CrdtSpecification):
         for insertion in execution.updates(self.insert):
             if type(insertion.key) is int and insertion.key >= 0:
                 yield _IndexedInsertion(insertion, insertion.key, _list_after(insertion, by_visible, execution))
-
-    def _position_constraints(
-        self, execution: CrdtExecution, insertions: Sequence[_IndexedInsertion], *, returned: Container[Hashable]
-    ) -> Iterator[Position]:
-        """Yield a constraint for each insertion whose resulting list was not observed, unless it may have had no effect."""
-        for insertion, index, after in insertions:
-            element = identity(insertion.argument)
-            if after is None and (element in returned or not insertion.is_pending):
-                inserted, deleted = self._visible_changes(execution, insertion)
-                present = [each for each in inserted if each not in deleted or deleted[each].is_pending]
-                optional = tuple(each for each in present if each in deleted or inserted[each].is_pending)
-                others = tuple(each for each in present if each not in deleted and not inserted[each].is_pending)
-                yield Position(element, others, optional, index, insertion)
 
 
 class _IndexedInsertion(NamedTuple):
@@ -228,30 +206,6 @@ def _check_acyclic(edges: Edges) -> Anomaly | None:
     return Anomaly(
         "cyclic-order", (*lines, "No total order of the elements is consistent with these reads"), edges=tuple(steps)
     )
-
-
-def _explain_conflict(constraints: Sequence[Before | Position], execution: CrdtExecution) -> Anomaly:
-    """Explain a set of order and position constraints that cannot all be satisfied."""
-    values = {identity(each.argument): to_json(each.argument) for each in execution.operations}
-    lines = []
-    for constraint in constraints:
-        if isinstance(constraint, Before):
-            lines.append(f"{values[constraint.one]} precedes {values[constraint.other]} in {constraint.read}")
-        else:
-            lines.append(_describe_position(constraint, values))
-    return Anomaly(
-        kind="misplaced-element", explanation=(*lines, "No order of the elements puts every insertion at its index")
-    )
-
-
-def _describe_position(position: Position, values: Mapping[Hashable, str]) -> str:
-    """Describe an insertion's position as a constraint on the element order."""
-    others = ", ".join(values[each] for each in position.others) or "nothing"
-    optional = f" (and possibly {', '.join(values[each] for each in position.optional)})" if position.optional else ""
-    size = len(position.others) + len(position.optional)
-    count = "all" if position.at >= size else str(position.at or "none")
-    description = f"{position.insertion} inserted into a list of {others}{optional}"
-    return f"{description}: {count} of them must precede {values[position.element]}" if size else description
 
 
 def _format_element(element: Hashable, read: LocalOperation) -> str:

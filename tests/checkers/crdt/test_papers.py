@@ -306,49 +306,9 @@ def test_the_checker_of_lists_says_what_its_paper_says(may_hold_back, size):
     for _ in range(size(EXECUTIONS)):
         steps = some_list(rng)
         verdict = StrongList(may_hold_back=may_hold_back).check(CrdtExecution(tuple(steps)))
+        if verdict_name(verdict) == "undecided":
+            assert any(step.action == "insert" and not isinstance(step.result, tuple) for step in steps), steps
+            continue
         assert verdict_name(verdict) == ("upheld" if is_a_strong_list(steps, may_hold_back) else "refuted"), steps
         found[verdict.anomaly.kind if isinstance(verdict, Refuted) else verdict_name(verdict)] += 1
     assert min(found[kind] for kind in ("upheld", "misplaced-element", "cyclic-order")) > size(EXECUTIONS) // 50
-
-
-def a_long_text(rng, size):
-    """What four people typed and deleted, at replicas that hear from each other now and then; one read in the end."""
-    order, steps, saw = [], [], [frozenset()] * 4
-    for at in range(size):
-        mine = rng.randrange(4)
-        saw[mine] |= saw[rng.randrange(4)] if rng.random() < 0.3 else frozenset()
-        asked = {"id": at, "visible": saw[mine], "is_pending": rng.random() < 0.2}
-        step = LocalOperation(action="insert", argument=at, **asked)
-        here = list_after(step, steps, order)
-        if here and rng.random() < 0.4:
-            step = LocalOperation(action="delete", argument=rng.choice(here), **asked)
-        else:
-            index = rng.randrange(len(here) + 1)
-            order.insert(order.index(here[index]) if index < len(here) else len(order), at)
-            step = LocalOperation(action="insert", argument=at, key=index, **asked)
-        steps.append(step)
-        saw[mine] |= {at}
-    read = LocalOperation(id="r", action="read", visible=saw[0])
-    return [*steps, LocalOperation(id="r", action="read", visible=saw[0], result=tuple(list_after(read, steps, order)))]
-
-
-@pytest.mark.parametrize("seed", range(10))
-@pytest.mark.sampled
-def test_where_everything_went_is_found_in_a_long_text_of_which_one_list_was_read(seed):
-    assert verdict_name(StrongList().check(CrdtExecution(tuple(a_long_text(Random(seed), 100))))) == "upheld"
-
-
-def test_two_insertions_that_contradict_each_other_are_found_among_many_others():
-    text = a_long_text(Random(0), 60)
-    seen = frozenset({"p", "q"})
-    steps = [
-        LocalOperation(id="p", action="insert", argument="p"),
-        LocalOperation(id="q", action="insert", argument="q"),
-        LocalOperation(id="x", action="insert", argument="x", key=0, visible=seen),
-        LocalOperation(id="y", action="insert", argument="y", key=2, visible=seen),
-        LocalOperation(id="z", action="insert", argument="z", key=0, visible=seen | {"x", "y"}),
-        LocalOperation(id="end", action="read", visible=seen | {"x", "y"}, result=("y", "p", "q", "x")),
-    ]
-    verdict = StrongList().check(CrdtExecution((*text, *steps)))
-    assert isinstance(verdict, Refuted)
-    assert len(verdict.anomaly.explanation) < 7

@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from upheld.checkers.crdt import list_order
 from upheld.checkers.crdt.counters import CounterSum
 from upheld.checkers.crdt.execution import CrdtExecution, LocalOperation, execution_of, updates_of
 from upheld.checkers.crdt.lists import StrongList
@@ -379,25 +378,25 @@ PLACES: dict[str, tuple[tuple[LocalOperation, ...], str]] = {
     ),
     "where it was, as others come between": (
         (insert("x", 0), insert("y", 1, "x"), insert("z", 1, "x"), text("xzy", "xyz")),
-        "upheld",
+        "undecided",
     ),
     "between two whose order nobody had read": (
         (insert("x", 0), insert("y", 0), insert("z", 1, "xy"), insert("w", 0), text("wxyz", "wxyz")),
-        "misplaced-element",
+        "undecided",
     ),
-    "held back until its dependency arrives": ((insert("x", 0), insert("y", 1, "x"), text("", "y")), "upheld"),
+    "held back until its dependency arrives": ((insert("x", 0), insert("y", 1, "x"), text("", "y")), "undecided"),
     "held back although its dependency arrived": (
         (insert("x", 0), insert("y", 1, "x"), text("x", "xy")),
         "missing-element",
     ),
     "inserted while another was held back": (
         (insert("x", 0), insert("y", 0, "x"), insert("z", 0), insert("w", 1, "yz"), text("yxzw", "xyzw")),
-        "upheld",
+        "undecided",
     ),
     "never shown, and crashed": ((insert("x", 0), insert("y", 0, "x", is_pending=True), text("x", "xy")), "upheld"),
     "shown elsewhere, and crashed": (
         (insert("x", 0), insert("y", 0, "x", is_pending=True), text("xy", "xy")),
-        "misplaced-element",
+        "undecided",
     ),
 }
 
@@ -412,28 +411,15 @@ def test_strong_lists(steps: tuple[LocalOperation, ...], expected: str) -> None:
     assert judged(StrongList(), *steps) == expected
 
 
-def test_the_story_of_an_insertion_is_told_with_the_list_after_it_or_else_with_what_contradicts_it() -> None:
+def test_the_story_of_an_insertion_is_told_with_the_list_after_it() -> None:
     first, second = insert("x", 0), insert("y", 1, "x")
     seen = StrongList().check(CrdtExecution((first, second, text("yx", "xy"))))
-    unseen = StrongList().check(CrdtExecution((first, second, insert("z", 2), text("zyx", "xyz"))))
     assert isinstance(seen, Refuted)
     assert seen.anomaly.explanation == (
         'y: insert(1, "y")',
         'r: read() -> ["y","x"] saw exactly this insertion and the updates visible to it',
         'So "y" must be at 1, but it is at 0',
     )
-    assert isinstance(unseen, Refuted)
-    assert unseen.anomaly.explanation == (
-        '"y" precedes "x" in r: read() -> ["z","y","x"]',
-        'y: insert(1, "y") inserted into a list of "x": all of them must precede "y"',
-        "No order of the elements puts every insertion at its index",
-    )
-
-
-def test_an_order_that_takes_too_long_to_find_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(list_order, "CHOICES_MAX", 1)
-    between = (insert("x", 0), insert("y", 0), insert("z", 1, "xy"), insert("w", 0), text("w", "w"))
-    assert judged(StrongList(), *between) == "undecided"
 
 
 def test_the_story_and_the_graph_of_two_orders() -> None:
