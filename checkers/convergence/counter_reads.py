@@ -22,11 +22,11 @@ from ...histories.history import History
 from ...histories.values import identity
 from ..grouping import by_key, group_by
 from ..minimal import with_non_client_events
+from ..subset_sums import SubsetSums
 from ..verdict import Anomaly
 from .anomalies import build_anomaly, format_place, format_share
 from .counters import COUNTER_UPDATES, LISTED_MAX
 from .quiescence import Quiescence
-from .ranges import Ranges
 from .uncovered import account_for_reads
 
 __all__ = ["CounterReads"]
@@ -92,12 +92,12 @@ class CounterReads:
         """Return the sum of the additions that a read has counted."""
         return read.result - self._start if isinstance(read.result, int) else 0
 
-    def _sums(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> Iterator[tuple[Operation, Ranges]]:
+    def _sums(self, reads: Sequence[Operation], updates: Sequence[Operation]) -> Iterator[tuple[Operation, SubsetSums]]:
         """Yield each read with the sums that it may count. Reads are in completion order, updates in invocation order."""
-        sums, applied = Ranges(((0, 0),)), 0
+        sums, applied = SubsetSums(), 0
         for read in reads:
             while applied < len(updates) and not read.precedes(updates[applied]):
-                sums = sums.union_shifted(self._amount(updates[applied]))
+                sums = sums.with_optional([self._amount(updates[applied])])
                 applied += 1
             yield read, sums
 
@@ -105,16 +105,17 @@ class CounterReads:
         wrong = []
         for key, reads in self._reads.items():
             for read, sums in self._sums(reads, self._updates.get(key, ())):
-                if self._total(read) not in sums:
-                    wrong.append((read, sums.shift(self._start)))
-                elif not sums.is_exact:
+                is_possible = sums.allows(self._total(read))
+                if is_possible is False:
+                    wrong.append((read, sums.minimum + self._start, sums.maximum + self._start))
+                elif is_possible is None:
                     self._bounded[read.invocation] = read
         if not wrong:
             return None
-        read, sums = wrong[0]
+        read, low, high = wrong[0]
         headline = (
             f"A read{format_place(read)} returned {self._total(read) + self._start:,}, which the additions invoked by "
-            f"then cannot produce; their sums range from {sums.minimum:,} to {sums.maximum:,}:"
+            f"then cannot produce; their sums range from {low:,} to {high:,}:"
         )
         share = format_share(len(wrong), sum(map(len, self._reads.values())), "read", "returns", "return")
         updates = [each for each in self._updates.get(identity(read.key), ()) if not read.precedes(each)]
@@ -156,9 +157,11 @@ class CounterReads:
         skipped = {each.invocation for each in late}
         certain = [each for each in updates if each.outcome is Kind.OK and each.invocation not in skipped]
         optional = [each for each in updates if each.outcome is not Kind.OK or each.invocation in skipped]
-        telling = (
-            [pair for pair in self._sums(reads, certain) if self._total(pair[0]) not in pair[1]] if optional else []
-        )
+        telling = [
+            (read, (sums.minimum, sums.maximum))
+            for read, sums in self._sums(reads if optional else (), certain)
+            if sums.allows(self._total(read)) is False
+        ]
         if not telling:
             return None
         witnesses, base = [read for read, _ in telling], sum(map(self._amount, certain))
@@ -168,8 +171,8 @@ class CounterReads:
             # Optional additions of this sign explain a read's excess. Those of the other sign may all offset them.
             offset = sum(min(sign * self._amount(each), 0) for each in optional)
             excesses = (
-                (sign * self._total(read) - max(sign * sums.minimum, sign * sums.maximum), at)
-                for at, (read, sums) in enumerate(telling)
+                (sign * self._total(read) - max(sign * low, sign * high), at)
+                for at, (read, (low, high)) in enumerate(telling)
             )
             largest = [*accumulate(excesses, max)]
             for final, count in zip(finals, counts, strict=True):
@@ -214,7 +217,7 @@ class CounterReads:
                     each for group, number in zip(groups.values(), numbers, strict=True) for each in group[:number]
                 )
                 updates = sorted((*certain, *chosen), key=lambda each: each.began)
-                if all(self._total(read) in sums for read, sums in self._sums(reads, updates)):
+                if all(sums.allows(self._total(read)) is not False for read, sums in self._sums(reads, updates)):
                     return True
             return False
 

@@ -6,9 +6,9 @@ What the other reads require is checked in `counter_reads.py`.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec import structs
 
@@ -18,6 +18,7 @@ from ...histories.history import History
 from ...histories.values import Map, Value, identity
 from ..grouping import by_key
 from ..minimal import with_non_client_events
+from ..subset_sums import SubsetSums
 from ..verdict import Anomaly, CheckResult
 from .anomalies import build_anomaly, format_place, format_share
 from .final_reads import NO_FINAL_READ
@@ -29,33 +30,8 @@ __all__ = ["COUNTER_UPDATES", "by_counter", "find_counter_violation"]
 COUNTER_UPDATES: Final = {"add": 1, "increment": 1, "subtract": -1, "decrement": -1}
 """The sign of each action that changes a counter."""
 
-SPAN_MAX: Final = 2**20
-"""If the possible sums span more than this, a read is compared only with the smallest and the largest."""
-
 LISTED_MAX: Final = 8
 """The number of additions that an explanation lists."""
-
-
-class _Sums(NamedTuple):
-    """The possible values of a counter. Bit `i` of `bits` is set if `low + i` is one, unless the span is too large."""
-
-    low: int
-    high: int
-    bits: int = 1
-
-    def after(self, certain: Iterable[Operation], optional: Iterable[Operation]) -> _Sums:
-        total = sum(map(_amount, certain))
-        low, high, bits = self.low + total, self.high + total, self.bits
-        for amount in map(_amount, optional):
-            low, high = low + min(amount, 0), high + max(amount, 0)
-            bits = bits | bits << abs(amount) if high - low <= SPAN_MAX else 0
-        return _Sums(low, high, bits)
-
-    def allows(self, value: int) -> bool | None:
-        """Return whether the counter can have this value, or None if there are too many sums to tell."""
-        if not self.low < value < self.high:
-            return value in {self.low, self.high}
-        return bool(self.bits >> (value - self.low) & 1) if self.bits else None
 
 
 def _amount(update: Operation) -> int:
@@ -84,12 +60,12 @@ def find_counter_violation(history: History, reads: Sequence[Operation], updates
     finals, late = quiescence.successful_finals(reads), by_key(quiescence.late_updates(reads, updates))
     effective = by_key(each for each in updates if each.outcome is not Kind.FAIL)
     start = history.header.initial if type(history.header.initial) is int else 0
-    results: list[tuple[Operation, int, _Sums]] = []
+    results: list[tuple[Operation, int, SubsetSums]] = []
     for key, key_reads in finals.items():
         key_late = late.get(key, [])
         skipped = {each.invocation for each in key_late}
         settled = _apply(
-            _Sums(start, start),
+            SubsetSums().shift(start),
             [each for each in effective.get(key, ()) if each.invocation not in skipped],
             key_reads[0],
         )
@@ -108,19 +84,27 @@ def find_counter_violation(history: History, reads: Sequence[Operation], updates
     return quiescence.why_final_state_unknown(reads, updates) or (None if finals else NO_FINAL_READ)
 
 
-def _apply(sums: _Sums, updates: Sequence[Operation], read: Operation) -> _Sums:
+def _apply(sums: SubsetSums, updates: Sequence[Operation], read: Operation) -> SubsetSums:
     """Return the values that `read` may return, given the values that were possible without `updates`."""
     optional = (each for each in updates if not each.precedes(read) and not read.precedes(each))
-    return sums.after((each for each in updates if each.precedes(read)), optional)
+    certain = sum(_amount(each) for each in updates if each.precedes(read))
+    return sums.shift(certain).with_optional(map(_amount, optional))
 
 
 def _explain_wrong_sum(
-    read: Operation, value: int, sums: _Sums, updates: Sequence[Operation], history: History, *, extent: str
+    read: Operation, value: int, sums: SubsetSums, updates: Sequence[Operation], history: History, *, extent: str
 ) -> Anomaly:
     certain = [_amount(each) for each in updates if each.precedes(read)]
-    low, high = sums.low - sum(max(each, 0) for each in certain), sums.high - sum(min(each, 0) for each in certain)
+    low, high = (
+        sums.minimum - sum(max(each, 0) for each in certain),
+        sums.maximum - sum(min(each, 0) for each in certain),
+    )
     kind = "missing-update" if low <= value <= high else "phantom"  # no loss explains a value outside these bounds
-    allowed = f"{sums.low:,}" if sums.low == sums.high else f"a possible sum from {sums.low:,} to {sums.high:,}"
+    allowed = (
+        f"{sums.minimum:,}"
+        if sums.minimum == sums.maximum
+        else f"a possible sum from {sums.minimum:,} to {sums.maximum:,}"
+    )
     counted = [each for each in updates if not read.precedes(each)]
     omitted = [f"  and {len(counted) - LISTED_MAX:,} more additions"] if len(counted) > LISTED_MAX else []
     headline = f"The final read{format_place(read)} returned {value:,}, but must return {allowed}:"

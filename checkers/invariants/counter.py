@@ -9,8 +9,8 @@ from typing import ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.text import counted
-from ..convergence.ranges import Ranges
 from ..grouping import by_key
+from ..subset_sums import SubsetSums
 from ..verdict import Anomaly
 from .invariant import (
     QUOTED_MAX,
@@ -28,9 +28,9 @@ from .invariant import (
 class Counter(Invariant):
     """Checks that each read equals the sum of all additions that precede it, plus some of the concurrent or pending ones.
 
-    The possible sums are stored as integer ranges, as in Maelstrom's counter checker. This is exact for up to
-    `RANGES_MAX` ranges; beyond that, only reads outside the overall bounds are decided. Each read is checked on its
-    own; whether the reads agree on one order is a question of linearizability. O(n log n + n p) for p clients.
+    If there are too many possible sums for `SubsetSums`, a read between the smallest and the largest is undecided.
+    Each read is checked on its own; whether the reads agree on one order is a question of linearizability.
+    O(n log n + n p) for p clients.
 
     Attributes:
         adds: The actions that add their argument, or 1 if they have none.
@@ -55,11 +55,12 @@ class Counter(Invariant):
             for bounds in self._read_bounds(key_operations, history):
                 checked += 1
                 value, sums = self._value(bounds.read, history), bounds.sums()
-                if value not in sums:
+                is_possible = sums.allows(value)
+                if is_possible is False:
                     return ScanResult(
                         anomaly=self._explain_wrong_sum(bounds, value, sums, key_operations, history), checked=checked
                     )
-                inexact += not sums.is_exact
+                inexact += is_possible is None
         evidence = {"reads": checked, "reads_between_bounds": inexact}
         undecided_reason = (
             ""
@@ -71,7 +72,7 @@ class Counter(Invariant):
     def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
         """Count the reads that return an impossible sum."""
         is_wrong = [
-            self._value(bounds.read, history) not in bounds.sums()
+            bounds.sums().allows(self._value(bounds.read, history)) is False
             for operations in self._by_counter(history)
             for bounds in self._read_bounds(operations, history)
         ]
@@ -92,7 +93,7 @@ class Counter(Invariant):
     def _read_bounds(self, operations: Sequence[Operation], history: History) -> Iterator[_ReadBounds]:
         """Yield each read at its completion, with the additions that it must and may count."""
         certain = _initial_value(history)
-        pending = Ranges(((0, 0),))
+        pending = SubsetSums()
         in_flight: dict[int, int] = {}
         open_reads: dict[int, _ReadBounds] = {}
         for is_invocation, operation in endpoints(operations):
@@ -109,7 +110,7 @@ class Counter(Invariant):
             else:
                 delta = self._delta(operation, history)
                 if operation.ended is None:
-                    pending = pending.union_shifted(delta)
+                    pending = pending.with_optional([delta])
                     continue
                 in_flight[number] = delta
                 for each in open_reads.values():
@@ -127,7 +128,7 @@ class Counter(Invariant):
         return _initial_value(history) if result is None else require_integer(result, read, history, "the counter")
 
     def _explain_wrong_sum(
-        self, bounds: _ReadBounds, value: int, sums: Ranges, operations: Sequence[Operation], history: History
+        self, bounds: _ReadBounds, value: int, sums: SubsetSums, operations: Sequence[Operation], history: History
     ) -> Anomaly:
         read, low, high = bounds.read, sums.minimum, sums.maximum
         additions = [each for each in operations if each.action != self.read and not read.precedes(each)]
@@ -157,14 +158,11 @@ class _ReadBounds:
     read: Operation
     certain: int
     optional: list[int]
-    pending: Ranges = field(default_factory=lambda: Ranges(((0, 0),)))
+    pending: SubsetSums = field(default_factory=SubsetSums)
 
-    def sums(self) -> Ranges:
+    def sums(self) -> SubsetSums:
         """Return the values that the read may return."""
-        sums = self.pending.shift(self.certain)
-        for delta in self.optional:
-            sums = sums.union_shifted(delta)
-        return sums
+        return self.pending.shift(self.certain).with_optional(self.optional)
 
 
 def _initial_value(history: History) -> int:

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from upheld import cli
-from upheld.checkers import limits
-from upheld.checkers.crdt import counters, registers
+from upheld.checkers import limits, subset_sums
+from upheld.checkers.crdt import registers
 from upheld.checkers.linearizability import subhistory, transitions
 from upheld.checkers.staleness import measure
 from upheld.cli.limits import _parse
@@ -81,7 +81,7 @@ def test_the_page_gives_the_constants_of_the_code() -> None:
         f"{subhistory.STEPS_MAX:,}, or 8", f"{measure.STEPS_MAX:,}, or 8", f"`--memory` | {transitions.MEMORY_MAX >> 30}G",
         f"{kernel.EVENTS_MAX:,} events", f"{progress.STEPS_MAX:,} switch points", f"{orders.RUNS_MAX:,} sequential runs",
         f"{campaign.UNDECIDED_MAX} undecided runs", f"{registers.CHOICES_MAX:,} choices of surviving",
-        f"{counters.SUMS_MAX:,} sums", f"at most {DEPTH_CEILING}",
+        f"{subset_sums.SUMS_MAX:,} sums", f"at most {DEPTH_CEILING}",
         f"{sampling.LOG_LINES_MAX:,} distinct",
     ]  # fmt: skip
     assert [phrase for phrase in phrases if phrase not in PAGE] == []

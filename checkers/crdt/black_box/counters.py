@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 from operator import add
-from typing import Any, Final
+from typing import Any
 
 from ....histories.values import Value
 from ...bit_sets import ascending
 from ...runs.notes import malformed_note
+from ...subset_sums import SubsetSums
 from ...verdict import Anomaly
-from ..counters import subset_sums
 from .explain import explain, show
 from .kind import Kind
 from .run import Edit, Fold, Read, Run
-
-SPAN_MAX: Final = 1 << 20
-"""The widest range of subset sums that is kept as a bit set."""
 
 
 class Counter(Kind):
@@ -67,17 +64,8 @@ class Counter(Kind):
         """Return whether some of the increments add up to `target`. With too many sums, only their range is checked."""
         if not target:
             return True
-        amounts = [self._amounts[index] for index in ascending(updates)]
-        low, span = sum(amount for amount in amounts if amount < 0), sum(map(abs, amounts))
-        if target != int(target) or not low <= target <= low + span:
-            return False
-        if span > SPAN_MAX:
-            sums = subset_sums(amounts)
-            return sums is None or target in sums
-        reachable = 1  # bit i stands for the sum low + i; leaving out a decrement adds its magnitude
-        for amount in amounts:
-            reachable |= reachable << abs(amount)
-        return bool(reachable >> (int(target) - low) & 1)
+        sums = SubsetSums().with_optional(self._amounts[index] for index in ascending(updates))
+        return target == int(target) and sums.allows(int(target)) is not False
 
     def _wrong_sum(self, read: Read, total: int, previous: Read | None) -> Anomaly:
         optional = [self._amounts[index] for index in ascending(read.uncertain)]

@@ -157,7 +157,7 @@ def test_counters_follow_the_definition(size) -> None:
         assert isinstance(visibility(build(text)), Upheld if is_valid else Refuted), text
 
 
-POWERS = [3**power for power in range(10)]
+POWERS = [3**power for power in range(15)]
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from upheld.checkers.convergence.ranges import RANGES_MAX, Ranges
 from upheld.checkers.invariants import Counter
 from upheld.checkers.verdict import Upheld
 from upheld.histories.errors import MalformedHistory
@@ -88,14 +87,13 @@ def test_counters_count_in_integers(text: str) -> None:
 
 
 def test_when_too_many_sums_are_possible_only_bounds_are_judged() -> None:
-    pending = "".join(f"{at} invoke add {3**at}\n{at} info add\n" for at in range(12))
-    total = sum(3**at for at in range(12))
+    pending = "".join(f"{at} invoke add {3**at}\n{at} info add\n" for at in range(16))
+    total = sum(3**at for at in range(16))
 
     def read(value: int) -> str:
         return outcome(Counter().check(parse(f"{pending}50 invoke read\n50 ok read {value}\n")))
 
-    assert RANGES_MAX < 2**12
-    assert (read(2), read(total), read(-1)) == ("undecided", "undecided", "too-low")
+    assert (read(2), read(total), read(-1)) == ("undecided", "upheld", "too-low")
     assert read(total + 1) == "too-high"
 
 
@@ -136,12 +134,3 @@ def test_a_read_is_the_sum_of_what_counts_and_of_any_part_of_what_may(history: H
     assert small.judged(Counter(), history) in (
         expected if all(explained) else {"too-low", "too-high", "impossible-sum"}
     )
-
-
-@given(st.lists(st.integers(-6, 6), max_size=6))
-def test_ranges_hold_the_sums_and_nothing_else(deltas: list[int]) -> None:
-    ranges = Ranges(((0, 0),))
-    for delta in deltas:
-        ranges = ranges.union_shifted(delta)
-    assert {number for number in range(-40, 41) if number in ranges} == sums(deltas)
-    assert (ranges.minimum, ranges.maximum) == (min(sums(deltas)), max(sums(deltas)))
