@@ -167,12 +167,3 @@ def read_trace(path: Path | str, *, limits: Limits = DEFAULT_LIMITS) -> Trace:
             return trace_codec.read(source)
         except MalformedHistory as problem:
             raise problem.located(path=source.path) from problem
-
-
-def write_trace(trace: Trace, path: Path | str) -> None:
-    """Write a trace to a file atomically. A file whose name ends in `.gz` or `.zst` is compressed.
-
-    Raises:
-        UsageError: The file cannot be written.
-    """
-    write_pieces(trace_codec.write(trace), path)

@@ -61,13 +61,6 @@ def check_logs(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], setti
     return with_tally(run_verdict(result), tally_of(result), settings.accept)
 
 
-def check_each_run(
-    mapping: TraceMapping, logs: Mapping[str, Iterable[Event]], window_s: float | None = None
-) -> Verdict:
-    """Check that each run in the logs is a behavior of the protocol. The mapping must have `run_of`."""
-    return _check_runs(mapping, logs, Settings(window_s=window_s))
-
-
 def runs_in(mapping: TraceMapping, logs: Mapping[str, Iterable[Event]]) -> dict[Any, dict[str, Lines]]:
     """Group the events by run and then by log. Those that belong to no run are under None."""
     run_of = get_run_of(mapping)

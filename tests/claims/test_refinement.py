@@ -18,7 +18,7 @@ from upheld.claims.stored_kills import kills_of
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import PlannedOperation, read_plan
-from upheld.histories.files import write_trace
+from upheld.histories.formats import trace as trace_codec
 from upheld.specs.protocols import rules_of
 
 RUNS = 200
@@ -132,7 +132,7 @@ def test_a_rare_planted_bug_is_rejected_in_its_corpus_plan(mutant: str) -> None:
 def test_a_saved_trace_gets_the_verdict_of_its_run(claim: str, name: str, upheld, tmp_path: Path) -> None:
     for mutants, status in (((), 0), (REFINEMENTS[claim].must_kill[:1], 1)):
         (group,) = run_groups([REFINEMENTS[claim]], REGISTRY, Options(mutants=mutants))
-        write_trace(group.run(group.plan(0)).evidence.trace, tmp_path / "trace.jsonl")
+        (tmp_path / "trace.jsonl").write_bytes(b"".join(trace_codec.write(group.run(group.plan(0)).evidence.trace)))
         assert upheld("spec", "trace", str(tmp_path / "trace.jsonl"), "--map", name).status == status
 
 

@@ -13,7 +13,8 @@ import upheld
 from upheld.cli.convert import format_of
 from upheld.histories.errors import UsageError
 from upheld.histories.event import MISSING, NOTHING, Event, Kind, echoes_argument
-from upheld.histories.files import read_history, read_trace, write_history, write_trace
+from upheld.histories.files import read_history, read_trace, write_history
+from upheld.histories.formats import trace as trace_codec
 from upheld.histories.history import Header, History
 from upheld.histories.notation import parse, render
 from upheld.histories.trace import Note, Trace
@@ -169,5 +170,5 @@ def test_a_trace_reads_as_it_was_written(
 ) -> None:
     path = tmp_path_factory.mktemp("trace") / "trace.jsonl"
     trace = Trace(told, nodes=nodes)
-    write_trace(trace, path)
+    path.write_bytes(b"".join(trace_codec.write(trace)))
     assert read_trace(path) == trace

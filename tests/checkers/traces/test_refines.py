@@ -8,7 +8,7 @@ import pytest
 
 from upheld.checkers.traces.logs import notes
 from upheld.checkers.traces.refines import Refines
-from upheld.checkers.traces.runs import check_each_run
+from upheld.checkers.traces.runs import check_logs
 from upheld.checkers.verdict import verdict_name
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -22,6 +22,6 @@ def test_a_run_is_judged_as_its_trace_is(mutants: tuple[str, ...], expected: str
     evidence = run_plan(plan, SYSTEM).evidence
     verdict = Refines(MAP)(evidence)
     assert verdict_name(verdict) == expected
-    other = check_each_run(MAP, {"trace": notes(evidence.trace)})
+    other = check_logs(MAP, {"trace": notes(evidence.trace)})
     place = re.compile(r"\(trace, \w+ \d+\)")  # Refines names the line of the saved trace
     assert place.sub("", repr(verdict)) == place.sub("", repr(other))

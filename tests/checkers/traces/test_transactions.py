@@ -7,7 +7,7 @@ from collections.abc import Iterable
 import pytest
 
 from upheld.checkers.traces.logs import notes
-from upheld.checkers.traces.runs import check_each_run
+from upheld.checkers.traces.runs import check_logs
 from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.claims.sharding.transactions import SYSTEM
 from upheld.harness.simulator.run import run_plan
@@ -27,7 +27,7 @@ MUTANTS = {
 
 def verdicts(seeds: Iterable[int], *mutants: str) -> list[Verdict]:
     plans = [generate_plan(SYSTEM, workload="transactions", seed=seed, mutants=mutants) for seed in seeds]
-    return [check_each_run(MAP, {"trace": notes(run_plan(plan, SYSTEM).evidence.trace)}) for plan in plans]
+    return [check_logs(MAP, {"trace": notes(run_plan(plan, SYSTEM).evidence.trace)}) for plan in plans]
 
 
 @pytest.mark.slow
@@ -47,7 +47,7 @@ def test_the_logs_of_the_nodes_may_be_apart() -> None:
         node: [event for event in of_one if event["node"] == node] for node in dict.fromkeys(e["node"] for e in of_one)
     }
     assert len(logs) > 1
-    assert verdict_name(check_each_run(MAP, logs)) == "upheld"
+    assert verdict_name(check_logs(MAP, logs)) == "upheld"
 
 
 @pytest.mark.parametrize("mutant", MUTANTS)
