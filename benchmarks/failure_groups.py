@@ -12,7 +12,7 @@ from statistics import median
 
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.loading import suite_origin
-from upheld.claims.mutant_search import mutations
+from upheld.claims.mutations import mutations
 from upheld.claims.registry import load
 from upheld.claims.suite_runs import run_suite
 from upheld.harness.campaigns.executors import Local

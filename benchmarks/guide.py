@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import argparse
 import json
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain, count, islice
 from pathlib import Path
 from statistics import median
 from typing import Final
 
-from upheld.claims.mutant_search import SEEDS_MAX, groups_of, mutations_to_run
 from upheld.claims.registry import Registry
 from upheld.claims.state_coverage import refinement_claim, with_state_coverage
 from upheld.cli.listing import registry_of
@@ -26,6 +26,9 @@ from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.histories.errors import UsageError, no_such
+
+sys.path.append(str(Path(__file__).resolve().parent / "lib"))
+from stored_results.mutant_search import SEEDS_MAX, groups_of, mutations_to_run
 
 APART: Final = 100_000
 """The distance between the first seeds of two searches."""

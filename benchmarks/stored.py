@@ -22,14 +22,16 @@ from typing import Any, Final
 import msgspec
 
 from upheld.claims.exhaustive.builtin_scopes import SCOPES
-from upheld.claims.exhaustive.recompute import search_scope
 from upheld.claims.exhaustive.stored import SHIPPED, StoredSearch, read_searches, write_searches
-from upheld.claims.matrix import collect_kills, kill_jobs, store_kills, weaknesses, with_provenance
-from upheld.claims.mutant_search import run_jobs
 from upheld.claims.registry import BUILT_IN, Registry, load
 from upheld.claims.stored_kills import KILLS, Kills, read_kills
 from upheld.harness.campaigns.executors import Job, Local
 from upheld.histories.errors import UsageError
+
+sys.path.append(str(Path(__file__).resolve().parent / "lib"))
+from stored_results.matrix import collect_kills, kill_jobs, store_kills, weaknesses, with_provenance
+from stored_results.mutant_search import run_jobs
+from stored_results.recompute import search_scope
 
 CLAIMS: Final = Path(__file__).parents[1] / "claims"
 """Results are written to the repository, even if another copy of upheld is installed."""

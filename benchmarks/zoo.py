@@ -34,15 +34,17 @@ from typing import Final
 from rich.console import Console
 from rich.table import Table
 
-from upheld.claims.corpus import write_corpus
 from upheld.claims.groups import CORPUS
-from upheld.claims.matrix import measure, store_kills, weaknesses, with_provenance
-from upheld.claims.mutant_search import SEEDS_MAX, Calibration, calibrate
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.stored_kills import KILLS
 from upheld.harness.campaigns.executors import Executor, Local
 from upheld.histories.errors import UsageError
 from upheld.histories.text import counted
+
+sys.path.append(str(Path(__file__).resolve().parent / "lib"))
+from stored_results.corpus import write_corpus
+from stored_results.matrix import measure, store_kills, weaknesses, with_provenance
+from stored_results.mutant_search import SEEDS_MAX, Calibration, calibrate
 
 MATRIX: Final = Path(__file__).parents[1] / "claims" / KILLS.name
 """The folder in the repository, even if another copy of upheld is installed."""

@@ -187,7 +187,7 @@ def _workloads(modules: list[str]) -> Rows:
 
 
 def _mutants(modules: list[str]) -> Rows:
-    from ..claims.mutant_search import mutations
+    from ..claims.mutations import mutations
     from ..harness.system import kebab
 
     return [

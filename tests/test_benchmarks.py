@@ -22,6 +22,8 @@ PRINTS = {
     "servers.py --connections 5 --idle 5": "during a fault",
     "isolation.py --help": "--adya",
     "mutants.py --help": "--histories",
+    "guide.py --help": "--starts",
+    "stored.py --help": "--write",
     "verify_cost.py --help": "--repeat",
     "edit_loop.py --help": "--broken-bin",
 }

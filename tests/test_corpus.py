@@ -11,12 +11,12 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
+from stored_results.corpus import history_path_of
 
 import upheld
 from upheld.checkers.assess import check_linearizability
 from upheld.checkers.verdict import Refuted, Verdict, verdict_name
 from upheld.claims.claim import Trials
-from upheld.claims.corpus import history_path_of
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.replay import replay
 from upheld.harness.plan import Plan, read_plan

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from stored_results.matrix import kill_jobs, measure, weaknesses
 
 from upheld.claims import stored_kills as power
-from upheld.claims.matrix import kill_jobs, measure, weaknesses
-from upheld.claims.mutant_search import mutations
+from upheld.claims.mutations import mutations
 from upheld.claims.registry import open_registry
 from upheld.claims.stored_kills import KILLS, killed_by, kills_of, kills_provenance, read_kills, vagueness
 from upheld.harness.campaigns.executors import Inline

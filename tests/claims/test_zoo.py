@@ -7,11 +7,12 @@ import sys
 from pathlib import Path
 
 import pytest
+from stored_results import mutant_search as zoo
+from stored_results.corpus import history_path_of, write_corpus
+from stored_results.mutant_search import Calibration, calibrate, groups_of, refutable_claims
 
-from upheld.claims import mutant_search as zoo
 from upheld.claims.claim import Claim, Trials
-from upheld.claims.corpus import history_path_of, write_corpus
-from upheld.claims.mutant_search import Calibration, Mutation, calibrate, groups_of, mutations, refutable_claims
+from upheld.claims.mutations import Mutation, mutations
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.replay import replay
 from upheld.harness.campaigns.executors import Inline, Local

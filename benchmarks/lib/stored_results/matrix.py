@@ -9,15 +9,17 @@ from typing import Any, Final
 
 import msgspec
 
-from ..checkers.verdict import Refuted
-from ..harness.campaigns.executors import Executor, Job
-from ..harness.campaigns.options import Options
-from ..harness.campaigns.run_group import RunGroup
-from .claim import Claim, Examination
-from .groups import examine, run_groups
-from .mutant_search import SEEDS_MAX, OnJobDone, mutations, refutable_claims, run_jobs
-from .registry import Registry
-from .stored_kills import Kills, StoredKills, kills_digest
+from upheld.checkers.verdict import Refuted
+from upheld.claims.claim import Claim, Examination
+from upheld.claims.groups import examine, run_groups
+from upheld.claims.mutations import mutations
+from upheld.claims.registry import Registry
+from upheld.claims.stored_kills import Kills, StoredKills, kills_digest
+from upheld.harness.campaigns.executors import Executor, Job
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.run_group import RunGroup
+
+from .mutant_search import SEEDS_MAX, OnJobDone, refutable_claims, run_jobs
 
 RUNS_MAX: Final = 60
 """Maximum number of seeds on which every claim checks every mutant. They are the first seeds of `upheld verify`."""

@@ -1,17 +1,17 @@
-"""The job that recomputes one stored model checking result. It is in the package so that worker processes can import it."""
+"""The job that recomputes one stored model checking result."""
 
 from __future__ import annotations
 
 import tempfile
 from pathlib import Path
 
-from ...harness.campaigns.store import Store
-from ...harness.exhaustive.schedule import ScheduledPlan
-from ...harness.exhaustive.search import SearchOptions
-from ..registry import open_registry
-from .exhaust import exhaust
-from .scoping import resolve_scope
-from .stored import StoredSearch, sources_of
+from upheld.claims.exhaustive.exhaust import exhaust
+from upheld.claims.exhaustive.scoping import resolve_scope
+from upheld.claims.exhaustive.stored import StoredSearch, sources_of
+from upheld.claims.registry import open_registry
+from upheld.harness.campaigns.store import Store
+from upheld.harness.exhaustive.schedule import ScheduledPlan
+from upheld.harness.exhaustive.search import SearchOptions
 
 
 def search_scope(system: str, scope: str, _seed: int) -> tuple[str, StoredSearch]:

@@ -1,8 +1,5 @@
 """Searches for the failure of each mutant, and measures how many seeds the claims need to find it.
 
-A mutant breaks one rule of a reference implementation. If another rule compensates, the mutant alone has no observable
-effect. Its class attribute `masked_by` then lists the classes that disable those rules, and it is tested with them.
-
 The results depend only on the seeds, except for the CPU times.
 """
 
@@ -18,16 +15,16 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from ..checkers.verdict import Refuted
-from ..harness.campaigns.executors import Executor, Job
-from ..harness.campaigns.failures import ShrunkFailure, shrink_failure
-from ..harness.campaigns.options import Options
-from ..harness.campaigns.run_group import RunGroup
-from ..harness.campaigns.store import Store
-from ..harness.system import Variant, kebab
-from .claim import Claim, Examination, Trials
-from .groups import run_groups
-from .registry import Registry
+from upheld.checkers.verdict import Refuted
+from upheld.claims.claim import Claim, Examination, Trials
+from upheld.claims.groups import run_groups
+from upheld.claims.mutations import Mutation, mutations
+from upheld.claims.registry import Registry
+from upheld.harness.campaigns.executors import Executor, Job
+from upheld.harness.campaigns.failures import ShrunkFailure, shrink_failure
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.store import Store
 
 STARTS: Final = tuple(100_000 * number for number in range(5))
 """The first seed of each search, far enough apart that searches do not overlap. `upheld run` also starts at 0."""
@@ -37,30 +34,6 @@ SEEDS_MAX: Final = 4_000
 
 UNMASKED_SEEDS_MAX: Final = 200
 """Seed limit for showing that a masked mutant is not detected without its masks."""
-
-
-class Mutation(msgspec.Struct, frozen=True):
-    """A mutant of a reference, with the masks needed to make its bug observable.
-
-    Attributes:
-        mutant: The name of the mutant.
-        masks: The names of its masks.
-    """
-
-    mutant: str
-    masks: tuple[str, ...] = ()
-
-    @property
-    def names(self) -> tuple[str, ...]:
-        """The mutant and its masks, in the form that `System.variant` takes."""
-        return (self.mutant, *self.masks)
-
-
-def mutations(variant: Variant) -> Iterator[Mutation]:
-    """Yield every mutant of a variant with its masks."""
-    for mutant in variant.mutants:
-        masks: Sequence[type[Any]] = getattr(mutant, "masked_by", ())
-        yield Mutation(kebab(mutant.__name__), tuple(kebab(mask.__name__) for mask in masks))
 
 
 def mutations_to_run(registry: Registry, system: str) -> list[Mutation]:

@@ -19,15 +19,17 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from ..harness.campaigns.executors import Executor, Job
-from ..harness.campaigns.options import Options
-from ..harness.campaigns.store import Store, write_atomically
-from ..harness.plan import Plan, read_plan, write_plan
-from ..harness.simulator.run import Run, run_plan
-from ..harness.system import AS_STATED
-from ..histories.formats.json import jsonl
-from ..histories.history import History
-from .groups import run_groups
+from upheld.claims.groups import run_groups
+from upheld.claims.registry import Registry
+from upheld.harness.campaigns.executors import Executor, Job
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.store import Store, write_atomically
+from upheld.harness.plan import Plan, read_plan, write_plan
+from upheld.harness.simulator.run import Run, run_plan
+from upheld.harness.system import AS_STATED
+from upheld.histories.formats.json import jsonl
+from upheld.histories.history import History
+
 from .mutant_search import (
     SEEDS_MAX,
     STARTS,
@@ -39,7 +41,6 @@ from .mutant_search import (
     run_jobs,
     witnessable_claims,
 )
-from .registry import Registry
 
 VARIANT_SEEDS_MAX: Final = 200
 """Seed limit for claims about other variants, which are not known to fail."""
