@@ -190,6 +190,9 @@ def stress(
         two preemptions, or fewer if the calls are long. With tasks, each start on a busy loop, delay, cancellation or
         early timer counts as a preemption.
 
+        If a call in a thread takes over 100 steps, one of the three random runs uses `windows`. It stops a thread, most
+        often after it has released a lock, runs whole calls of the others, and resumes it between two of them.
+
         The seed also decides who runs when a thread starts, waits or ends. A thread yields by itself only if it spins,
         that is, if it takes three times as many steps as the longest call takes alone. Inside the standard library,
         threads are switched only in the classes of the object and of its direct attributes, other than locks and
@@ -427,8 +430,8 @@ def _reject(options: Mapping[str, object], reason: str) -> None:
 
 
 def _make_sampler(coverage: Coverage, **options: Any) -> Sampler:
-    hints = coverage.testbed.runner.durations
-    return Sampler(draw=partial(_draw, coverage), hints=hints, explored=coverage.explored, **options)
+    runner, draw = coverage.testbed.runner, partial(_draw, coverage)
+    return Sampler(draw=draw, hints=runner.durations, baseline=runner.baseline, explored=coverage.explored, **options)
 
 
 def _draw(coverage: Coverage, rng: Rng, threads: int, operations: int) -> Program:

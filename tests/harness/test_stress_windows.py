@@ -61,6 +61,46 @@ def test_a_long_call_fits_inside_a_window(factory: type) -> None:
     assert result.runs < 300
 
 
+class Shelf:
+    """`peek` fails only if a whole `dequeue` takes the last item after its test, and no `enqueue` follows."""
+
+    def __init__(self) -> None:
+        self._guard, self._items = threading.Lock(), []
+
+    def enqueue(self, item: int) -> None:
+        with self._guard:
+            self._items.append(item)
+
+    def dequeue(self) -> int | None:
+        with self._guard:
+            sum(abs(number) for number in range(80))
+            return self._items.pop(0) if self._items else None
+
+    def peek(self) -> int | None:
+        with self._guard:
+            if not self._items:
+                return None
+        return self._items[0]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_long_call_fits_after_a_critical_section(seed: int) -> None:
+    verdict = stress(Shelf, "queue", runs=200, seed=seed).verdict
+    assert isinstance(verdict, Refuted)
+    assert "IndexError" in str(verdict.anomaly)
+
+
+def test_windows_let_a_paused_thread_continue_if_another_polls() -> None:
+    class SlowRetrying(Retrying):
+        def add(self) -> int | None:
+            sum(abs(number) for number in range(80))
+            return super().add()
+
+    verdict = stress(SlowRetrying, threads=2, operations=2, runs=60).verdict
+    assert isinstance(verdict, Upheld)
+    assert verdict.evidence["strategies"]["windows"] == 15
+
+
 def test_max_stall_also_limits_the_sleeps_of_other_threads() -> None:
     assert isinstance(stress(Sleeping, threads=2, operations=1, runs=300, max_stall=15).verdict, Upheld)
 

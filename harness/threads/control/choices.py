@@ -23,9 +23,10 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
     """A moment at which a run can continue in several ways.
 
     Attributes:
-        kind: For threads: `point`, `lock` (a point next to a lock operation), `begin` (between operations), `wait` (the
-            thread blocks or ends) or `yield` (it spins, sleeps or waits with a timeout). For tasks: `turn` (before a
-            callback), `next` (after an operation) or `idle` (no callback is ready).
+        kind: For threads: `point`, `lock` (a point next to the acquisition of a lock), `unlock` (the first point after
+            a release), `begin` (between operations), `wait` (the thread blocks or ends) or `yield` (it spins, sleeps or
+            waits with a timeout). For tasks: `turn` (before a callback), `next` (after an operation) or `idle` (no
+            callback is ready).
         operation, step: The position, as in `plan.Switch`.
         thread: The running thread.
         moves: The alternatives to the default.

@@ -169,8 +169,10 @@ class Scheduler:
         move = None
         if self.script is not None and (point is None or point.is_possible_with_gil or not self.gil_points_only):
             others = {Move(each.number): each for each in self._candidates(thread) if each is not thread}
-            kind = "begin" if point is None else "lock" if thread.is_at_lock or point.access == "lock" else "point"
-            thread.is_at_lock = False
+            kind = "begin" if point is None else thread.point_kind
+            if kind == "point" and point is not None and point.access == "lock":
+                kind = "lock"
+            thread.point_kind = "point"
             can_stall = point is not None and self._can_stall(thread)
             position = thread.operation, thread.step, thread.number
             move = self.choose(Choice(kind, *position, [*others], None, place, point, can_stall=can_stall))

@@ -64,7 +64,7 @@ class Thread:
         is_blocked_externally: Whether it is blocked outside the scheduler's control.
         is_first_sleep: Whether it sleeps, and has not slept at this place in its operation before. It may then continue
             before a preempted thread does. In a loop, it may be waiting for that thread.
-        is_at_lock: Whether it has acquired or released a lock since its last switch point.
+        point_kind: The `Choice.kind` of its next switch point, which depends on its last lock operation before that.
     """
 
     def __init__(self, number: int, name: str, scheduler: Switcher) -> None:
@@ -74,8 +74,8 @@ class Thread:
         self.lock: VisibleLock | None = None
         self.deadline_us: int | None = None
         self.is_done = True
-        self.has_exited = self.is_blocked_externally = self.is_watched = self.is_at_lock = False
-        self.is_first_sleep = False
+        self.has_exited = self.is_blocked_externally = self.is_watched = self.is_first_sleep = False
+        self.point_kind = "point"
         self.loops: LoopSampler | None = None
         self._sleeps: set[tuple[int, Place | None]] = set()
         self._body: Callable[[Thread], None] = lambda _: None
@@ -103,7 +103,7 @@ class Thread:
             self._scheduler.at_point(self, place, point, weight)
 
     def at_lock(self, *, is_acquired: bool) -> None:
-        self.is_at_lock = True
+        self.point_kind = "lock" if is_acquired else "unlock"
         if is_acquired:
             self._scheduler.log.note_lock(self.operation)
 

@@ -12,6 +12,7 @@ from ....impl.node import Rng
 from ...randomness import SeededRng, stream
 from ..caller import Program
 from ..control.choices import Script, script_of
+from ..control.progress import Baseline
 from ..durations import DURATION_MAX_S
 from .exhaustive import Exploration, explore_places
 from .stalls import draw_stalls, repeat_stalls
@@ -29,6 +30,9 @@ Only every fourth of these programs has cancellations.
 """
 
 FIRST_STALLED_PROGRAM: Final = 3  # a failure without stalls needs far fewer sequential runs to be confirmed
+
+SHORT_CALL_STEPS_MAX: Final = 100
+"""Random switches rarely let a longer call run whole. If there is one, the first run of each program uses `windows`."""
 
 REPEATED_PROGRAMS_MAX: Final = 200
 """The number of draws without a new program after which all small programs count as explored."""
@@ -54,6 +58,7 @@ class Sampler:
         stalls: Whether time may pass while a thread is preempted. An exhaustive search then repeats each schedule that
             has one preemption with the longest stall.
         hints: The numbers that may be durations of the object.
+        baseline: The length of the object's calls.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
         delegate: Given the number of a random program, returns whether its runs were made elsewhere.
     """
@@ -68,6 +73,7 @@ class Sampler:
     has_tasks: bool = False
     stalls: bool = False
     hints: Sequence[float] = ()
+    baseline: Baseline = field(default_factory=Baseline)
     explored: Counter[int] = field(default_factory=Counter)
     delegate: Callable[[int], bool] = lambda _: False
 
@@ -94,9 +100,11 @@ class Sampler:
         operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
         program = self.draw(rng, self.threads, operations)
         stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
+        needs_windows = not self.has_tasks and self.baseline.longest > SHORT_CALL_STEPS_MAX
         for run in range(first_run, first_run + SCHEDULES_PER_PROGRAM):
             cancels = self.cancel and (self.has_tasks and number % 4 == 3 if is_early else rng.happens(2, 3))
-            name, script = draw_script(rng, profile, cancels=cancels)
+            required = "windows" if needs_windows and run == first_run else ""
+            name, script = draw_script(rng, profile, cancels=cancels, name=required)
             if self.stalls and number >= FIRST_STALLED_PROGRAM:
                 script = draw_stalls(script, stall_rng, self.hints)
             yield Trial(program, script, name, loop_phase=self.seed + run)

@@ -8,6 +8,9 @@ pct          Runs the thread with the highest priority, and lowers that priority
 pause        Stops one thread at one place in the code, and runs the others for as long as they can. Places are equally
              likely however often they are passed, so loops do not use up the runs. Half of the pauses are in the
              user's own code, because a library may have thousands of places.
+windows      Stops one thread at a time, most often where it has released a lock, runs whole calls of the others, and
+             resumes it between two of them. Its chances do not depend on the length of those calls, whereas random
+             switches let a call of n steps through with a probability that falls exponentially in n.
 """
 
 from __future__ import annotations
@@ -29,6 +32,10 @@ UNIFORM_RATES: Final = (0.5, 0.2, 0.1, 0.05, 0.02)
 SELECTIVE_RATES: Final = (0.5, 0.3, 0.1)
 PRIORITY_CHANGES_MAX: Final = 3
 
+WINDOW_RATES: Final = (0.2, 0.05, 0.01)
+UNLOCK_RATE: Final = 0.9
+"""The probability of a window at any place, and after a release, where what a call read under the lock can go stale."""
+
 
 @dataclass
 class Profile:
@@ -45,9 +52,9 @@ class Profile:
     written: set[str] = field(default_factory=set)
 
 
-def draw_script(rng: Rng, profile: Profile, *, cancels: bool) -> tuple[str, Script]:
-    """Return the name of a strategy, and a script for one run that follows it and updates the profile."""
-    name = rng.choice(STRATEGIES if profile.places else STRATEGIES[:2])
+def draw_script(rng: Rng, profile: Profile, *, cancels: bool, name: str = "") -> tuple[str, Script]:
+    """Return `name` or a drawn strategy, and a script for one run that follows it and updates the profile."""
+    name = name or rng.choice(STRATEGIES if profile.places else STRATEGIES[:2])
     threads, tasks = thread_script(name, rng, profile), _task_script(rng, cancels=cancels)
     profile.steps = 0
 
@@ -76,6 +83,8 @@ def thread_script(name: str, rng: Rng, profile: Profile) -> Script:
             return _at_random(rng, rng.choice(SELECTIVE_RATES), lambda choice: choice.kind != "point")
         case "attributes":
             return _at_random(rng, rng.choice(SELECTIVE_RATES), is_shared)
+        case "windows":
+            return _windows(rng, rng.choice(WINDOW_RATES))
         case "pct":
             changes = [rng.below(profile.steps + 1) for _ in range(1 + rng.below(PRIORITY_CHANGES_MAX))]
             steps = count()
@@ -117,15 +126,46 @@ def _pause(rng: Rng, operation: int, place: Place) -> Script:
         if paused is None and choice.operation == operation and choice.place == place:
             paused = choice.thread
             return rng.choice(choice.moves)
-        if choice.point is not None:
-            return None
-        if paused not in {None, choice.thread} and Move(choice.thread) in choice.moves:
-            return Move(choice.thread)  # its sleep ends during the pause
-        default = choice.default or Move(choice.thread)
-        others = [move for move in (default, *choice.moves) if move.to != paused or choice.kind == "yield"]
-        return None if (move := rng.choice(others)) == default else move
+        return _run_others(rng, choice, paused)
 
     return script
+
+
+def _windows(rng: Rng, rate: float) -> Script:
+    """Return a script that may pause a call when it first reaches a place, unless another call is paused."""
+    paused: int | None = None
+    has_other_run = False
+    visited: set[tuple[int, Place]] = set()
+
+    def script(choice: Choice) -> Move | None:
+        nonlocal paused, has_other_run
+        if choice.thread == paused:
+            paused = None
+        if choice.place is None:
+            if paused is not None and has_other_run and choice.kind != "yield" and rng.happens(1, 2):
+                return Move(paused) if Move(paused) in choice.moves else None
+            has_other_run = False
+        elif paused is not None:
+            has_other_run = True
+        elif (choice.operation, choice.place) not in visited:
+            visited.add((choice.operation, choice.place))
+            if rng.random() < (UNLOCK_RATE if choice.kind == "unlock" else rate):
+                paused, has_other_run = choice.thread, False
+                return rng.choice(choice.moves)
+        return _run_others(rng, choice, paused)
+
+    return script
+
+
+def _run_others(rng: Rng, choice: Choice, paused: int | None) -> Move | None:
+    """Return a move that preempts no call, and resumes the paused thread only if another may be polling for it."""
+    if choice.point is not None:
+        return None
+    if paused not in {None, choice.thread} and Move(choice.thread) in choice.moves:
+        return Move(choice.thread)  # its sleep ends during the pause
+    default = choice.default or Move(choice.thread)
+    others = [move for move in (default, *choice.moves) if move.to != paused or choice.kind == "yield"]
+    return None if (move := rng.choice(others)) == default else move
 
 
 def _task_script(rng: Rng, *, cancels: bool) -> Script:
