@@ -60,7 +60,9 @@ def load_failure(run: SavedRun, history: History) -> ReportInput:
     plan, rows = saved.read_plan(run.plan_file), saved.read_interleaving(run.folder)
     explanation = saved.read_explanation(run.folder, plan)
     verdict = next(iter(run.verdicts()), None) or _recover_verdict(plan, history, explanation)
-    if rows:
+    if not verdict["anomaly"]:
+        verdict = {**verdict, "reason": "\n".join(without_section(explanation, HEADING))}
+    elif rows:
         verdict = _with_story(verdict, without_section(verdict["anomaly"]["story"], HEADING))
     failure = StressFailure(plan, rows)
     return ReportInput(path=str(run.history_file), history=history, verdicts=[verdict], stress=failure)

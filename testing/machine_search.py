@@ -20,7 +20,7 @@ from hypothesis.errors import Flaky, Unsatisfiable
 from ..checkers.verdict import Refuted, Undecided
 from ..harness.randomness import SeededRng, stream
 from ..harness.threads.caller import Program
-from ..harness.threads.campaign import UNDECIDED_MAX
+from ..harness.threads.campaign import UNDECIDED_MAX, report_unresolved
 from ..harness.threads.clock_starts import repeat_at_real_time
 from ..harness.threads.control.choices import Choice, Move, Script
 from ..harness.threads.coverage import Coverage
@@ -97,8 +97,11 @@ class Search:
         if coverage.calls_clock and not coverage.undecided and (repeated := self._repeat_at_real_time()):
             if isinstance(repeated.verdict, Refuted):
                 return self._report(repeated, store)
-            coverage.add_verdict(repeated.verdict)
-        return StressResult(verdict=coverage.verdict(more="Increase max_examples"), runs=coverage.runs)
+            coverage.add_verdict(repeated)
+        verdict = coverage.verdict(more="Increase max_examples")
+        if coverage.unresolved:
+            return report_unresolved(coverage.unresolved, verdict, coverage, store, RunControl())
+        return StressResult(verdict=verdict, runs=coverage.runs)
 
     def _repeat_at_real_time(self) -> CheckedRun | None:
         sampler = Sampler(
@@ -122,8 +125,6 @@ class Search:
         if len(first.plan.operations) < len(failure.plan.operations) or testbed.explain_own_race(failure):
             failure = minimize(testbed, first, replace(sampler, draw=lambda *_: first.plan.operations))
         failure = confirm(testbed, failure)
-        if isinstance(failure.verdict, Undecided):
-            return StressResult(verdict=coverage.attach(failure.verdict), runs=coverage.runs)
         result = report_failure(failure, testbed, coverage.runs, store)
         return replace(result, verdict=coverage.attach(result.verdict))
 

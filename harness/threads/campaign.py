@@ -10,7 +10,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, Final
 
-from ...checkers.verdict import Refuted, Undecided, finding_fields
+from ...checkers.verdict import Refuted, Undecided, Verdict, finding_fields
 from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
 from ...histories.text import as_names
@@ -29,10 +29,11 @@ from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
 from .durations import WAKEUP_COUNTS, draw_idle_time
 from .execution import Invariant
-from .failures import minimize_and_confirm
+from .failures import explain_hang, minimize_and_confirm, repeat_in_sequence
 from .long_sequences import find_failing_sequence
 from .model_setup import levels_of
 from .modeled.subject import Invoke
+from .oracle import uncontrolled_hang
 from .plan import StressPlan, ThreadOperation
 from .preparation import Prepared, load, prepare_with_model, prepare_without_model
 from .properties import ASSERTION, property_fields
@@ -355,6 +356,8 @@ def search(
         verdict = coverage.verdict()
         if isinstance(testbed.oracle, SelfCheck) and (actions := testbed.oracle.effective_when_cancelled):
             verdict = replace(verdict, notes=(*verdict.notes, effect_note(actions)))
+        if coverage.unresolved:
+            return report_unresolved(coverage.unresolved, verdict, coverage, store, control)
         if control.stopped_by:
             reason = f"{control.reason} after {coverage.runs:,} of {sampler.runs:,} runs, none of which failed"
             if coverage.runs >= sampler.runs and coverage.calls_clock:
@@ -366,12 +369,9 @@ def search(
     if coverage.runs > SEQUENTIAL_RUNS:  # the effort of shrinking must not depend on which runs this process made
         testbed.oracle.sequential_runs.clear()
     failure = minimize_and_confirm(testbed, failure, sampler, control)
-    if isinstance(failure.verdict, Undecided):
-        return StressResult(verdict=coverage.attach(failure.verdict), runs=coverage.runs)
-    result = None
-    with control.saving(store or Path()):
-        result = report_failure(failure, testbed, coverage.runs, store)
-    result = result or report_failure(failure, testbed, coverage.runs, None)
+    result = _save(failure, coverage, store, control)
+    if isinstance(result.verdict, Undecided):
+        return replace(result, verdict=coverage.attach(result.verdict))
     if keep_going:
         with control.after_failure():
             for _ in failures:
@@ -380,6 +380,25 @@ def search(
     return replace(
         result, verdict=coverage.attach(result.verdict), runs=coverage.runs, failed_runs=max(coverage.failed, 1)
     )
+
+
+def report_unresolved(
+    checked: CheckedRun, overall: Verdict, coverage: Coverage, store: Path | None, control: RunControl
+) -> StressResult:
+    """Save an undecided run, and return its reason with the statistics of the `overall` verdict."""
+    if uncontrolled_hang(checked.run) is not None:
+        checked = explain_hang(coverage.testbed, checked, control)
+    result = _save(checked, coverage, store, control)
+    notes = (*result.verdict.notes, *overall.notes, *([control.reason] if control.stopped_by else []))
+    return replace(result, verdict=replace(result.verdict, **finding_fields(overall, notes=notes)))
+
+
+def _save(checked: CheckedRun, coverage: Coverage, store: Path | None, control: RunControl) -> StressResult:
+    """Return the result for a run, even if the store cannot be written."""
+    result = None
+    with control.saving(store or Path()):
+        result = report_failure(checked, coverage.testbed, coverage.runs, store)
+    return result or report_failure(checked, coverage.testbed, coverage.runs, None)
 
 
 def _find_failures(
@@ -391,6 +410,8 @@ def _find_failures(
         coverage.note_errors(prepared.alone.run)
         if isinstance(prepared.alone.verdict, Refuted):
             yield prepared.alone
+        elif prepared.alone.run.stuck:
+            coverage.add_verdict(prepared.alone)
     while coverage.runs < sampler.runs and coverage.undecided < UNDECIDED_MAX and not coverage.is_hopeless:
         if control.should_stop() or (trial := next(trials, None)) is None:
             break
@@ -398,20 +419,23 @@ def _find_failures(
         coverage.add(checked, trial.strategy)
         if isinstance(checked.verdict, Refuted):
             yield checked
-    # An assertion may have failed only in an order that was tried for comparison.
-    for argument, operations in [*testbed.oracle.sequential_runs.asserting.values()]:
+    for checked in _make_final_runs(sampler, coverage, control):
+        coverage.add_verdict(checked)
+        if isinstance(checked.verdict, Refuted):
+            yield checked
+
+
+def _make_final_runs(sampler: Sampler, coverage: Coverage, control: RunControl) -> Iterator[CheckedRun]:
+    """Yield the runs that follow the sampler's, for as long as none has failed."""
+    testbed = coverage.testbed
+    for run, is_possible in [*testbed.oracle.sequential_runs.suspects.values()]:
         if not (testbed.is_state_machine or coverage.failed or control.stopped_by):
-            coverage.add_verdict((checked := testbed.run_sequence(argument, operations)).verdict)
-            if isinstance(checked.verdict, Refuted):
-                yield checked
-    if not coverage.failed and (broken := find_failing_sequence(prepared, sampler.seed, control)):
-        coverage.add_verdict(broken.verdict)
+            yield repeat_in_sequence(testbed, run, testbed.find_violation(run) if is_possible else None)
+    if not coverage.failed and (broken := find_failing_sequence(coverage, sampler.seed, control)):
         yield broken
     has_passed = not (coverage.failed or coverage.undecided or control.stopped_by)
     if has_passed and coverage.calls_clock and (repeated := repeat_at_real_time(testbed, sampler, control)):
-        coverage.add_verdict(repeated.verdict)
-        if isinstance(repeated.verdict, Refuted):
-            yield repeated
+        yield repeated
 
 
 def undecided_result(reason: str, *, is_vacuous: bool = False) -> StressResult:

@@ -23,6 +23,7 @@ from .methods.programs import MethodPrograms
 from .methods.unused import WRAPPER_ADVICE, UnusedResults
 from .modeled.model_check import ModelCheck
 from .modeled.subject import Subject
+from .oracle import uncontrolled_hang
 from .recording import CallRecord, StressRun
 from .testbed import CheckedRun, Testbed
 
@@ -53,6 +54,8 @@ class Coverage:
         is_sampled: Whether a run had switch points in only some iterations of a long loop.
         failed: The number of refuted runs.
         undecided, undecided_reason: The number of undecided runs, and the reason for the first.
+        unresolved: The first undecided run that hung in real time, or whose failure was not confirmed.
+        sequence_entries: The coverage of the long sequences.
     """
 
     testbed: Testbed
@@ -81,6 +84,8 @@ class Coverage:
     failed: int = 0
     undecided: int = 0
     undecided_reason: str = ""
+    unresolved: CheckedRun | None = None
+    sequence_entries: list[CoverageEntry] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self._methods = self.programs if isinstance(self.programs, MethodPrograms) else None
@@ -122,13 +127,18 @@ class Coverage:
         self.note_errors(run)
         if self.unused:
             self.unused.add(run)
-        self.add_verdict(checked.verdict)
+        self.add_verdict(checked)
 
-    def add_verdict(self, verdict: Verdict | None) -> None:
+    def add_verdict(self, checked: CheckedRun) -> None:
+        verdict = checked.verdict
         self.failed += isinstance(verdict, Refuted)
         if isinstance(verdict, Undecided):
             self.undecided += 1
             self.undecided_reason = self.undecided_reason or verdict.reason
+            # An assertion of a state machine is undecided if the test itself has a race.
+            is_unconfirmed = not self.testbed.is_state_machine and self.testbed.find_violation(checked.run) is not None
+            if self.unresolved is None and (is_unconfirmed or uncontrolled_hang(checked.run) is not None):
+                self.unresolved = checked
 
     def note_errors(self, run: StressRun) -> None:
         for call in run.calls:
@@ -206,6 +216,7 @@ class Coverage:
             yield _entry(
                 "run", "invariant", "checked" if self.finished and not sys.flags.optimize else "unchecked", text
             )
+        yield from self.sequence_entries
         if required := self.testbed.template.must_finish:
             yield _entry("run", "must-finish", "checked", f"calls that must finish: {', '.join(required)}")
         totals = sum(self.outcomes.values(), Counter[str]())

@@ -24,6 +24,7 @@ from .control.points import Points, format_place
 from .control.progress import Baseline, Progress
 from .control.scheduler import Scheduler
 from .control.shared_state import SharedState
+from .control.stuck import Stuck
 from .control.tasks import TaskWorkers
 from .control.thread import NO_OPERATION
 from .control.workers import Job, ThreadWorkers, Worker, Workers
@@ -136,18 +137,7 @@ class Runner:
             stuck = [] if is_finished or session.broken_invariant else session.workers.describe_stuck()
             is_computing = bool(stuck) and scheduler.progress.is_computing
             session.finish_background_work()
-        clock = scheduler.clock
-        return StressRun(
-            argument,
-            session.calls,
-            scheduler.log,
-            stuck,
-            session.noun,
-            clock.is_used,
-            clock.is_called,
-            is_computing=is_computing,
-            broken_invariant=session.broken_invariant,
-        )
+        return session.record(argument, stuck, is_computing=is_computing)
 
     def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
         """Return a new object, and track the state of its class. A singleton is tracked itself."""
@@ -191,6 +181,20 @@ class Session:
     def target(self) -> object:
         assert self._instance is not None
         return self._instance.target
+
+    def record(self, argument: Value, stuck: Sequence[Stuck] = (), *, is_computing: bool = False) -> StressRun:
+        """Return the recording of the session, whose object was created with `argument`."""
+        return StressRun(
+            argument,
+            self.calls,
+            self.scheduler.log,
+            list(stuck),
+            self.noun,
+            self.scheduler.clock.is_used,
+            self.scheduler.clock.is_called,
+            is_computing=is_computing,
+            broken_invariant=self.broken_invariant,
+        )
 
     def try_create(self, argument: Value) -> Attempt:
         """Create the object under the scheduler, because it may start its own threads."""

@@ -9,6 +9,7 @@ from operator import attrgetter
 from typing import Final
 
 from ...checkers.verdict import Refuted, Undecided
+from ...histories.errors import UsageError
 from ...usercode.stopping import RunControl
 from ...usercode.time_limits import TimeUp, time_limit
 from ..stopped_runs import GRACE_S
@@ -17,14 +18,16 @@ from .cancellation import failure_note
 from .clock_starts import REAL_TIME_NOTE
 from .control.choices import Choice, Move, Script, script_of
 from .control.long_loops import SAMPLING_NOTE
+from .oracle import list_calls
 from .plan import StressPlan
+from .recording import StressRun
 from .reporting.interleaving import with_interleaving
 from .search.exhaustive import Exploration, explore_places
 from .search.sampling import Sampler
 from .search.shrink import RUNS_MIN, STEPS_MAX, shrink
 from .search.stalls import repeat_stalls
 from .self_check import SelfCheck
-from .testbed import CheckedRun, Testbed
+from .testbed import CheckedRun, Testbed, with_explanation
 
 GIL_RUNS_MAX: Final = 100
 """The number of runs in each search for a failure possible under the GIL, after finding one that is not."""
@@ -47,6 +50,10 @@ STALL_NOTE: Final = (
 BACKGROUND_NOTE: Final = "the calls do not overlap: they race with the object's own threads, tasks or timers"
 NOT_REPRODUCED_ADVICE: Final = (
     "Common causes are real I/O and the order of a set. Remove the cause, or check against a --model"
+)
+NOT_REPEATED: Final = "a sequence of calls failed, but one repetition in a single thread did not confirm it."
+NOT_REPEATED_ADVICE: Final = (
+    "Look for a dependence on random numbers, real I/O, the calling thread or an earlier object"
 )
 NOT_REPRODUCED_NOTE: Final = (
     "its schedule does not reproduce it: the object's behavior depends on more than the thread schedule"
@@ -118,10 +125,12 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     replays = list(filter(None, (_reproduce(testbed, failure.plan, anomaly.kind) for _ in range(REPLAYS))))
     if isinstance(oracle, SelfCheck) and anomaly.kind not in {*properties.KINDS, "background-exception"}:
         if reason := oracle.why_nondeterministic(failure.plan, DETERMINISM_REPETITIONS):
-            return failure._replace(verdict=Undecided(reason, checker="stress"))
+            return _unconfirmed(
+                failure, testbed, reason, "A run failed, which may have that cause:", *anomaly.explanation
+            )
         if len(replays) < REPLAYS:
-            lines = (f"a run failed, but {NOT_REPRODUCED_NOTE}.", *anomaly.explanation, NOT_REPRODUCED_ADVICE)
-            return failure._replace(verdict=Undecided("\n".join(lines), checker="stress"))
+            first = f"a run failed, but {NOT_REPRODUCED_NOTE}."
+            return _unconfirmed(failure, testbed, first, *anomaly.explanation, NOT_REPRODUCED_ADVICE)
         if not failure.has_cancellation and all(a.completed < b.invoked for a, b in pairwise(failure.run.calls)):
             failure = failure.with_note(BACKGROUND_NOTE)
     failure = replays[0]._replace(verdict=failure.verdict) if replays else failure.with_note(NOT_REPRODUCED_NOTE)
@@ -134,6 +143,36 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     if failure.has_cancellation:
         failure = failure.with_note(failure_note(failure.plan, failure.run))
     return with_interleaving(failure, testbed)
+
+
+def repeat_in_sequence(testbed: Testbed, run: StressRun, violation: Refuted | None) -> CheckedRun:
+    """Repeat the calls of an unchecked run in one worker. The result is undecided if its `violation` does not recur."""
+    again = testbed.run_sequence(run.argument, [call.operation for call in run.calls])
+    if violation is None or isinstance(again.verdict, Refuted):
+        return again
+    advice = NOT_REPEATED_ADVICE if again.verdict is None else f"In the repetition, {again.verdict.reason}"
+    lines = (NOT_REPEATED, *violation.anomaly.explanation, *violation.notes, advice)
+    return _unconfirmed(again._replace(run=run), testbed, *lines)
+
+
+def _unconfirmed(failure: CheckedRun, testbed: Testbed, *lines: str) -> CheckedRun:
+    return with_interleaving(failure._replace(verdict=Undecided("\n".join(lines), checker="stress")), testbed)
+
+
+def explain_hang(testbed: Testbed, hang: CheckedRun, control: RunControl) -> CheckedRun:
+    """Return an undecided hang with its interleaving, or with its calls if its schedule does not hang again.
+
+    It is not shrunk: each attempt takes seconds, and leaves a thread that may take the replies meant for later runs.
+    """
+    if not control.should_stop():
+        with control.stoppable(), suppress(UsageError):  # the factory may need a server that no longer answers
+            again = testbed.run(hang.plan, script_of(hang.plan.switches), traces=True)
+            if isinstance(again.verdict, Undecided) and again.run.stuck == hang.run.stuck:
+                return with_interleaving(again, testbed).with_note("its schedule hung again when it was repeated")
+            hang = hang.with_note(NOT_REPRODUCED_NOTE)
+    assert hang.verdict is not None
+    calls = [f"  {line}" for line in list_calls(hang.run, testbed.caller)]
+    return with_interleaving(hang._replace(verdict=with_explanation(hang.verdict, calls)), testbed)
 
 
 def _reproduce(testbed: Testbed, plan: StressPlan, kind: str) -> CheckedRun | None:

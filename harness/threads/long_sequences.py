@@ -7,17 +7,20 @@ from __future__ import annotations
 
 import gc
 import sys
+from collections import Counter
 from types import FunctionType, ModuleType
 from typing import Final
 
-from ...checkers.verdict import Refuted
+from ...checkers.verdict import Refuted, Undecided
+from ...histories.coverage import CoverageEntry
 from ...usercode.stopping import RunControl
 from ..randomness import SeededRng, stream
+from .coverage import Coverage
+from .failures import repeat_in_sequence
 from .methods.programs import MethodPrograms
 from .oracle import uncontrolled_hang
-from .preparation import Prepared
-from .properties import ASSERTION, INVARIANT, find_assertions
-from .testbed import CheckedRun
+from .recording import StressRun
+from .testbed import CheckedRun, Testbed
 
 LENGTHS: Final = (8,) * 20 + (32,) * 10 + (128,) * 10
 
@@ -29,36 +32,80 @@ MEASURED_WIDTH: Final = 200
 TRAVERSED_MAX_BYTES: Final = 1 << 14
 
 
-def find_failing_sequence(prepared: Prepared, seed: int, control: RunControl) -> CheckedRun | None:
-    """Return the first sequence in which the invariant or an assertion fails. Other problems of these runs do not count."""
-    testbed, programs = prepared.testbed, prepared.programs
+def find_failing_sequence(coverage: Coverage, seed: int, control: RunControl) -> CheckedRun | None:
+    """Return the first refuted sequence, or else the first undecided one. Their results are not compared.
+
+    The sequences are added to the coverage, with those that ended early.
+    """
+    testbed, programs = coverage.testbed, coverage.programs
     if testbed.runner.invariant is None or not isinstance(programs, MethodPrograms):
         return None
-    rng = SeededRng(stream(seed, "long sequences"))
+    rng, undecided = SeededRng(stream(seed, "long sequences")), None
+    endings: Counter[str] = Counter()
+    hang_entry = None
     for length in LENGTHS:
         if control.should_stop():
             break
-        plan = testbed.plan(programs.draw_sequence(rng, length))
-        run = testbed.runner.execute(testbed.caller, plan, is_too_large=_GrowthLimit())
-        if uncontrolled_hang(run):  # each may take seconds
-            break
-        if run.broken_invariant or any(find_assertions(run)):
-            checked = testbed.run_sequence(run.argument, [call.operation for call in run.calls])
-            if isinstance(checked.verdict, Refuted) and checked.verdict.anomaly.kind in {INVARIANT, ASSERTION}:
+        plan, limit = testbed.plan(programs.draw_sequence(rng, length)), _GrowthLimit()
+        run = testbed.runner.execute(testbed.caller, plan, is_too_large=limit)
+        problem = _find_problem(testbed, run)
+        if isinstance(problem, Undecided):  # each such hang takes seconds
+            return undecided or CheckedRun(plan, run, problem)
+        if problem is not None:
+            checked = repeat_in_sequence(testbed, run, problem)
+            if isinstance(checked.verdict, Refuted):
                 return checked
-    return None
+            undecided = undecided or checked
+        elif run.calls and run.calls[-1].is_blocked:
+            endings[f"ended at a blocked call of {run.calls[-1].operation.action}"] += 1
+            hang_entry = hang_entry or _describe_hang(run, coverage)
+        else:
+            endings["ended when the object had grown by 1 MiB" if limit.is_reached else "ran to the end"] += 1
+    if endings:
+        text = "long sequences: " + ", ".join(f"{count} {ending}" for ending, count in endings.most_common())
+        coverage.sequence_entries.append(CoverageEntry(kind="run", name="sequences", treatment="checked", reason=text))
+    if hang_entry:
+        coverage.sequence_entries.append(hang_entry)
+    return undecided
+
+
+def _find_problem(testbed: Testbed, run: StressRun) -> Refuted | Undecided | None:
+    if (violation := testbed.find_violation(run)) is not None:
+        return violation
+    if (hang := uncontrolled_hang(run)) is not None:
+        return hang
+    return testbed.properties.check_termination(run)
+
+
+def _describe_hang(run: StressRun, coverage: Coverage) -> CoverageEntry | None:
+    """Return the entry for a sequence that a deadlock or an endless loop cut short.
+
+    A call may wait to be notified, as on a full queue, and a method may block if the shorter runs have excused that.
+    """
+    action = run.calls[-1].operation.action
+    hanging = [each.description for each in run.stuck if each.is_locked_out or each.verb == "loops"]
+    if not hanging or coverage.outcomes.get(action, Counter())["info"]:
+        return None
+    return CoverageEntry(
+        kind="action",
+        name=action,
+        treatment="unchecked",
+        reason=f"hung as call {len(run.calls)} of a long sequence ({'; '.join(hanging)})",
+        remedy=f"if it must not block, pass --must-finish {action}",
+    )
 
 
 class _GrowthLimit:
     """Returns whether an object has grown too much since the first call."""
 
     def __init__(self) -> None:
-        self._first_bytes = 0
+        self._first_bytes, self.is_reached = 0, False
 
     def __call__(self, target: object) -> bool:
         size = _estimate_bytes(target)
         self._first_bytes = self._first_bytes or size
-        return size - self._first_bytes > GROWTH_MAX_BYTES
+        self.is_reached = size - self._first_bytes > GROWTH_MAX_BYTES
+        return self.is_reached
 
 
 def _estimate_bytes(target: object) -> int:

@@ -63,12 +63,13 @@ def _is_async(method: Any) -> bool:
 
 
 def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:
-    """Run the object in a single thread, which shows its usual exceptions. Return the failing run, or the last one.
+    """Run the object in a single thread, which shows its usual exceptions. Return a run that fails or hangs, or the last.
 
     Raises:
         UsageError: One action never works although others do, or instances share state.
     """
     first, *others = sequential_programs(subject)
+    hang = None
     for number, program in enumerate((first, first, *others)):
         checked = testbed.run(testbed.plan(program), None)
         for call in checked.run.calls:
@@ -80,5 +81,7 @@ def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:
                     f"a new {subject.name} starts with the state of the previous one. Make the factory "
                     "clear the shared state, such as a file or a database"
                 )
-            break
-    return checked
+            return checked
+        if checked.verdict is not None and checked.run.stuck:
+            hang = hang or checked
+    return hang or checked

@@ -114,6 +114,11 @@ class Testbed:
         limit_s = self.template.max_stall_s
         return self.can_stall and (not self.model if limit_s is None else limit_s > 0)
 
+    @property
+    def properties(self) -> Properties:
+        matched = self.excused.preconditions
+        return Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite, matched)
+
     def plan(self, program: Program, loop_phase: int | None = 0) -> StressPlan:
         return replace(
             self.template,
@@ -152,6 +157,12 @@ class Testbed:
         sequence = (replace(each, thread=0, first=not self.model, last=False) for each in operations)
         return self.run(self.plan((*creation(argument), *sequence)), None)
 
+    def find_violation(self, run: StressRun) -> Refuted | None:
+        """Return the refutation of the invariant or of an assertion, without a comparison with other runs."""
+        if run.broken_invariant:
+            return self.properties.explain_invariant(run)
+        return self.properties.check_assertions(run)
+
     def _compare(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
         """Return the oracle's verdict, corrected for the calls that read the clock both before and after a stall.
 
@@ -173,8 +184,7 @@ class Testbed:
         return verdict
 
     def _check(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
-        matched = self.excused.preconditions
-        properties = Properties(self.template, self.caller, self.oracle, self.runner.points, self.definite, matched)
+        properties = self.properties
         verdict = properties.explain_invariant(run) if run.broken_invariant else self._compare(plan, run)
         sequential_runs = self.oracle.sequential_runs
         if verdict is None and any(type(error) not in sequential_runs.errors for _, error in run.log.errors):
@@ -209,7 +219,9 @@ def _may_still_end(run: StressRun, kind: str) -> bool:
     )
 
 
-def with_explanation(verdict: Refuted, lines: list[str]) -> Refuted:
-    """Return the verdict with more lines at the end of its explanation."""
+def with_explanation(verdict: Refuted | Undecided, lines: list[str]) -> Refuted | Undecided:
+    """Return the verdict with more lines at the end of its explanation or reason."""
+    if isinstance(verdict, Undecided):
+        return dataclasses.replace(verdict, reason="\n".join((verdict.reason, *lines)))
     anomaly = dataclasses.replace(verdict.anomaly, explanation=(*verdict.anomaly.explanation, *lines))
     return dataclasses.replace(verdict, anomaly=anomaly)

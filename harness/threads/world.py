@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ...checkers.assess import assess
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, describe, finding_fields
+from ...checkers.verdict import Undecided, Upheld, Verdict, describe, finding_fields
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...platforms import shell
@@ -85,15 +85,16 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
 
     @classmethod
     def summarize(cls, run: SavedRun, /) -> StoredRun:
-        """Take the verdict from the plan, because earlier releases saved it nowhere else."""
-        plan = read_plan(run.plan_file)
+        """Take a refutation from the plan, because earlier releases saved it nowhere else."""
+        plan, stored = read_plan(run.plan_file), super().summarize(run)
+        is_undecided = "undecided" in stored.verdicts.values()
         claim = plan.model or "linearizable"
         return msgspec.structs.replace(
-            super().summarize(run),
+            stored,
             variant=plan.factory,
             operations=len(plan.operations),
-            verdicts={claim: "refuted"},
-            anomalies={claim: plan.anomaly},
+            verdicts={claim: "undecided" if is_undecided else "refuted"},
+            anomalies={} if is_undecided else {claim: plan.anomaly},
         )
 
     @classmethod
@@ -155,8 +156,8 @@ def _search_command(plan: StressPlan) -> str:
 
 
 def report_failure(checked: CheckedRun, testbed: Testbed, runs: int, store: Path | None) -> StressResult:
-    """Return the result for a failing run, and save it if there is a store."""
-    assert isinstance(checked.verdict, Refuted), "only failures are saved"
+    """Return the result for a refuted or undecided run, and save it if there is a store."""
+    assert checked.verdict is not None, "only failures are saved"
     plan = _with_model_source(checked.plan, testbed.caller) if isinstance(testbed.caller, Subject) else checked.plan
     verdict: Verdict = checked.verdict
     if verdict.checker == "isolation":  # a shrunk run says nothing about the levels that the object upholds

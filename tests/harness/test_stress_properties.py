@@ -294,7 +294,9 @@ def test_long_sequence_ends_before_the_object_uses_all_memory():
     def fits(buffer):
         return len(buffer._data) < 1 << 24
 
-    assert isinstance(stress(Buffer, invariant=fits, runs=20).verdict, Upheld)
+    verdict = stress(Buffer, invariant=fits, runs=20).verdict
+    assert isinstance(verdict, Upheld)
+    assert any("20 ended when the object had grown" in entry.reason for entry in verdict.coverage)
 
 
 @pytest.mark.slow

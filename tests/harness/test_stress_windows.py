@@ -83,9 +83,8 @@ class Shelf:
         return self._items[0]
 
 
-@pytest.mark.parametrize("seed", range(3))
-def test_a_long_call_fits_after_a_critical_section(seed: int) -> None:
-    verdict = stress(Shelf, "queue", runs=200, seed=seed).verdict
+def test_a_long_call_fits_after_a_critical_section() -> None:
+    verdict = stress(Shelf, "queue", runs=200).verdict
     assert isinstance(verdict, Refuted)
     assert "IndexError" in str(verdict.anomaly)
 

@@ -75,9 +75,12 @@ def with_interleaving(checked: CheckedRun, testbed: Testbed) -> CheckedRun:
         for switch, choice in zip(checked.plan.switches, checked.run.log.choices, strict=True)
     )
     plan = replace(checked.plan, switches=switches)
-    if not isinstance(checked.verdict, Refuted):
+    if checked.verdict is None:
         return checked._replace(plan=plan)
-    kind, rows = checked.verdict.anomaly.kind, Interleaving(checked, testbed).brief()
+    rows = Interleaving(checked, testbed).brief()
+    if not isinstance(checked.verdict, Refuted):
+        return checked._replace(plan=plan, verdict=with_explanation(checked.verdict, format_rows(rows)))
+    kind = checked.verdict.anomaly.kind
     has_only_calls = all(row.kind in {"call", "result"} and row.actor == rows[0].actor for row in rows)
     if has_only_calls and kind in properties.KINDS:  # the explanation lists them already
         rows = []

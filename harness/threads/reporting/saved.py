@@ -48,7 +48,7 @@ class _Verdict(msgspec.Struct):
     operations: int
     reason: str
     notes: list[str]
-    anomaly: _Anomaly
+    anomaly: _Anomaly | None
 
 
 def name_run(plan: StressPlan) -> str:
@@ -90,7 +90,8 @@ def read_interleaving(folder: Path) -> list[Row]:
 def read_explanation(folder: Path, plan: StressPlan) -> list[str]:
     """Return the saved explanation, or else what the plan says about the failure."""
     if verdicts := _read(folder / VERDICTS_FILE, tuple[_Verdict]):
-        return list(verdicts[0].anomaly.story)
+        verdict: _Verdict = verdicts[0]
+        return verdict.anomaly.story if verdict.anomaly else verdict.reason.splitlines()
     return [f"The run failed: {plan.anomaly or 'unknown anomaly'}.", *describe_switches(plan.switches)]
 
 

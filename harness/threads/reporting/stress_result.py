@@ -8,7 +8,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ....checkers.verdict import Refuted, Verdict
+from ....checkers.verdict import Refuted, Upheld, Verdict
 from ....histories.errors import UsageError
 from ....histories.history import History
 from ....usercode.naming import source_of
@@ -29,7 +29,8 @@ class StressResult:
         runs: The number of runs made.
         failed_runs: How many of them failed. It is at most 1 without `keep_going`.
         history: The history of the shrunk failure, or None if no run failed.
-        plan: The plan that reproduces the failure, or None if no run failed.
+        plan: The plan that reproduces the failure, or None if no run failed. If the verdict is undecided, the failure
+            is a run that hung or could not be confirmed.
         folder: The folder in which the failure is saved, or None if it is not.
         replay: The command that replays the failure, or "" if there is none.
         calls: A description of each action or method that the runs could call.
@@ -57,17 +58,19 @@ class StressResult:
         Raises:
             UsageError: No run failed, or a test could not import the object or build its arguments.
         """
-        if self.plan is None or not isinstance(self.verdict, Refuted):
+        if self.plan is None or isinstance(self.verdict, Upheld):
             raise UsageError("no run failed, so there is no regression test to write")
         plan = self.plan if factory is None else replace(self.plan, factory=source_of(factory))
         if not plan.factory:
             raise UsageError("a test cannot import a local factory; define one at module level, and pass factory=")
-        return write_test(plan, self.verdict.anomaly.explanation, self.import_paths, self.folder)
+        verdict = self.verdict
+        lines = verdict.anomaly.explanation if isinstance(verdict, Refuted) else verdict.reason.splitlines()
+        return write_test(plan, lines, self.import_paths, self.folder)
 
 
 def result_of(checked: CheckedRun, verdict: Verdict, testbed: Testbed, runs: int) -> StressResult:
     """Return a result with the plan and history of a run and, if it failed, its interleaving."""
-    rows = Interleaving(checked, testbed).full() if isinstance(verdict, Refuted) else ()
+    rows = Interleaving(checked, testbed).full() if checked.verdict is not None else ()
     history = testbed.oracle.history(checked.run)
     failed_runs = int(isinstance(verdict, Refuted))
     return StressResult(

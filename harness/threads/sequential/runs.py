@@ -18,7 +18,7 @@ from ..control.points import format_place
 from ..control.workers import Worker
 from ..execution import Runner, Session
 from ..plan import ThreadOperation
-from ..recording import CallRecord
+from ..recording import CallRecord, StressRun
 from ..results import ANY_RESULT, Outcome
 
 NODES_MAX: Final = 50_000
@@ -79,6 +79,17 @@ class Node:
         return self.outcome.describe() if self.outcome else "is cancelled" if self.has_ended else "blocks"
 
 
+class Suspect(NamedTuple):
+    """A run that was made only for comparison, and in which an assertion or the invariant failed.
+
+    Attributes:
+        is_possible: False if it was given the clock readings of another run, so that time may have gone backward.
+    """
+
+    run: StressRun
+    is_possible: bool
+
+
 class SequentialRuns:
     """Answers what an object does after any sequence of steps. Call `close` before starting another run.
 
@@ -89,7 +100,7 @@ class SequentialRuns:
         count: The number of objects created.
         errors: The types of all exceptions that were raised, in operations or in the background.
         places: The locations at which operations raised them.
-        asserting: By the location of each failed assertion, the creation argument and the operations of its first run.
+        suspects: The first run for the location of each failed assertion, and for the invariant.
         last_clock: The treatment of time that was last needed to match a run; see `orders`.
     """
 
@@ -99,8 +110,8 @@ class SequentialRuns:
         self.last_clock = ""
         self.errors: set[type] = set()
         self.places: set[str] = set()
-        self.asserting: dict[str, tuple[Value, list[ThreadOperation]]] = {}
-        self.ran_out_of_memory = False
+        self.suspects: dict[str, Suspect] = {}
+        self.ran_out_of_memory = self._has_set_clock = False
         self._roots: dict[Hashable, Node] = {}
         self._stack = ExitStack()
         self._session: Session | None = None
@@ -145,6 +156,12 @@ class SequentialRuns:
         self._session.finish_background_work()
         self.close()
 
+    def note_violations(self, run: StressRun, *, is_possible: bool = True) -> None:
+        """Keep a run if it is the first in which the invariant, or the assertion at some place, has failed."""
+        places = [format_place(self._runner.points.raised(error)) for error in run.log.assertions]
+        for place in ["invariant"] if run.broken_invariant else places:
+            self.suspects.setdefault(place, Suspect(run, is_possible))
+
     def close(self) -> None:
         if self._session is not None:
             raised = [
@@ -153,16 +170,15 @@ class SequentialRuns:
             ]
             self.errors.update(map(type, raised))
             self.places.update(call.where for call in self._session.calls if call.error is not None)
-            for error in self._session.scheduler.log.assertions:
-                program = self._argument, [call.operation for call in self._session.calls]
-                self.asserting.setdefault(format_place(self._runner.points.raised(error)), program)
+            run = self._session.record(self._argument)
+            self.note_violations(run, is_possible=not self._has_set_clock)
             self.ran_out_of_memory |= any(map(is_allocation_failure, raised))
         self._session, self._position, self._waiting = None, None, {}
         self._stack.close()
 
     def _restart(self, argument: Value) -> Session:
         self.close()
-        self.count, self._argument = self.count + 1, argument
+        self.count, self._argument, self._has_set_clock = self.count + 1, argument, False
         self._session = session = self._stack.enter_context(self._runner.open(self._caller))
         session.create(argument)
         return session
@@ -181,6 +197,7 @@ class SequentialRuns:
     def _take(self, parent: Node, step: Step) -> Node:
         session, node, worker = self._session, Node(parent.argument, parent, step), step.worker
         assert session is not None
+        self._has_set_clock |= step.kind == "clock" or bool(step.readings)
         if step.kind == "clock":
             session.scheduler.clock.now_us = step.time_us
         elif worker is None:
