@@ -86,11 +86,10 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     @classmethod
     def summarize(cls, run: SavedRun, /) -> StoredRun:
         """Take a refutation from the plan, because earlier releases saved it nowhere else."""
-        plan, stored = read_plan(run.plan_file), super().summarize(run)
-        is_undecided = "undecided" in stored.verdicts.values()
+        plan, is_undecided = read_plan(run.plan_file), _is_undecided(run)
         claim = plan.model or "linearizable"
         return msgspec.structs.replace(
-            stored,
+            super().summarize(run),
             variant=plan.factory,
             operations=len(plan.operations),
             verdicts={claim: "undecided" if is_undecided else "refuted"},
@@ -100,7 +99,14 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     @classmethod
     def requirements(cls, run: SavedRun, history: History, /) -> Requirements | None:
         plan = read_plan(run.plan_file)
-        return Requirements(history=history, model=plan.model, consistency=plan.consistency) if plan.model else None
+        if not plan.model:
+            return None
+        is_exact = not _is_undecided(run)  # a history does not show that its run hung
+        return Requirements(history=history, model=plan.model, consistency=plan.consistency, is_exact=is_exact)
+
+
+def _is_undecided(run: SavedRun) -> bool:
+    return any(each["verdict"] == "undecided" for each in run.verdicts())
 
 
 def replay(path: Path) -> StressResult:

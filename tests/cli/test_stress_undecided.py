@@ -11,7 +11,9 @@ from pathlib import Path
 import pytest
 
 from upheld import Refuted, Undecided, Upheld, stress
+from upheld.harness.threads import long_sequences
 from upheld.harness.threads.control import scheduler
+from upheld.harness.threads.search import shrink
 
 pytestmark = pytest.mark.slow
 
@@ -39,7 +41,9 @@ class Client:
 
 
 @pytest.fixture(autouse=True)
-def _short_hangs(monkeypatch):
+def _short_searches(monkeypatch):
+    monkeypatch.setattr(long_sequences, "LENGTHS", (8, 32, 32))
+    monkeypatch.setattr(shrink, "STEPS_MAX", 0)
     monkeypatch.setattr(scheduler, "HANG_POLLS", 15)
 
 
@@ -120,7 +124,7 @@ def test_a_hang_that_does_not_recur_is_shown_with_its_calls(wait_for_reply):
     assert "does not reproduce it" in verdict.notes[0]
 
 
-def test_a_hang_in_the_sequential_programs_of_a_model_is_undecided(wait_for_reply):
+def test_a_hang_in_the_sequential_programs_of_a_model_is_undecided(upheld, wait_for_reply, tmp_path):
     class Outbox(list):
         def enqueue(self, item):
             self.append(item)
@@ -130,7 +134,9 @@ def test_a_hang_in_the_sequential_programs_of_a_model_is_undecided(wait_for_repl
         def dequeue(self):
             return self.pop(0)
 
-    assert "outside the scheduler's control" in stress_briefly(Outbox, model="queue").verdict.reason
+    result = stress_briefly(Outbox, model="queue", store=tmp_path)
+    assert "outside the scheduler's control" in result.verdict.reason
+    assert upheld("check", result.folder).status == 3
 
 
 @pytest.mark.parametrize(
