@@ -97,7 +97,7 @@ def test_windows_let_a_paused_thread_continue_if_another_polls() -> None:
 
     verdict = stress(SlowRetrying, threads=2, operations=2, runs=60).verdict
     assert isinstance(verdict, Upheld)
-    assert verdict.evidence["strategies"]["windows"] == 15
+    assert verdict.evidence["strategies"]["windows"] > 5
 
 
 def test_max_stall_also_limits_the_sleeps_of_other_threads() -> None:

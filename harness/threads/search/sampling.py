@@ -16,7 +16,7 @@ from ..control.progress import Baseline
 from ..durations import DURATION_MAX_S
 from .exhaustive import Exploration, explore_places
 from .stalls import draw_stalls, repeat_stalls
-from .strategies import Profile, draw_script
+from .strategies import Profile, draw_script, thread_script
 
 SCHEDULES_PER_PROGRAM: Final = 3
 PREEMPTIONS: Final = 2
@@ -32,7 +32,9 @@ Only every fourth of these programs has cancellations.
 FIRST_STALLED_PROGRAM: Final = 3  # a failure without stalls needs far fewer sequential runs to be confirmed
 
 SHORT_CALL_STEPS_MAX: Final = 100
-"""Random switches rarely let a longer call run whole. If there is one, the first run of each program uses `windows`."""
+"""Random switches rarely let a longer call run whole. If there is one, a run with `windows` follows each program."""
+
+FIRST_WINDOWS_PROGRAM: Final = 3  # so that these runs do not delay an easy failure
 
 REPEATED_PROGRAMS_MAX: Final = 200
 """The number of draws without a new program after which all small programs count as explored."""
@@ -100,14 +102,21 @@ class Sampler:
         operations = min(self.operations, 2) if is_early or rng.happens(1, 3) else self.operations
         program = self.draw(rng, self.threads, operations)
         stall_rng = SeededRng(stream(self.seed, f"{purpose} stalls", str(first_run)))
-        needs_windows = not self.has_tasks and self.baseline.longest > SHORT_CALL_STEPS_MAX
         for run in range(first_run, first_run + SCHEDULES_PER_PROGRAM):
             cancels = self.cancel and (self.has_tasks and number % 4 == 3 if is_early else rng.happens(2, 3))
-            required = "windows" if needs_windows and run == first_run else ""
-            name, script = draw_script(rng, profile, cancels=cancels, name=required)
+            name, script = draw_script(rng, profile, cancels=cancels)
             if self.stalls and number >= FIRST_STALLED_PROGRAM:
                 script = draw_stalls(script, stall_rng, self.hints)
             yield Trial(program, script, name, loop_phase=self.seed + run)
+        has_long_calls = not self.has_tasks and self.baseline.longest > SHORT_CALL_STEPS_MAX
+        if has_long_calls and purpose == "stress" and number >= FIRST_WINDOWS_PROGRAM:
+            yield self._windows(number)
+
+    def _windows(self, number: int) -> Trial:
+        """Return a run with its own program and random numbers, so that it changes none of the other runs."""
+        rng = SeededRng(stream(self.seed, "windows", str(number)))
+        program = self.draw(rng, self.threads, self.operations)
+        return Trial(program, thread_script("windows", rng, Profile()), "windows", loop_phase=self.seed + number)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0

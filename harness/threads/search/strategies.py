@@ -52,9 +52,9 @@ class Profile:
     written: set[str] = field(default_factory=set)
 
 
-def draw_script(rng: Rng, profile: Profile, *, cancels: bool, name: str = "") -> tuple[str, Script]:
-    """Return `name` or a drawn strategy, and a script for one run that follows it and updates the profile."""
-    name = name or rng.choice(STRATEGIES if profile.places else STRATEGIES[:2])
+def draw_script(rng: Rng, profile: Profile, *, cancels: bool) -> tuple[str, Script]:
+    """Return the name of a strategy, and a script for one run that follows it and updates the profile."""
+    name = rng.choice(STRATEGIES if profile.places else STRATEGIES[:2])
     threads, tasks = thread_script(name, rng, profile), _task_script(rng, cancels=cancels)
     profile.steps = 0
 
