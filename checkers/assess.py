@@ -27,6 +27,7 @@ from .assumptions import allow_for_omissions
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .coverage import coverage_of, decide_operations
+from .evidence import waive_evidence
 from .inference import InferenceResult, infer
 from .initial_state import (
     account_for_start,
@@ -463,7 +464,7 @@ class _Assessor:
         question = replace(self.question, consistency=consistency, outside=outside, steps_max=steps_max, frontier=False)
         assessor = _Assessor(history, question, is_part=not explains, inferred=replace(self.inferred, history=history))
         assessor._decide()
-        return (
+        return waive_evidence(
             assessor.models.verdict_on(consistency or LINEARIZABLE).verdict
             if (own := assessor.assessment.own) is None
             else own

@@ -21,8 +21,10 @@ from ..specs.consistency.lattice import Conclusion, Frontier, frontier, propagat
 from ..specs.consistency.models import MODELS
 from ..specs.model import Model
 from .assumptions import with_initial_value
+from .evidence import EvidenceResult, count_evidence
 from .isolation.levels import CAUSAL, LEVELS, STRICT
 from .linearizability import Linearizable
+from .linearizability.observed import effects_of
 from .reads_from.relation import READS, WRITES, Outside
 from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
 
@@ -178,20 +180,22 @@ class ConsistencyCheck:
 
     def verdict_on(self, name: str) -> ModelVerdict:
         """Return the verdict on a model, from its own checker or by implication."""
-        direct_verdict, conclusion = self.found.get(name), self.conclusions().get(name)
+        conclusion = self.conclusions().get(name)
         if conclusion is not None and conclusion.because != name:
             implied = replace(
-                self.found[conclusion.because], consistency=name, method=f"implication from {conclusion.because}"
+                self._reported(conclusion.because), consistency=name, method=f"implication from {conclusion.because}"
             )
-            return ModelVerdict(implied, conclusion.because)
-        if direct_verdict is None:
+            return ModelVerdict(implied, "" if isinstance(implied, Undecided) else conclusion.because)
+        if name in self.found:
+            direct_verdict = self._reported(name)
+        else:
             why = "its checker was not run" if MODELS[name].checker else "it has no checker yet"
             reason = f"{why}, and no other verdict implies it"
             direct_verdict = undecided_on(self.history, reason, checker="consistency")
         return ModelVerdict(replace(direct_verdict, consistency=name), "")
 
     def conclusions(self) -> dict[str, Conclusion]:
-        """Return the conclusion about each model that the verdicts so far imply.
+        """Return the conclusion about each model that the verdicts so far imply, even if a pass lacks evidence.
 
         Raises:
             Contradiction: Two checkers contradict each other.
@@ -201,7 +205,7 @@ class ConsistencyCheck:
 
     def frontier(self) -> Frontier:
         """Return the weakest refuted and the strongest upheld models."""
-        return frontier(self.conclusions())
+        return frontier(self._reported_conclusions())
 
     def bounds(self) -> dict[str, dict[str, Any]]:
         """Return the measured bounds of those strongest upheld models that have any."""
@@ -213,12 +217,35 @@ class ConsistencyCheck:
 
     def undecided(self) -> dict[str, str]:
         """Return the reason for each model that was checked and is still undecided."""
-        conclusions = self.conclusions()
+        conclusions = self._reported_conclusions()
         return {
             name: verdict.reason
             for name in MODELS
-            if isinstance(verdict := self.found.get(name), Undecided) and name not in conclusions
+            if name in self.found and name not in conclusions and isinstance(verdict := self._reported(name), Undecided)
         }
+
+    # --- evidence, which affects what is reported but not which checkers run
+
+    def _reported(self, name: str) -> Verdict:
+        verdict = self.found[name]
+        if not isinstance(verdict, Upheld) or name.startswith("eventual."):  # convergence applies the rule itself
+            return verdict
+        if verdict.checker == "isolation" and self.isolation is not None:
+            return self.isolation.evidence.apply(verdict, self.history)
+        if name == LINEARIZABLE and self.model is None:
+            return verdict if self.linearizable else Linearizable().require_evidence(verdict, self.history)
+        return verdict if self._evidence is None else self._evidence.apply(verdict, self.history)
+
+    def _reported_conclusions(self) -> dict[str, Conclusion]:
+        return {name: each for name, each in self.conclusions().items() if not is_vacuous(self._reported(each.because))}
+
+    @cached_property
+    def _evidence(self) -> EvidenceResult | None:
+        is_modeled = self.model is not None and (
+            isinstance(self.found.get(LINEARIZABLE), Upheld) or actions_of(self.history).issubset(self.model.actions)
+        )
+        effects = effects_of(self.model if is_modeled else None, self.history)
+        return None if effects is None else count_evidence(self.history, effects)
 
     # --- choosing checkers
 
@@ -271,7 +298,7 @@ class ConsistencyCheck:
         finally:  # what was decided before an interruption stands
             self.found.update({**check.verdicts(ids), **self.found})
         conclusions = self.conclusions()
-        undecided = [name for name in ids if name not in conclusions and not is_vacuous(self.found[name])]
+        undecided = [name for name in ids if name not in conclusions]
         if undecided and STRICT not in conclusions and self.linearizable is not None and not self._has_searched_strict:
             self._has_searched_strict = True
             if not isinstance(verdict := self.linearizable(self.history), Undecided):

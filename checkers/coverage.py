@@ -15,6 +15,7 @@ from ..histories.event import Kind
 from ..histories.fields import IGNORED_SO_FAR, account_for_fields
 from ..histories.history import History
 from .advice import Advice
+from .evidence import waive_evidence
 from .parts import Part
 from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, finding_fields
 
@@ -61,7 +62,7 @@ def with_coverage(verdict: Verdict, coverage: Coverage, *, accept: Collection[st
             for each in excuses
         )
     coverage = coverage.accepting(accept)
-    match verdict:
+    match waive_evidence(verdict):  # unchecked input may be why the evidence is missing
         case Upheld() if coverage.unchecked:
             opening = f"no violation was found, but unchecked input could hide one ({_names(coverage.unchecked)}):"
             return _undecided(replace(verdict, coverage=coverage), opening, coverage.unchecked)

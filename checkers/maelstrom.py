@@ -46,8 +46,6 @@ def check_delivery(add: str, history: History) -> Verdict:
     verdict = SetFull(adds=(add,)).check(history)
     if not isinstance(verdict, Refuted) and (reason := quiescence.why_final_state_unknown(reads, adds)):
         return undecided_on(history, reason, checker=SetFull.name)
-    if isinstance(verdict, Upheld) and not adds:
-        return undecided_on(history, "no element was added", checker=SetFull.name, is_vacuous=True)
     return verdict
 
 

@@ -20,6 +20,7 @@ _SHARED_MEMBERS: Final = frozenset(
         "appends",
         "by_process",
         "is_pure",
+        "observing_actions",
         "puts",
         "shard",
         "shows",

@@ -158,7 +158,7 @@ class Model(Protocol[S]):
     A model may also define any of these optional members. The protocols in `upheld.specs.model` document them.
 
     - `ModelSetup`: `name`, `acknowledgements`, `by_process`, `shard`, `validate`, `with_initial`, `for_history`
-    - `ResultRules`: `accepts`, `steps_tell`, `is_pure`, `together`
+    - `ResultRules`: `accepts`, `steps_tell`, `is_pure`, `observing_actions`, `together`
     - `ExplanationHints`: `explain`, `puts`, `shows`, `is_cell`, `appends`, `adds_up`, `may_begin`
     - `SearchHints`: `acts_as`, `state_after`, `states_before`, `touches`, `cells_start`, `as_deque`
 
@@ -215,9 +215,12 @@ class ResultRules(Protocol[S]):
 
     Attributes:
         steps_tell: Whether explanations may quote the results of `step` although the model has `accepts`.
+        observing_actions: The actions that are never updates although they may change the state, as a get of an LRU
+            cache does. A pass needs a result that could have reflected an update, unless all actions are listed.
     """
 
     steps_tell: bool
+    observing_actions: Collection[str]
 
     def accepts(self, state: S, call: Call, result: Value | Missing) -> Iterable[S]:
         """Yield the next states for a given result. This replaces `step` if the results cannot be enumerated.
@@ -400,6 +403,11 @@ def get_accepts(model: Model[Any]) -> Callable[[Any, Call, Value | Missing], Ite
 def steps_tell(model: Model[Any]) -> bool:
     """Return whether explanations may quote the results of `step` although the model has `accepts`."""
     return bool(getattr(model, "steps_tell", False))
+
+
+def observing_actions(model: Model[Any]) -> Collection[str]:
+    actions: Collection[str] = getattr(model, "observing_actions", ())
+    return actions
 
 
 def get_is_pure(model: Model[Any]) -> Callable[[Call, Value], bool] | None:

@@ -21,8 +21,8 @@ from typing import Any, Final, TypeVar
 from hypothesis import strategies as st
 
 from ..aliases import renamed_parameters
-from ..checkers.linearizability.observed import count_informative_results
-from ..checkers.linearizability.prepare import prepare
+from ..checkers.linearizability import Linearizable
+from ..checkers.verdict import is_vacuous
 from ..histories.errors import UsageError
 from ..histories.event import MISSING, Event, Kind, Operation
 from ..histories.history import History
@@ -246,7 +246,7 @@ def linearizable_histories(
         operations_max: The maximum number of operations.
     """
     candidates = built(Execution.history, _executions(model, calls, processes_max, operations_max))
-    return candidates.filter(lambda history: any(count_informative_results(prepare(history, model))))
+    return candidates.filter(lambda history: not is_vacuous(Linearizable(model, explains=False).check(history)))
 
 
 @renamed_parameters(asked="calls")

@@ -15,7 +15,7 @@ import numpy as np
 from ...histories.history import History
 from ...histories.values import identity
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Numbers, Outside, ReadAnomalyKind, ReadsFrom
 from ..reads_from.shrinking import shrunk_anomaly
@@ -93,8 +93,7 @@ class _Checker:
         if condition == "real-time" and not self.relation.history.header.has_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **metadata)
         metadata["evidence"] = {**metadata["evidence"], **self._evidence_counts(condition)}
-        upheld = Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
-        return unless_vacuous(self.relation, upheld)
+        return Upheld(**metadata, witness=CausalWitness(self._order(condition), condition, self.outside))
 
     def _refuted(self, anomaly: Anomaly, condition: Condition, metadata: dict[str, Any]) -> Verdict:
         """Return Refuted, or Undecided if an unknown initial value or an external write could explain the anomaly."""

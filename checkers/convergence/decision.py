@@ -9,6 +9,8 @@ from typing import Any, Final
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity
+from ..effects import ActionEffects
+from ..evidence import require_evidence
 from ..reads_from.relation import READS, WRITES, Outside
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, conclude, finding_fields
 from .agreement import Convergent, KeepsObserved, Lossless, count_contested
@@ -55,7 +57,8 @@ def decide(
         MalformedHistory: The events cannot be paired.
     """
     history = with_final_actions(history)
-    visibility = _visibility(history, outside, edits)
+    effects = ActionEffects({*history.columns.actions} - {*READS}, READS)
+    visibility = require_evidence(_visibility(history, outside, edits), history, effects)
     return {name: visibility if name == "eventual.visibility" else _strong(visibility) for name in ids}
 
 

@@ -25,7 +25,7 @@ from ...specs.objects.element_set import ElementSet
 from ..assess import assess
 from ..assessment import Assessment, Question
 from ..coverage import with_coverage
-from ..linearizability.observed import unread_notes
+from ..linearizability.observed import effects_of, unread_notes
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from .shapes import shapes_of
 from .tail import SetTail, StateTooLarge, Tail
@@ -173,7 +173,7 @@ class Follower:
             evidence={"shards": len(informative)},
             notes=(*self._notes, *unread_notes(informative)),
         )
-        return with_coverage(upheld, coverage, accept=self._question.accept)
+        return with_coverage(tails.evidence.result().apply(upheld), coverage, accept=self._question.accept)
 
     def _check_whole_history(self) -> None:
         history = self._spool.whole()
@@ -195,7 +195,8 @@ class Follower:
             with suppress(UpheldError):  # the events need the interpretation that only `assess` applies
                 with_initial, initial = get_with_initial(model), history.header.initial
                 model = model if with_initial is None or isinstance(initial, Missing) else with_initial(initial)
-                self._extend(Tails(model, SetTail if SetTail.applies(model, history) else Tail), history)
+                tail_type = SetTail if SetTail.applies(model, history) else Tail
+                self._extend(Tails(model, tail_type, effects_of(model, history)), history)
 
 
 def _awaits_rows(history: History, question: Question) -> bool:

@@ -8,13 +8,30 @@ from typing import Any, Final
 
 from ...histories.coverage import OutcomeCounts
 from ...histories.errors import MalformedHistory
-from ...histories.event import Event, Kind, Missing, Process, may_be_client
+from ...histories.event import Event, Kind, Missing, Operation, Process, may_be_client
 from ...histories.values import identity, same
 from ...specs.model import Call, Model, shard_of
+from ..effects import Effects
+from ..evidence import EvidenceCount
 from .tail import Tail, TailOperation
 
 UNCOMMITTED_MIN: Final = 16
 """Minimum number of operations per object that stay uncommitted."""
+
+
+def _as_operation(completed: TailOperation) -> Operation:
+    call = completed.invocation
+    return Operation(
+        process=call.process,
+        session=call.process,
+        action=call.action,
+        key=call.key,
+        argument=None if isinstance(call.value, Missing) else call.value,
+        result=completed.result,
+        outcome=Kind.OK,
+        invocation=completed.began,
+        began=completed.began,
+    )
 
 
 class Tails:
@@ -22,11 +39,13 @@ class Tails:
 
     Attributes:
         model: The model of each object.
+        evidence: The count of the updates that could have been seen.
         operations: The number of operations that were invoked and have not failed.
         retained: The number of operations that the latest check left uncommitted. The next check may repeat them.
     """
 
-    def __init__(self, model: Model[Any], tail_type: type[Tail] = Tail) -> None:
+    def __init__(self, model: Model[Any], tail_type: type[Tail] = Tail, effects: Effects | None = None) -> None:
+        self.evidence, self._effects = EvidenceCount(), effects
         self.model, self._events, self.operations = model, 0, 0
         self.retained, self._tail_type = 0, tail_type
         self._outcomes = Counter[tuple[str, Kind]]()
@@ -65,6 +84,8 @@ class Tails:
         operation.ended, operation.outcome = self._events, event.kind
         if event.kind is Kind.OK:
             operation.result = event.value
+            if self._effects is not None:
+                self.evidence.add(self._effects.of(_as_operation(operation)), operation.began, self._events)
         self._outcomes[event.action, Kind.INFO] -= 1
         self._outcomes[event.action, event.kind] += 1
         self.operations -= event.kind is Kind.FAIL

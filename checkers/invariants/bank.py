@@ -11,6 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Map, to_json
 from ...specs.objects.bank import account_name
+from ..effects import ActionEffects, Effects
 from ..verdict import Anomaly
 from .invariant import (
     Invariant,
@@ -58,6 +59,9 @@ class Bank(Invariant):
     requires: ClassVar[str] = "completed read of balances"
     needs_real_time = False
     """The rules depend only on the values read, not on their order."""
+
+    def _effects(self) -> Effects:
+        return ActionEffects((self.transfer,), (self.read,), is_keyed=False, stores_values=False)
 
     def scan(self, history: History) -> ScanResult:
         if (anomaly := self._find_null_balance(history)) is not None:

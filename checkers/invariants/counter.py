@@ -9,6 +9,7 @@ from typing import ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.text import counted
+from ..effects import ActionEffects, Effects
 from ..grouping import by_key
 from ..subset_sums import SubsetSums
 from ..verdict import Anomaly
@@ -48,6 +49,9 @@ class Counter(Invariant):
     )
     requires: ClassVar[str] = "completed read"
     _counted_reads: ClassVar[str] = "read"
+
+    def _effects(self) -> Effects:
+        return ActionEffects((*self.adds, *self.subtracts), (self.read,), stores_values=False)
 
     def scan(self, history: History) -> ScanResult:
         checked, inexact = 0, 0

@@ -13,6 +13,7 @@ from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ...specs.objects.grow_only_map import entry
 from ..convergence.anomalies import build_anomaly, extent_of, format_share
+from ..effects import ActionEffects, Effects
 from ..grouping import by_key
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult, not_failed
@@ -70,6 +71,9 @@ class GrowOnly(Invariant):
     name: ClassVar[str] = "grow-only"
     rule: ClassVar[str] = "An entry must be visible after it is created, and not before."
     requires: ClassVar[str] = "completed get or list"
+
+    def _effects(self) -> Effects:
+        return ActionEffects(("create",), ("get", "list"))
 
     def scan(self, history: History) -> ScanResult:
         checked = 0

@@ -20,6 +20,8 @@ from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
 from ..coverage import account_for_input
+from ..effects import Effects
+from ..evidence import require_evidence
 from ..minimal import minimal_history, with_non_client_events
 from ..operation_table import format_operation_table
 from ..parts import Part, positions_of
@@ -134,7 +136,12 @@ class Invariant(ABC):
                 details["evidence"] |= {"extent": extent} if (extent := self.extent(history, anomaly)) else {}
             anomaly = self._locate(history, self._shrink(history, anomaly))
         vacuous = result.vacuous if result.checked else f"nothing was proven: the history has no {self.requires}"
-        return conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
+        verdict = conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
+        return require_evidence(verdict, history, self._effects())
+
+    def _effects(self) -> Effects | None:
+        """Return which operations update and observe, or None if the rule is not about updates."""
+        return None
 
     @abstractmethod
     def scan(self, history: History) -> ScanResult:

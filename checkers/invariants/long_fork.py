@@ -11,6 +11,7 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..effects import ActionEffects, Effects
 from .invariant import Invariant, ScanResult, malformed, quote, result_of
 
 # --- transactions as Jepsen records them: arrays of `["r", key, value]` and `["w", key, value]`
@@ -76,6 +77,9 @@ class LongFork(Invariant):
     requires: ClassVar[str] = "pair of reads of the same two keys"
     needs_real_time = False
     """The rule depends only on the values read, not on their order."""
+
+    def _effects(self) -> Effects:
+        return ActionEffects()
 
     def scan(self, history: History) -> ScanResult:
         writers: dict[Hashable, Operation] = {}

@@ -9,6 +9,7 @@ from typing import Any, ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity, to_json
+from ..effects import ActionEffects, Effects
 from ..grouping import by_session
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult, completed, format_share, quote, result_of, with_largest_before
@@ -39,6 +40,9 @@ class MonotonicKeys(Invariant):
     name: ClassVar[str] = "monotonic-keys"
     rule: ClassVar[str] = "A session that has seen a version of a key must not see an older one later."
     requires: ClassVar[str] = "pair of completed reads of a key in one session"
+
+    def _effects(self) -> Effects:
+        return ActionEffects(observations=(self.read,))
 
     def scan(self, history: History) -> ScanResult:
         ranks = None if self.versions is None else {identity(each): rank for rank, each in enumerate(self.versions)}

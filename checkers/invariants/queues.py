@@ -11,6 +11,7 @@ from typing import ClassVar, NamedTuple
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..effects import ActionEffects, Effects
 from ..grouping import by_key, by_session, element_of
 from ..verdict import Anomaly
 from .invariant import (
@@ -49,6 +50,9 @@ class _QueueInvariant(Invariant):
     drain: str = "drain"
 
     requires: ClassVar[str] = "dequeued element"
+
+    def _effects(self) -> Effects:
+        return ActionEffects((self.enqueue,), (self.dequeue, self.drain))
 
     def _queues(self, history: History) -> Iterator[tuple[list[Operation], list[_Dequeued], list[Operation]]]:
         """Yield for each queue the enqueues that did not fail, the dequeued elements, and all dequeues and drains."""

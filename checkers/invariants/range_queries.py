@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..effects import ActionEffects, Effects
 from ..verdict import Anomaly
 from .invariant import Invariant, ScanResult, completed, malformed, not_failed, result_of
 
@@ -34,6 +35,9 @@ class RangeQueries(Invariant):
         "order, and no others except concurrent or pending adds."
     )
     requires: ClassVar[str] = "completed range query"
+
+    def _effects(self) -> Effects:
+        return ActionEffects(self.adds, (self.query,), is_keyed=False)
 
     def scan(self, history: History) -> ScanResult:
         adds = not_failed(history, self.adds)

@@ -37,6 +37,7 @@ from ..convergence.losses import Extent, Loss, RequiredUpdate, Requirements
 from ..convergence.observed import NOTHING_ADDED, find_lost_initial, first_sightings, observed_adds
 from ..convergence.quiescence import Quiescence
 from ..convergence.uncovered import account_for_duplicates, account_for_faults, account_for_final_reads
+from ..effects import ActionEffects, Effects
 from ..grouping import by_key, element_of, group_by
 from ..verdict import Anomaly, Refuted, Verdict
 from .invariant import Invariant, ScanResult, not_failed
@@ -85,6 +86,9 @@ class SetInvariant(Invariant):
     read: str = "read"
 
     requires: ClassVar[str] = "completed read"
+
+    def _effects(self) -> Effects:
+        return ActionEffects(self.adds, (self.read,))
 
     def decide(self, history: History, /) -> Verdict:
         """Check `history`, and record in the verdict's coverage what the final reads do not cover.

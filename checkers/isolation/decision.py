@@ -14,11 +14,13 @@ from ...histories.history import History
 from ...specs.consistency.lattice import Conclusion, Contradiction, Word, frontier, propagate, stronger, weaker
 from ..advice import RAISE_STEPS, Advice
 from ..coverage import count_operations
+from ..evidence import EvidenceResult
 from ..reads_from.relation import NotApplicable, Outside
 from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from .commit_order import CommitOrder
 from .encoding import encode
+from .evidence import count_table_evidence
 from .levels import CAUSAL, LEVELS, Level
 from .repeated_values import Attempt, SourceSearch
 from .result import LevelResult
@@ -98,17 +100,9 @@ class IsolationCheck:
             MalformedHistory: A transaction or its result is malformed.
         """
         try:
-            table = self._search.encoding.table
+            _ = self._search
         except NotApplicable as problem:
             self._inapplicable = undecided_on(self.history, f"not applicable: {problem}", checker=CHECKER)
-            return
-        if not table.is_read.any():
-            self._inapplicable = undecided_on(
-                self.history,
-                "nothing was proven: no transaction completed with a read",
-                checker=CHECKER,
-                is_vacuous=True,
-            )
             return
         known = self._conclusions()
         for name, level in LEVELS.items():
@@ -158,6 +152,11 @@ class IsolationCheck:
         return {name: replace(self._verdict(LEVELS[name]), consistency=name) for name in names}
 
     @cached_property
+    def evidence(self) -> EvidenceResult:
+        """The numbers of acknowledged writes, and of those that a read could have seen."""
+        return count_table_evidence(self._search.likely.table, has_real_time=self.history.header.has_real_time)
+
+    @cached_property
     def has_lists(self) -> bool:
         """Whether some transaction appends."""
         try:
@@ -188,7 +187,7 @@ class IsolationCheck:
         """
         from .graph import build_graph
 
-        if self._inapplicable is not None and not self._inapplicable.is_vacuous:
+        if self._inapplicable is not None:
             raise UsageError(f"there is no dependency graph; {self._inapplicable.reason}")
         upheld = (self._attempts[LEVELS[name]] for name in reversed(frontier(self._conclusions()).upheld))
         attempt = next(upheld, Attempt(self._search.likely.table, LevelResult()))

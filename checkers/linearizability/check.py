@@ -19,10 +19,12 @@ from ...specs.objects.register import Register
 from ...specs.objects.registry import guess_model, model_named
 from ..advice import Advice
 from ..coverage import account_for_input
+from ..evidence import require_evidence
 from ..minimal import on_keys_of
 from ..reads_from.relation import Outside
 from ..reads_from.session_order import confirm_session_order
 from ..verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, verdict_name
+from .observed import effects_of
 from .portfolio import Options, check_history, quick_step_limit
 from .prepare import without_unknown_reads
 
@@ -69,7 +71,13 @@ class Linearizable:
             UsageError: The model lacks an action, the model does not exist, or the backend is unavailable.
             MalformedHistory: The history is invalid, or an operation lacks a required value.
         """
-        return account_for_input(self.decide(history), history, accept=self.accept)
+        return account_for_input(self.require_evidence(self.decide(history), history), history, accept=self.accept)
+
+    def require_evidence(self, verdict: Verdict, history: History) -> Verdict:
+        """Return the verdict of `decide`, or an undecided one if no result could have reflected an update."""
+        if not isinstance(verdict, Upheld):
+            return verdict
+        return require_evidence(verdict, history, effects_of(self._model_for(history)[0], history))
 
     def decide(self, history: History, /) -> Verdict:
         """Return the verdict on the operations alone, for a caller that accounts for the rest of the input."""

@@ -143,4 +143,5 @@ CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {
 
 def check_condition(condition: str, checker: Linearizable, history: History) -> Verdict:
     """Check `history` under one of the `CONDITIONS`."""
-    return replace(CONDITIONS[condition](checker, history), checker=f"{condition}-linearizability")
+    verdict = checker.require_evidence(CONDITIONS[condition](checker, history), history)
+    return replace(verdict, checker=f"{condition}-linearizability")

@@ -13,6 +13,7 @@ from ...histories.history import History
 from ...histories.values import identity, to_json
 from ...specs.model import Model, get_explain, model_name
 from ..advice import Advice
+from ..evidence import vacuity_reason
 from ..operation_table import format_call
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .assumptions import Assumptions
@@ -80,8 +81,6 @@ class VerdictBuilder:
         counts = [*count_informative_results(self.case), *(() if self.monitor is None else self.monitor.observed)]
         evidence = self._evidence(observed=sum(counts))
         if not any(counts):
-            from ..reads_from.explain import vacuity_reason  # noqa: PLC0415  # rarely needed
-
             reason = vacuity_reason(self.whole.operations)
             return Undecided(reason, is_vacuous=True, **self.common, evidence=evidence)
         self.common["notes"] += unread_notes(counts)

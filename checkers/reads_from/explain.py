@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple, TypeAlias
@@ -10,11 +9,11 @@ from typing import Any, NamedTuple, TypeAlias
 import numpy as np
 
 from ...histories.columnar.columns import ABSENT
-from ...histories.event import Kind, Operation
+from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import Value, to_json
 from ..graphs import Edge
-from ..verdict import Anomaly, Undecided, Upheld, Verdict, finding_fields, undecided_on
+from ..verdict import Anomaly, Undecided, undecided_on
 from .explain_listing import Listing, format_request
 from .relation import INITIAL, OUTSIDE, NotApplicable, ReadsFrom, operations_at, restrict
 
@@ -239,30 +238,3 @@ class Explainer:
             None if hops is None else [Edge(self.node(h.before), self.node(h.after), h.kind, why) for h, why in hops]
         )
         return self._listing.anomaly(kind, summary, (*promotions, *lines), edges)
-
-
-def unless_vacuous(relation: ReadsFrom, upheld: Upheld) -> Verdict:
-    """Return `upheld`, or a vacuous verdict if no completed operation read a value."""
-    if np.any(relation.is_definite[relation.reads[:, 0]]):
-        return upheld
-    return vacuous(upheld, vacuity_reason(relation.history.operations))
-
-
-def vacuity_reason(operations: Sequence[Operation]) -> str:
-    """Return the reason why a check of these operations is vacuous."""
-    outcome_counts = Counter(operation.outcome for operation in operations)
-    subject = "the only operation" if len(operations) == 1 else f"none of the {len(operations)} operations"
-    if outcome_counts[Kind.OK]:
-        missing = "no operation read a value, so no result could have been wrong"
-    elif not operations:
-        missing = "there is no operation"
-    elif outcome_counts[Kind.FAIL]:
-        missing = f"{subject} {'failed' if len(operations) == 1 else 'succeeded'}"
-    else:
-        missing = f"{subject} got {'no' if len(operations) == 1 else 'a'} response"
-    return f"nothing was proven: {missing}"
-
-
-def vacuous(upheld: Upheld, reason: str) -> Undecided:
-    """Convert an upheld verdict that could not have failed into a vacuous Undecided."""
-    return Undecided(reason, is_vacuous=True, **finding_fields(upheld))

@@ -18,7 +18,7 @@ from ..causality import decision as causality
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import InvalidWitness
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
 from ..reads_from.shrinking import shrunk_anomaly
@@ -112,7 +112,7 @@ def _verdict(relation: ReadsFrom, name: str, outside: Outside, steps_max: int) -
     if anomaly is None:
         result = search(relation)
         if isinstance(result, list):
-            return unless_vacuous(relation, Upheld(Serialization(result, per_key, outside), **metadata))
+            return Upheld(Serialization(result, per_key, outside), **metadata)
         if not per_key and (weaker_anomaly := _find_weaker_anomaly(relation, outside, steps_max)) is not None:
             return Refuted(weaker_anomaly, **metadata)
         if result is None:

@@ -23,7 +23,7 @@ from ..causality.order import check_clock_size
 from ..causality.patterns import BadPattern, BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import not_applicable, unless_vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NotApplicable, Outside, ReadsFrom
 from ..reads_from.shrinking import shrunk_anomaly
@@ -97,7 +97,7 @@ class _Checker:
             if isinstance(result, Views):
                 inferred = sum(len(each.pairs) for each in result.views)
                 metadata["evidence"] |= {"views": len(result.views), "inferred": inferred}
-                return unless_vacuous(self.relation, Upheld(**{**metadata, "method": _METHODS[scope]}, witness=result))
+                return Upheld(**{**metadata, "method": _METHODS[scope]}, witness=result)
             rows = result
         return self._refuted(
             shrunk_anomaly(self.relation, rows, partial(_find_anomaly, requested)), requested, metadata

@@ -16,9 +16,10 @@ from ..causality.order import check_clock_size
 from ..causality.patterns import BadPatterns
 from ..causality.read_anomalies import find_read_anomaly
 from ..causality.witness import CausalWitness
+from ..evidence import vacuous
 from ..limits import search_limit
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import not_applicable, unless_vacuous, vacuous, verdict_metadata
+from ..reads_from.explain import not_applicable, verdict_metadata
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NotApplicable, Outside, ReadsFrom, restrict
 from ..reads_from.shrinking import shrunk_anomaly
@@ -96,9 +97,8 @@ def _upheld(
     """Return Upheld, or a vacuous verdict if no results of the reads could have violated the guarantees."""
     upheld = Upheld(witness=witness, **metadata)
     if not checker.vacuity.is_vacuous(wanted):
-        return unless_vacuous(checker.relation, upheld)
-    verdict = unless_vacuous(checker.relation, replace(upheld, evidence={**upheld.evidence, "vacuous": True}))
-    return vacuous(verdict, VACUOUS) if isinstance(verdict, Upheld) else verdict
+        return upheld
+    return vacuous(replace(upheld, evidence={**upheld.evidence, "vacuous": True}), VACUOUS)
 
 
 class SessionChecker:

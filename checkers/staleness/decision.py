@@ -14,9 +14,9 @@ from ...histories.errors import UsageError
 from ...histories.event import Operation
 from ...histories.history import History
 from ...histories.values import Value
+from ..evidence import require_evidence, vacuous
 from ..minimal import minimal_history
 from ..reads_from.assumptions import explaining_assumption
-from ..reads_from.explain import unless_vacuous, vacuous
 from ..reads_from.relation import INITIAL, NotApplicable, Outside, ReadsFrom
 from ..reads_from.session_order import confirm_session_order
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
@@ -96,7 +96,7 @@ class NoStalerThan:
             MalformedHistory: The events cannot be paired.
         """
         registers = RegisterHistory(history, self.outside)
-        return _check_model(registers, MODEL_OF[self.measure], self._decide)
+        return require_evidence(_check_model(registers, MODEL_OF[self.measure], self._decide), history)
 
     def _decide(self, registers: RegisterHistory) -> Verdict:
         anomaly = registers.read_anomaly() or (None if self.measure == "t" else registers.future_read())
@@ -159,8 +159,6 @@ def _check_model(registers: RegisterHistory, model: str, check: Callable[[Regist
     try:
         checked = _restrict_to_safe(registers) if model == "register.safe" else registers
         verdict = replace(_apply_assumptions(checked, check(registers), check), consistency=model, **registers.metadata)
-        if isinstance(verdict, Upheld):
-            verdict = unless_vacuous(registers.relation, verdict)
         return confirm_session_order(
             registers.history,
             verdict,
@@ -218,7 +216,8 @@ def _check_safe(registers: RegisterHistory) -> Verdict:
     ):
         raise NotApplicable("an indeterminate cas may have written concurrently with a read", (pending_cas,))
     verdict = replace(verdict, evidence={**verdict.evidence, "reads": len(registers.relation.reads)})
-    if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and len(registers.relation.reads):
+    has_reads = len(registers.relation.reads) or registers.relation.read_anomalies
+    if isinstance(verdict, Upheld) and not verdict.evidence["judged"] and has_reads:
         return vacuous(
             verdict, "nothing was proven: every read overlapped a write, so a safe register may return anything"
         )

@@ -15,6 +15,8 @@ from ...histories.history import History
 from ...specs.consistency.lattice import Contradiction
 from ...specs.objects.versioned_kv import FIRST_REVISION, VersionedKeyValue
 from ..advice import Advice
+from ..evidence import require_evidence
+from ..linearizability.observed import effects_of
 from ..linearizability.witness import Witness, find_witness_error
 from ..reads_from.relation import Outside
 from ..step_limits import scaled_limit
@@ -148,7 +150,8 @@ def _uphold(found: Configuration, first_revision: int, history: History, about: 
     start = CoverageEntry(
         kind="initial", name="revision", treatment="interpreted", reason=reason, remedy="pass --initial REVISION"
     )
-    return Upheld(witness, **about | {"coverage": about["coverage"].with_entries([start])})
+    upheld = Upheld(witness, **about | {"coverage": about["coverage"].with_entries([start])})
+    return require_evidence(upheld, history, effects_of(VersionedKeyValue(first_revision), history))
 
 
 def _count_evidence(operations: Sequence[StoreOperation]) -> dict[str, int]:

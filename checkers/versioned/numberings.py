@@ -26,6 +26,7 @@ from ...histories.history import History
 from ...specs.model import Model
 from ...specs.objects.versioned_kv import VersionedKeyValue
 from ...specs.objects.versioned_register import Numbering, VersionedRegister
+from ..evidence import waive_evidence
 from ..linearizability.portfolio import quick_step_limit
 from ..reads_from.relation import Outside
 from ..verdict import Refuted, Undecided, Upheld, Verdict
@@ -163,7 +164,7 @@ class RecordedChecker:
             if (verdict := self._check_under(meaning, translated, operations)) is None:
                 continue
             verdict = replace(verdict, coverage=verdict.coverage.with_entries(entries))
-            if isinstance(verdict, Upheld):
+            if isinstance(waive_evidence(verdict), Upheld):
                 return self._annotate(verdict, meaning, [each for each in failures if meaning.is_lenient])
             failures.append((meaning, verdict))
         if not failures:

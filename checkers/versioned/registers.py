@@ -23,7 +23,9 @@ from ...specs.objects.versioned_register import (
     VersionedRegister,
     argument_fields,
 )
+from ..evidence import require_evidence
 from ..linearizability import Linearizable
+from ..linearizability.observed import effects_of
 from ..linearizability.prepare import call_of
 from ..linearizability.witness import Witness, find_witness_error
 from ..operation_table import format_operation_table
@@ -73,6 +75,7 @@ class RegisterChecker:
         else:
             is_ordered = is_decidable and numbering != "opaque" and isinstance(model, VersionedRegister)
             verdict = self._check_keys(history, model if is_ordered else None)
+            verdict = require_evidence(verdict, history, effects_of(model, history, is_set_up=True))
         return replace(verdict, coverage=verdict.coverage.with_entries(_unknown_fields(history)))
 
     def _check_keys(self, history: History, model: Any) -> Verdict:

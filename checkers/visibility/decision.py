@@ -15,7 +15,7 @@ from ...specs.consistency.lattice import weaker
 from ...specs.model import Model
 from ..advice import Advice
 from ..causality import decision as causality
-from ..reads_from.explain import vacuity_reason, vacuous
+from ..evidence import vacuous
 from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Outside
 from ..sessions import decision as sessions
@@ -170,8 +170,6 @@ class VisibilitySearch:
         about["evidence"] |= {"steps": result.steps, "reading": witness.reading}
         about["notes"] += (*self._notes(name, accesses, result, steps_max),)
         upheld = Upheld(witness=witness, **about)
-        if not self.index.observations:
-            return vacuous(upheld, vacuity_reason(self.history.operations))
         if is_vacuous(self.index, axioms.guarantees):
             return vacuous(replace(upheld, evidence={**upheld.evidence, "vacuous": True}), sessions.VACUOUS)
         return upheld

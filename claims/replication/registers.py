@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ...checkers.evidence import require_evidence
 from ...checkers.grouping import group_by
 from ...checkers.linearizability import Linearizable
 from ...checkers.staleness.decision import NoStalerThan, decide
@@ -73,7 +74,8 @@ def check_regular_reads(evidence: Evidence) -> Verdict:
 
     Updates are ignored. An update may return null without taking effect, so a read that misses one proves nothing.
     """
-    return decide(registers(evidence.history, PRICE), ["register.regular"])["register.regular"]
+    prices = registers(evidence.history, PRICE)
+    return require_evidence(decide(prices, ["register.regular"])["register.regular"], prices)
 
 
 def check_bounded_staleness(evidence: Evidence) -> Verdict:

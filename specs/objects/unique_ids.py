@@ -28,6 +28,7 @@ class UniqueIds(BuiltinModel):
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {
         "generate": ("next-id", "new-id", "generate-id", "get-id", "uuid", "new-uuid", "nextval")
     }
+    observing_actions: ClassVar = actions
     call_mix: ClassVar = CallMix(random_call=without_argument("generate"), change=without_argument("generate"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"duplicate": _same_id}
 

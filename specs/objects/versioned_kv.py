@@ -107,6 +107,7 @@ class VersionedKeyValue(BuiltinModel):
     takes_raw_history: ClassVar = True
     steps_tell: ClassVar = True
     adds_up: ClassVar = True
+    observing_actions: ClassVar = frozenset({"watch"})
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 

@@ -94,6 +94,7 @@ class VersionedRegister(BuiltinModel):
     acknowledgements: Mapping[str, Value] = {"delete": None, "put": None}
     takes_raw_history: ClassVar = True
     tells_all: ClassVar = False
+    observing_actions: ClassVar = frozenset({"get"})
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 

@@ -17,6 +17,7 @@ from upheld import (
     write_history,
 )
 from upheld.checkers.assess import assess
+from upheld.checkers.evidence import waive_evidence
 from upheld.checkers.linearizability.witness import find_witness_error
 from upheld.platforms.shell import quote
 from upheld.specs.objects import KeyValue
@@ -128,7 +129,7 @@ def test_initial_values_by_key_act_like_earlier_writes(seed):
     expected = check_linearizability(history("put x: 1", "put y: 2", *operations), "kv")
     given = history(*operations, x=1, y=2)
     verdict = assess(given, model="kv", frontier=True).verdict
-    assert type(verdict) is type(expected)
+    assert type(waive_evidence(verdict)) is type(waive_evidence(expected))
     if isinstance(verdict, Upheld):
         assert find_witness_error(verdict.witness, given, KeyValue()) is None
 

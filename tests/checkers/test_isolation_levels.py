@@ -94,7 +94,7 @@ def test_anomaly_is_named_and_justified(text, kind, weakest, phrase, engine):
 @pytest.mark.parametrize(
     ("text", "header", "outside", "expected"),
     [
-        pytest.param("r x 0, w x 1", {"initial": 0}, "nothing", Upheld, id="given initial value"),
+        pytest.param("r x 0, w x 1; r x 1", {"initial": 0}, "nothing", Upheld, id="given initial value"),
         pytest.param("r x null, w x 1", {"initial": 0}, "nothing", Refuted, id="initial value is lost"),
         pytest.param(
             "r x [7,1]; append x 1", {"initial_by_key": Map({"x": (7,)})}, "nothing", Upheld, id="initial list"
@@ -140,8 +140,8 @@ def test_result_that_does_not_fit_its_transaction_is_malformed(result, engine):
 
 
 def test_initial_value_of_a_model():
-    assert isinstance(assess(concurrent("r x 0, w x 1"), model=ReadWriteRegister(0)).verdict, Upheld)
-    assert isinstance(assess(concurrent("r x [0], append x 1"), model=ListAppend((0,))).verdict, Upheld)
+    assert isinstance(assess(concurrent("r x 0, w x 1; r x 1"), model=ReadWriteRegister(0)).verdict, Upheld)
+    assert isinstance(assess(concurrent("r x [0], append x 1; r x [0,1]"), model=ListAppend((0,))).verdict, Upheld)
 
 
 def test_invoked_read_may_omit_its_value():

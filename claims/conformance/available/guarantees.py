@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from ....checkers.evidence import require_evidence
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.sessions.decision import decide_guarantees
 from ....checkers.sessions.guarantees import Guarantees
@@ -42,7 +43,8 @@ class Keeps:
         """Return the verdict on the history of a run."""
         own_writes, reads, writes, follows = (name in self.names for name in GUARANTEES)
         wanted = Guarantees(own_writes, reads, writes, writes, follows, follows)
-        return decide_guarantees(with_sessions_ending_at_timeouts(evidence.history), wanted)
+        history = with_sessions_ending_at_timeouts(evidence.history)
+        return require_evidence(decide_guarantees(history, wanted), history)
 
 
 def replicated_reads(evidence: Evidence) -> int:

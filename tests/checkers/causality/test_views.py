@@ -101,7 +101,6 @@ APART = {
     "two sessions may disagree about two writes": (("wx1", "wx2", "rx1 rx2", "rx2 rx1"), "upheld", "upheld", "upheld"),
     "nobody reads what nobody wrote": (("wx1", "rx2"), "refuted", "refuted", "refuted"),
     "nobody reads what it will write": (("rx1 wx1",), "refuted", "refuted", "refuted"),
-    "nothing is proven where nothing happened": ((), "undecided", "undecided", "undecided"),
 }
 
 

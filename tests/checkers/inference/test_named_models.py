@@ -79,7 +79,7 @@ def test_values_from_a_cas_or_from_the_start_are_not_rewritten(value, model):
 
 
 def test_the_initial_value_of_a_model_instance_is_not_rewritten():
-    read = history('0 read -> {"value":1}; 0 write 2 -> null')
+    read = history('0 read -> {"value":1}; 0 write 2 -> null; 0 read -> 2')
     assert verdict_name(assess(read, model=Register(freeze({"value": 1}))).verdict) == "upheld"
 
 

@@ -36,7 +36,7 @@ def test_where_no_answer_could_have_been_wrong_nothing_is_proven(text: str, miss
     ("model", "text"),
     [
         ("register", "0 invoke read\n0 ok read null"),
-        ("cas-register", "0 invoke cas [null,1]\n0 ok cas"),
+        ("cas-register", "0 invoke write 2\n0 ok write\n0 invoke cas [2,1]\n0 ok cas"),
         ("queue", "0 invoke dequeue\n0 ok dequeue null"),
         ("counter", "0 invoke read\n0 ok read 0"),
     ],
@@ -51,7 +51,7 @@ def test_keys_that_nobody_read_are_counted() -> None:
     puts = "".join(f"0 invoke put k{key}: 1\n0 ok put k{key}:\n" for key in range(20))
     verdict = Linearizable("kv").check(parse(puts + "0 invoke get k7:\n0 ok get k7: 1"))
     assert isinstance(verdict, Upheld)
-    assert verdict.notes == ("19 of 20 keys were never read: nothing is proven about them",)
+    assert verdict.notes[1:] == ("19 of 20 keys were never read: nothing is proven about them",)
 
 
 class Tickets:

@@ -75,7 +75,7 @@ def test_a_refutation_holds_for_every_start() -> None:
         ("stack", "0 invoke pop\n0 ok pop 3\n0 invoke pop\n0 ok pop 4", "[4,3]"),
         ("counter", "0 invoke add 2\n0 ok add\n0 invoke read\n0 ok read 9\n0 invoke add 1\n0 ok add\n0 invoke read\n0 ok read 10", "7"),
         ("mutex", "0 invoke release\n0 ok release\n1 invoke acquire\n1 ok acquire", ""),
-        ("multi-register", '0 invoke txn [["r","x",null],["w","x",2]]\n0 ok txn [["r","x",1],["w","x",2]]', ""),
+        ("multi-register", '0 invoke txn [["r","x",null],["w","x",2],["r","x",null]]\n0 ok txn [["r","x",1],["w","x",2],["r","x",2]]', ""),
     ],
 )  # fmt: skip
 def test_an_object_that_is_no_cell_begins_with_what_its_answers_suggest(model: str, text: str, start: str) -> None:

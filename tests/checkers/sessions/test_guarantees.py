@@ -12,6 +12,7 @@ import pytest
 
 from upheld.checkers.causality import order
 from upheld.checkers.causality.witness import CausalWitness
+from upheld.checkers.evidence import require_evidence
 from upheld.checkers.reads_from.inference import reads_from
 from upheld.checkers.reads_from.relation import Outside
 from upheld.checkers.sessions.decision import _make_checker, _verdict, decide
@@ -126,7 +127,8 @@ def test_a_write_that_nobody_completed_comes_before_nothing_in_its_session() -> 
 
 @pytest.mark.parametrize("of", [history("0 write x 1", "1 write x 2"), history("0 write? x 1"), parse("")])
 def test_without_reads_nothing_is_proven(of: History) -> None:
-    for found in guarantees(of).verdicts.values():
+    for each in guarantees(of).verdicts.values():
+        found = require_evidence(each, of)
         assert isinstance(found, Undecided)
         assert found.is_vacuous
         assert found.reason.startswith("nothing was proven: ")
