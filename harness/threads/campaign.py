@@ -191,8 +191,9 @@ def stress(
         two preemptions, or fewer if the calls are long. With tasks, each start on a busy loop, delay, cancellation or
         early timer counts as a preemption.
 
-        If a call in a thread takes over 100 steps, a fifth run with `windows` is added. It stops a thread, most often
-        after it has released a lock, runs whole calls of the others, and resumes it between two of them.
+        If a call in a thread takes over 100 steps, a fifth run with `windows` is added, and a sixth if most steps are in
+        loops. It stops a thread, most often after it has released a lock, runs whole calls of the others, and resumes
+        it between two of them.
 
         The seed also decides who runs when a thread starts, waits or ends. A thread yields by itself only if it spins,
         that is, if it takes three times as many steps as the longest call takes alone. Inside the standard library,

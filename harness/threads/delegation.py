@@ -79,6 +79,7 @@ class Delegation:
         result = self.lookahead.result(work, number)
         if (
             result is None
+            or coverage.runs + result.counts["runs"] >= self.runs
             or (result.counts["failed"] and not coverage.failed)
             or result.observations - _observations(coverage)
         ):

@@ -34,6 +34,10 @@ FIRST_STALLED_PROGRAM: Final = 3  # a failure without stalls needs far fewer seq
 SHORT_CALL_STEPS_MAX: Final = 100
 """Random switches rarely let a longer call run whole. If there is one, a run with `windows` follows each program."""
 
+WINDOWS_PER_PROGRAM_MAX: Final = 2
+LOOP_VISITS_MIN: Final = 10
+"""More such runs follow if a place is visited this often on average, because other strategies then switch mostly in loops."""
+
 FIRST_WINDOWS_PROGRAM: Final = 3  # so that these runs do not delay an easy failure
 
 REPEATED_PROGRAMS_MAX: Final = 200
@@ -110,13 +114,15 @@ class Sampler:
             yield Trial(program, script, name, loop_phase=self.seed + run)
         has_long_calls = not self.has_tasks and self.baseline.longest > SHORT_CALL_STEPS_MAX
         if has_long_calls and purpose == "stress" and number >= FIRST_WINDOWS_PROGRAM:
-            yield self._windows(number)
+            is_mostly_loops = profile.steps > LOOP_VISITS_MIN * len(profile.places)
+            yield from islice(self._windows(number), WINDOWS_PER_PROGRAM_MAX if is_mostly_loops else 1)
 
-    def _windows(self, number: int) -> Trial:
-        """Return a run with its own program and random numbers, so that it changes none of the other runs."""
+    def _windows(self, number: int) -> Iterator[Trial]:
+        """Yield runs with their own programs and random numbers, so that they change none of the other runs."""
         rng = SeededRng(stream(self.seed, "windows", str(number)))
-        program = self.draw(rng, self.threads, self.operations)
-        return Trial(program, thread_script("windows", rng, Profile()), "windows", loop_phase=self.seed + number)
+        while True:
+            program = self.draw(rng, self.threads, self.operations)
+            yield Trial(program, thread_script("windows", rng, Profile()), "windows", loop_phase=self.seed + number)
 
     def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0
