@@ -4,16 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import count, islice, product
-from typing import Any, Final, Literal, TypeAlias
+from itertools import islice, product
+from typing import Any, Literal, TypeAlias
 
 from msgspec.structs import replace
 
 from ..aliases import renamed_parameters
 from ..histories.errors import UsageError
 from ..impl.node import Rng
+from ..specs.model import Call
 from ..specs.objects import model_named
 from ..specs.workloads import workload_for
+from ..specs.workloads.cell_calls import (
+    MANY,
+    RARELY_TO_OFTEN,
+    USUAL_KEYS,
+    SwarmMix,
+    draw_keys,
+    drawn,
+    with_repeats,
+    written_values,
+)
 from ..specs.workloads.planning import planned_calls, planned_final_reads
 from .plan import LAST, Delay, Plan, PlannedOperation
 from .system import Stage
@@ -57,44 +68,6 @@ def places(stage: Stage, rng: Rng) -> Places:
             return lambda: rng.choice(stage.nodes)
 
 
-@renamed_parameters(dice="rng")
-def drawn(rng: Rng, weights: Mapping[str, float]) -> str:
-    """Return a key of `weights`, with probability proportional to its weight."""
-    possible = [name for name, weight in weights.items() if weight > 0]
-    remaining = rng.random() * sum(weights.values())
-    for name in possible[:-1]:
-        remaining -= weights[name]
-        if remaining < 0:
-            return name
-    return possible[-1]
-
-
-RARELY_TO_OFTEN: Final = (0.0, 0.25, 1.0, 3.0)
-"""The weights that a run may give to an action. A weight of 0 disables the action."""
-
-MANY: Final = 12
-"""A number of keys, clients or edits at which numbers sort differently as text: "10" comes before "9"."""
-
-USUAL_KEYS: Final = "xyzu"
-ZERO_AMONG: Final = 12
-"""The number of first writes of a run among which one may write 0."""
-
-
-def written_values(rng: Rng, *, with_zero: bool = True) -> Iterator[int]:
-    """Yield the values for the writes of a run: 1, 2, 3, ... With `with_zero`, one is 0 in half of the runs."""
-    zero = 1 + rng.below(ZERO_AMONG) if rng.below(2) else None
-    for number in count(1):
-        yield 0 if with_zero and number == zero else number
-
-
-def _with_small_value(write: PlannedOperation, rng: Rng) -> PlannedOperation:
-    """Return a `put` or `cas` that writes 0 or 1 instead, with a probability of 2/3. Other operations stay as they are."""
-    if write.action not in {"put", "cas"} or not rng.below(3):
-        return write
-    value = rng.below(2)
-    return replace(write, argument=value if write.action == "put" else (LAST, value))
-
-
 def with_constant_delays(plan: Plan) -> Plan:
     """Return the plan with each link at its least delay, so that simultaneous requests get the same clock reading."""
     links = {
@@ -116,8 +89,9 @@ class Usage:
 class GetsAndPuts:
     """A workload that reads and writes a few keys of a key-value store.
 
-    By default, written values are unique: 1, 2, 3, ... A `cas` expects the value that its client last observed for the
-    key. Each run draws its own mix of actions. At the end, every key is read from every node.
+    By default, written values are unique: 1, 2, 3, ... A `cas` usually expects the value that its client last observed
+    for the key, and otherwise a replaced value, an unused one, 0 or None. Each run draws its own mix of actions.
+    At the end, every key is read from every node.
 
     Attributes:
         actions: The actions that the system supports, out of get, put, delete and cas.
@@ -144,36 +118,24 @@ class GetsAndPuts:
     @renamed_parameters(dice="rng")
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return all operations of a run."""
-        if self.keys_max > len(USUAL_KEYS) and not rng.below(10):
-            keys = tuple(f"k{number + 1}" for number in range(self.keys_max))
-            stage = replace(stage, clients=MANY, intensity=max(1, stage.clients * stage.intensity // MANY))
-        else:
-            keys = self._draw_keys(stage, rng)
-        values = written_values(rng, with_zero=self.writes_zero or self.repeats)
-        weights = self._draw_weights(rng)
-        planned: list[PlannedOperation] = []
+        total = stage.clients * stage.intensity
+        keys = draw_keys(rng, total // self.per_key, self.keys_max, has_hot_key=stage.has_hot_key)
+        if len(keys) > len(USUAL_KEYS):
+            stage = replace(stage, clients=MANY, intensity=max(1, total // MANY))
+        mix = SwarmMix(rng, self.actions, keys, always=self.always, with_zero=self.writes_zero or self.repeats)
+        calls, starts = [], []
         for client in range(stage.clients):
             next_node = places(stage, rng)
             times = spread(rng, stage.intensity, stage.begin_ns, stage.heal_ns)
             times += spread(rng, self.after_heal, stage.heal_ns, stage.quiet_ns)
-            planned += [
-                operation(client, at_ns, drawn(rng, weights), rng.choice(keys), values, next_node()) for at_ns in times
-            ]
-        if self.repeats and not rng.below(4):
-            planned = [_with_small_value(each, rng) for each in planned]
+            for at_ns in times:
+                action, key = mix.draw()
+                starts.append((at_ns, client, next_node()))
+                calls.append(mix.call(action, key, LAST))
+        planned = _plan_calls(starts, with_repeats(rng, calls) if self.repeats else calls)
         if self.after_heal:  # these writes would hide data that was lost shortly before the heal
-            restarted_ns = stage.heal_ns + 1
-            planned += [operation(stage.clients, restarted_ns, "get", key, values) for key in keys]
+            planned += [PlannedOperation(stage.clients, stage.heal_ns + 1, "get", key) for key in keys]
         return [*planned, *final_reads(stage, keys)]
-
-    def _draw_keys(self, stage: Stage, rng: Rng) -> tuple[str, ...]:
-        needed = stage.clients * stage.intensity // self.per_key
-        count = 1 if stage.has_hot_key else max(1, min(self.keys_max, needed + rng.below(2)))
-        return tuple(USUAL_KEYS[:count])
-
-    def _draw_weights(self, rng: Rng) -> dict[str, float]:
-        weights = {action: rng.choice(RARELY_TO_OFTEN) for action in self.actions}
-        return weights | {action: max(1.0, weights[action]) for action in self.always}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -245,10 +207,14 @@ class Transactions:
         for number, (read, node) in enumerate(product(planned_final_reads(workload, calls), stage.nodes)):
             calls.append(read)
             starts.append((stage.final_ns, number % stage.clients, node))
-        return [
-            PlannedOperation(client=client, at_ns=at_ns, action=call.action, argument=call.argument, node=node)
-            for (at_ns, client, node), call in zip(starts, calls, strict=True)
-        ]
+        return _plan_calls(starts, calls)
+
+
+def _plan_calls(starts: Sequence[tuple[int, int, str]], calls: Sequence[Call]) -> list[PlannedOperation]:
+    return [
+        PlannedOperation(client, at_ns, call.action, call.key, call.argument, node)
+        for (at_ns, client, node), call in zip(starts, calls, strict=True)
+    ]
 
 
 def operation(

@@ -106,6 +106,7 @@ def exercise(
         initial = read_initial(invoke, workload, workload.initial_read, timeout)
         workload = workload_for(with_initial_value(model, initial), actions)
         entries.append(first_read_entry(initial))
+    workload.may_repeat = consistency in {None, "linearizable"}
     question = asking_for_levels(Question(model=workload.model, consistency=consistency, accept=accept))
     if is_about_isolation(question) and not isinstance(workload.model, MultiRegister):
         raise UsageError(f"{consistency} is a level for transactions; use the model list-append or rw-register")

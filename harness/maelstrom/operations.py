@@ -6,14 +6,13 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import count
-from typing import Annotated, Any, Final
+from typing import Annotated, Any
 
 from msgspec import Meta
 
 from ...impl.node import Invocation
+from ...specs.workloads.cell_calls import maelstrom_mix
 from ..randomness import SeededRng
-
-REPEATED_VALUES: Final = 5
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,23 +69,7 @@ def deltas(delta_min: int, pool: KeyPool) -> Iterator[Invocation]:
 
 
 def registers(pool: KeyPool) -> Iterator[Invocation]:
-    """Yield reads (half), writes and compare-and-sets. Most of the latter expect the key's likely current value.
-
-    Even keys get the values 0 to 4 again and again, as in Maelstrom. Odd keys get unique ones, which expose stale reads.
-    """
-    likely: dict[int, int] = {}
-    while True:
-        if pool.rng.happens(1, 2):
-            yield Invocation("read", pool.read())
-            continue
-        key, number = pool.write()
-        value, limit = (number, number) if key % 2 else (pool.rng.below(REPEATED_VALUES), REPEATED_VALUES)
-        if pool.rng.happens(1, 8):
-            yield Invocation("cas", key, (pool.rng.below(limit), value))
-            continue
-        is_cas = key in likely and pool.rng.happens(1, 2)
-        yield Invocation("cas", key, (likely[key], value)) if is_cas else Invocation("write", key, value)
-        likely[key] = value
+    return (Invocation(call.action, call.key, call.argument) for call in maelstrom_mix(pool.rng, pool.read, pool.write))
 
 
 def transactions(write: str, pool: KeyPool) -> Iterator[Invocation]:

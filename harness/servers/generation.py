@@ -20,11 +20,11 @@ from ...specs.workloads import Workload, plannable_workload, workload_for
 from ...specs.workloads.containers import BlockingQueueWorkload
 from ...specs.workloads.locks import LockWorkload
 from ...specs.workloads.planning import planned_final_reads
+from ...specs.workloads.short import ShortPrograms
 from ..faults import PROFILES
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Fault, Plan, PlannedOperation
 from ..randomness import SeededRng, stream
-from ..threads.modeled.programs import final_reads
 from ..threads.modeled.subject import Subject
 from .clients import is_read, nodes_of_client
 from .faults import ACTIONS, FAULTS_BY_NAME
@@ -132,9 +132,8 @@ def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Ca
         return planned_final_reads(workload, calls)
     writes = sum(call.action in acknowledgements(subject.model) for call in calls)
     actions = tuple(each for each in subject.actions if not _why_invalid(subject.model, Call(each)))
-    reader = Subject(make=subject.make, model=subject.model, actions=actions, perform=subject.perform)
-    keys: tuple[Any, ...] = tuple(dict.fromkeys(call.key for call in calls))
-    return [Call(read.action, read.key, read.argument) for read in final_reads(reader, keys, writes + 1)]
+    keys = tuple(dict.fromkeys(call.key for call in calls))
+    return list(ShortPrograms(subject.model, actions).final_reads(keys, writes + 1))
 
 
 def _why_invalid(model: Model[Any], call: Call) -> str:

@@ -92,7 +92,7 @@ def workload_for(model: Model[Any], actions: Collection[str] | None = None) -> W
         UsageError: There are no actions, the model lacks one of them, or it names an unknown workload.
     """
     chosen = checked_actions(model, actions)
-    return _workload_class(model, chosen)(model, chosen)
+    return workload_class(model, chosen)(model, chosen)
 
 
 def checked_actions(model: Model[Any], actions: Collection[str] | None) -> frozenset[str]:
@@ -107,7 +107,7 @@ def checked_actions(model: Model[Any], actions: Collection[str] | None) -> froze
 
 def plannable_workload(model: Model[Any], actions: Collection[str]) -> Workload | None:
     """Return a new workload if the model's calls can be drawn in advance, and otherwise None."""
-    return workload_for(model, actions) if _workload_class(model, frozenset(actions)).is_plannable else None
+    return workload_for(model, actions) if workload_class(model, frozenset(actions)).is_plannable else None
 
 
 def declared_workload(model: Model[Any]) -> type[Workload] | None:
@@ -120,7 +120,8 @@ def declared_workload(model: Model[Any]) -> type[Workload] | None:
     return WORKLOADS.get(str(declared))
 
 
-def _workload_class(model: Model[Any], actions: frozenset[str]) -> type[Workload]:
+def workload_class(model: Model[Any], actions: frozenset[str]) -> type[Workload]:
+    """Return the class that `workload_for` would instantiate."""
     declared = declared_workload(model)
     if declared is None or (declared in WORKLOADS.values() and not actions <= declared.known_actions):
         return DerivedWorkload

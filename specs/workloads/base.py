@@ -106,6 +106,7 @@ class Workload:
         initial_read: A call that returns the initial value, if the workload needs one and the model has none.
         size: The capacity that the opening tests, or 0 if there is none.
         clients_min: The number of clients that it takes to show a violation.
+        may_repeat: Whether a key may get the same value twice. A world sets it if its checker needs no unique values.
         by_process: Whether the system must see the process number of the history, which changes after an `info`.
     """
 
@@ -115,6 +116,7 @@ class Workload:
     initial_read: Call | None = None
     size = 0
     clients_min = 1
+    may_repeat = False
 
     def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
         self.model, self.actions = model, actions

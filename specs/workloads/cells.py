@@ -5,18 +5,22 @@ A later write destroys the evidence of an earlier one, so each client reads back
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import Any, Final
 
-from ...histories.event import Missing
+from ...histories.event import MISSING, Missing
 from ...histories.values import Value
 from ..model import Call, Model
 from ..objects.multi_register import WRITES, steps_of
 from .base import FILLED_SIZE_MAX, Client, Turn, Workload
+from .cell_calls import MANY, VALUE_ACTIONS, CellCalls
 
 SHARED_KEYS: Final = ("x", "y")
 """The keys for which the clients contend during the whole run."""
+
+SPARE_KEYS: Final = tuple(f"m{number + 1}" for number in range(MANY))
+"""The keys that only the edge cases write. The first is a prefix of some others."""
 
 CALLS_PER_KEY: Final = 6
 """The calls of a client after which it moves on to a new key, and leaves the previous one to the final reads."""
@@ -27,43 +31,66 @@ def draw_key(client: Client) -> str:
     return client.choice(SHARED_KEYS) if client.below(2) else f"k{len(client.attempts) // CALLS_PER_KEY}"
 
 
-class CellWorkload(Workload):
-    """Reads and writes of unique values. A `cas` usually expects the value that its client read last."""
+def calls_for(model: Model[Any], actions: Collection[str]) -> CellCalls:
+    """Return a builder of calls whose values suit the model and the actions."""
+    return CellCalls(getattr(model, "cells_start", None), is_text="append" in actions, has_null=model.initial() is None)
 
-    known_actions = frozenset({"read", "write", "get", "put", "set", "cas", "append", "delete"})
-    write_actions = known_actions - {"read", "get"}
+
+class CellWorkload(Workload):
+    """Edge cases, and then reads and writes of unique values. A `cas` usually expects the value that its client read last."""
+
+    write_actions = VALUE_ACTIONS | {"delete"}
+    known_actions = write_actions | {"read", "get"}
 
     def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
         super().__init__(model, actions)
         self._read_action = "get" if "get" in model.actions else "read"
         self._first_key = SHARED_KEYS[0] if self._read_action == "get" else None
         self._seen: dict[tuple[int, Value], Value] = {}
+        self._spare_keys = SPARE_KEYS if self._first_key else ()
+        self._calls = calls_for(model, actions)
 
     def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002
-        """Apply each kind of write twice. Another client reads after each, and makes the next.
+        return self.edge_cases()
 
-        A `cas` is also tried in each way in which it must not match, first of all on the initial value.
+    def edge_cases(self) -> Iterator[Turn]:
+        """Apply each kind of write twice, and then try zero, many keys and repeated values. No turn needs a result.
+
+        Another client reads after each of the first writes, and makes the next. A `cas` is tried with each wrong value
+        on a key that is unwritten, overwritten, deleted or zero.
         """
-        if "cas" in self.actions:
-            yield Turn(0, partial(self._write, action="cas", key=self._first_key, is_mismatch=True))
-        actions = self.supported("write", "put", "set", "cas", "append", "delete") * 2
-        for number, action in enumerate(actions):
-            yield Turn(number, partial(self._read, key=self._first_key))
-            write = self._match_and_mismatch if action == "cas" else partial(self._write, action=action)
-            yield Turn(number, partial(write, key=self._first_key))
+        key, actions = self._first_key, self.supported("write", "put", "set", "cas", "append", "delete")
+        yield Turn(0, partial(self._try_mismatches, key=key))
+        for number, action in enumerate(actions * 2):
+            yield Turn(number, partial(self._read, key=key))
+            yield Turn(number, partial(self._write, action=action, key=key))
+            if number < len(actions) and action in {"cas", "delete"}:
+                yield Turn(number, partial(self._try_mismatches, key=key))
+        for action in self.supported("write", "put", "set", "cas")[:1]:
+            if self._calls.value(0) != self._calls.initial:  # otherwise a read of it would have two sources
+                yield Turn(0, partial(self._write_zero, action=action))
+            if self._spare_keys:
+                yield Turn(1, partial(self._write_many_keys, action=action))
+            if self._spare_keys and self.may_repeat:
+                yield Turn(2, partial(self._repeat_value, action=action, key=self._spare_keys[1]))
 
     def step(self, client: Client) -> None:
         action = self.draw_action(client, {"read": 3, "get": 3, "write": 3, "put": 3, "set": 3, "cas": 2})
         key = self._draw_key(client)
         if action in {self._read_action, "cas"}:
             self._read(client, key)
-        if action != self._read_action:
-            self._write(client, action, key, is_mismatch=client.below(5) == 0)
+        if action == self._read_action:
+            return
+        if client.below(5) == 0 and action == "cas":
+            client.perform(self._calls.mismatch(key, client.unique()))
+            self._read(client, key)
+        else:
+            self._write(client, action, key)
 
     def closing(self, client: Client) -> None:
         self._read(client, self._first_key)
         for action in self.supported("write", "put", "set", "append", "cas")[:1]:
-            client.perform(self._write_call(client, action, self._first_key, is_mismatch=False))
+            client.perform(self._write_call(client, action, self._first_key))
 
     def reads_of(self, write: Call) -> Sequence[Call]:
         return [Call(action, write.key) for action in self.supported(self._read_action)]
@@ -77,27 +104,43 @@ class CellWorkload(Workload):
             if not isinstance(result, Missing):
                 self._seen[client.number, key] = result
 
-    def _write(self, client: Client, action: str, key: Value, *, is_mismatch: bool = False) -> None:
-        client.perform(self._write_call(client, action, key, is_mismatch=is_mismatch))
-        self._read(client, key)
-
-    def _match_and_mismatch(self, client: Client, key: Value) -> None:
-        """Make a `cas` that matches, and then ones that expect an unused value, the replaced value and no value."""
-        replaced = self._seen.get((client.number, key))
-        self._write(client, "cas", key)
-        absent = [None] if self.model.initial() is None else []
-        for expected in dict.fromkeys((self._value(client), replaced, *absent)):
-            client.perform(Call("cas", key, (expected, self._value(client))))
+    def _write(self, client: Client, action: str, key: Value, number: int | None = None) -> None:
+        if action in self.actions:
+            client.perform(self._write_call(client, action, key, number))
             self._read(client, key)
 
-    def _write_call(self, client: Client, action: str, key: Value, *, is_mismatch: bool) -> Call:
-        if action == "cas":
-            expected = self._value(client) if is_mismatch else self._seen.get((client.number, key))
-            return Call(action, key, (expected, self._value(client)))
-        return Call(action, key, None if action == "delete" else self._value(client))
+    def _write_call(self, client: Client, action: str, key: Value, number: int | None = None) -> Call:
+        if number is None:
+            number = client.unique() if action in VALUE_ACTIONS else 0
+        return self._calls.call(action, key, number, self._seen.get((client.number, key), MISSING))
 
-    def _value(self, client: Client) -> Value:
-        return f"{client.unique()};" if "append" in self.actions else client.unique()
+    def _try_mismatches(self, client: Client, key: Value) -> None:
+        for _ in self._calls.wrong_values(key) if "cas" in self.actions else ():
+            client.perform(self._calls.mismatch(key, client.unique()))
+            self._read(client, key)
+
+    def _write_zero(self, client: Client, action: str) -> None:
+        key = self._spare_keys[-1] if self._spare_keys else self._first_key
+        self._read(client, key)
+        self._write(client, action, key, 0)
+        self._try_mismatches(client, key)
+        self._write(client, "cas", key)
+
+    def _write_many_keys(self, client: Client, action: str) -> None:
+        """Write all spare keys, and delete one. A `cas` creates that one, both before and after."""
+        self._write(client, "cas", self._spare_keys[0])
+        for key in self._spare_keys:
+            self._write(client, action, key)
+        self._write(client, "delete", self._spare_keys[0])
+        self._write(client, "cas", self._spare_keys[0])
+
+    def _repeat_value(self, client: Client, action: str, key: Value) -> None:
+        """Write a value again after another value, after itself and after a delete."""
+        repeated = client.unique()
+        for number in (repeated, client.unique(), repeated):
+            self._write(client, action, key, number)
+        for each in (action, "cas", "delete", action):
+            self._write(client, each, key, repeated)
 
 
 class CacheWorkload(CellWorkload):
@@ -110,6 +153,7 @@ class CacheWorkload(CellWorkload):
         self.size = getattr(model, "cells_room", 0)
         filled = self.size if 0 < self.size <= FILLED_SIZE_MAX else 2
         self._keys = [*SHARED_KEYS, *(f"k{number}" for number in range(filled))]
+        self._spare_keys = ()
 
     def opening(self, clients: int) -> Iterator[Turn]:
         yield Turn(0, partial(self._evict, refresh="get"))

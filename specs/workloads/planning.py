@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from ...histories.event import Kind
 from ..model import Call
-from .base import Attempt, Client, Workload
+from .base import Attempt, Client, Turn, Workload
 
 
 class _Planner(Client):
@@ -15,6 +15,14 @@ class _Planner(Client):
     def perform(self, call: Call) -> Attempt:
         self.attempts.append(Attempt(call, Kind.INFO))
         return self.attempts[-1]
+
+
+def planned_turns(turns: Iterator[Turn], number: int = 0, clients: int = 1) -> list[Call]:
+    """Return the calls of the turns, as the client with this number would make them all."""
+    planner = _Planner(number, clients, lambda _: 0)
+    for turn in turns:
+        turn.act(planner)
+    return [attempt.call for attempt in planner.attempts]
 
 
 def planned_calls(workload: Workload, below: Callable[[int], int]) -> Iterator[Call]:

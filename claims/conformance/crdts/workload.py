@@ -41,8 +41,9 @@ from typing import Any, Final, NamedTuple
 
 from ....harness.plan import Plan, PlannedOperation
 from ....harness.system import Stage
-from ....harness.workloads import MANY, drawn, with_constant_delays
+from ....harness.workloads import drawn, with_constant_delays
 from ....impl.node import Rng
+from ....specs.workloads.cell_calls import MANY
 from .kinds import AFTER, BEFORE, END, TRANSACTION
 from .profile import Profile
 from .replica import NEWEST_FIRST, OLDEST_FIRST

@@ -16,6 +16,7 @@ from ....specs.workloads import Attempt, Client, Workload, workload_for
 from ....specs.workloads.cells import SHARED_KEYS, CellWorkload
 from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
 from ....specs.workloads.locks import LockWorkload
+from ....specs.workloads.planning import planned_turns
 from ...plan import LAST, PlannedOperation
 from ...randomness import SeededRng
 from ...system import Stage
@@ -56,11 +57,14 @@ def draw_operations(
     moments: Sequence[int],
     *,
     has_final_writes: bool = False,
+    has_edge_cases: bool = False,
+    may_repeat: bool = False,
 ) -> list[PlannedOperation]:
     """Return the operations and final reads of a run. `stage.intensity` counts steps, each of one or a few calls.
 
     Half of the steps are close to one of the `moments` or to a time that all clients share, so that operations overlap
-    each other and the faults however long the run is.
+    each other and the faults however long the run is. With `has_edge_cases`, the first client begins with those of the
+    workload. `may_repeat` is as in `Workload`.
     """
     workload = workload_for(model, actions)
     if isinstance(workload, BlockingQueueWorkload):  # its steps depend on results
@@ -72,11 +76,16 @@ def draw_operations(
         call = replace(call, key=SHARED_KEYS[0]) if has_one_key and call.key else call
         return Attempt(call, Kind.INFO, Map(LAST)) if isinstance(workload, CellWorkload) else Attempt(call, Kind.INFO)
 
-    clients = [_Collector(number, stage.clients, rng, answer) for number in range(stage.clients)]
+    workload.may_repeat = may_repeat
+    writers, edge_cases = stage.clients, []
+    if has_edge_cases and isinstance(workload, CellWorkload):
+        writers += 1  # so that their values differ from those of the steps
+        edge_cases = planned_turns(workload.edge_cases(), stage.clients, writers)
+    clients = [_Collector(number, writers, rng, answer) for number in range(stage.clients)]
     nodes = [stage.nodes if rng.happens(2, 3) else (rng.choice(stage.nodes),) for _ in clients]
     starts = _draw_starts(stage, rng, moments)
     hold_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
-    planned: list[PlannedOperation] = []
+    planned = [_plan(0, stage.begin_ns, call, rng.choice(nodes[0])) for call in edge_cases]
     for at_ns, number in starts:
         if isinstance(workload, LockWorkload):
             planned += _lock_step(workload, number, at_ns, rng.below(1 + hold_ns), rng.choice(nodes[number]))
@@ -87,6 +96,7 @@ def draw_operations(
             _plan(number, at_ns, each.call, rng.choice(nodes[number])) for each in clients[number].attempts[first:]
         ]
     attempts = [attempt for client in clients for attempt in client.attempts]
+    attempts += [Attempt(call, Kind.INFO) for call in edge_cases]
     planned = [
         *(each for each in planned if each.at_ns <= stage.quiet_ns),
         *_final_reads(workload, attempts, stage, rng),

@@ -34,6 +34,8 @@ TIMEOUTS_PER_SCALE: Final = 4
 BURSTS: Final = 8
 SAMPLE_SEEDS: Final = 8
 SAMPLES_PER_ACTION: Final = 2
+EDGE_CASES_EVERY: Final = 10
+"""One in this many runs begins with the edge cases of the workload. It is coprime to the period of the styles."""
 
 
 class Planner:
@@ -150,7 +152,14 @@ class Planner:
             operations = draw_calls(self._actions, stage, rng, moments)
         else:
             operations = draw_operations(
-                model, self._actions, stage, rng, moments, has_final_writes=self._has_final_writes
+                model,
+                self._actions,
+                stage,
+                rng,
+                moments,
+                has_final_writes=self._has_final_writes,
+                has_edge_cases=plan.seed % EDGE_CASES_EVERY == EDGE_CASES_EVERY - 1,
+                may_repeat=service.consistency in {None, "linearizable"},
             )
         if model is not None and (unknown := {each.action for each in operations}.difference(model.actions)):
             raise no_such("action", min(unknown), sorted(model.actions), of=model_name(model))

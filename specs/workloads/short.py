@@ -1,0 +1,97 @@
+"""The calls of short programs, each of which runs on a new object. They contend for very few keys and elements."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import count, islice
+from typing import Any, Final
+
+from ...histories.values import Value
+from ..model import Call, Model, acknowledgements, is_pure
+from ..objects.element_set import ElementSet
+from ..objects.log import Log
+from ..objects.multi_register import MultiRegister
+from ..objects.multiset import Multiset
+from . import Workload, plannable_workload, workload_class
+from .cell_calls import VALUE_ACTIONS, CellCalls, Draws
+from .cells import SHARED_KEYS, CellWorkload, calls_for
+from .derived import KEYED_ACTIONS
+from .planning import planned_calls, planned_final_reads, planned_turns
+
+ELEMENTS: Final = (1, 2)
+"""The elements of a set or multiset. There are few, so that removals and queries hit elements that were added."""
+
+BURST: Final = 16
+"""The number of values added without removing any, to learn how a full object rejects them."""
+
+
+@dataclass(frozen=True)
+class ShortPrograms:
+    """Generates the calls and final reads of programs. The actions in `without_argument` get no value."""
+
+    model: Model[Any]
+    actions: Sequence[str]
+    without_argument: frozenset[str] = frozenset()
+
+    def draw(self, rng: Draws, callers: Iterator[int]) -> tuple[list[tuple[int, Call]], list[Call]]:
+        """Return a call for each of the callers, and the final reads. Values are unique, except in sets."""
+        if workload := self._needed_workload():
+            drawn = list(zip(list(callers), planned_calls(workload, rng.below), strict=False))
+            return drawn, planned_final_reads(workload, [call for _, call in drawn])
+        keys, cells = self._keys(rng.below), calls_for(self.model, self.actions)
+        drawn = [
+            (caller, self._call(cells, rng.choice(self.actions), rng.choice(keys), number))
+            for number, caller in enumerate(callers, 1)
+        ]
+        return drawn, list(self.final_reads(keys, len(drawn)))
+
+    def sequential(self) -> Iterator[tuple[list[Call], list[Call]]]:
+        """Yield calls and final reads for one caller: every action in turn, the edge cases, and a burst of additions."""
+        if workload := self._needed_workload():
+            numbers = count()
+            calls = list(islice(planned_calls(workload, lambda limit: next(numbers) // 3 % limit), BURST))
+            yield calls, planned_final_reads(workload, calls)
+            return
+        adds = [action for action in self.actions if action in acknowledgements(self.model)]
+        reads = [action for action in self.actions if action not in adds]
+        yield self._in_order([*adds, *reads] * 2)
+        if issubclass(kind := workload_class(self.model, frozenset(self.actions)), CellWorkload):
+            cells = kind(self.model, frozenset(self.actions))
+            cells.may_repeat = True
+            calls = planned_turns(cells.edge_cases())
+            yield calls, planned_final_reads(cells, calls)
+        yield self._in_order(adds * BURST)
+
+    def final_reads(self, keys: Sequence[Value], taken_max: int) -> Iterator[Call]:
+        """Yield reads of the final state: a pure action once, and a removing action until the object must be empty."""
+        for key in keys:
+            for action in self.actions:
+                if action not in acknowledgements(self.model):
+                    times = 1 if is_pure(self.model, Call(action, key), 1) else taken_max
+                    for argument in ELEMENTS if self._takes_element(action) else (None,):
+                        yield from [Call(action, key, argument)] * times
+
+    def _needed_workload(self) -> Workload | None:
+        """Return the model's workload if calls take offsets or transactions, which only it can supply."""
+        return plannable_workload(self.model, self.actions) if isinstance(self.model, Log | MultiRegister) else None
+
+    def _keys(self, below: Callable[[int], int]) -> Sequence[Value]:
+        return SHARED_KEYS[: 1 + below(2)] if KEYED_ACTIONS & self.model.actions else (None,)
+
+    def _in_order(self, actions: Sequence[str]) -> tuple[list[Call], list[Call]]:
+        keys, cells = self._keys(lambda _: 0), calls_for(self.model, self.actions)
+        calls = [self._call(cells, action, keys[0], number) for number, action in enumerate(actions, 1)]
+        return calls, list(self.final_reads(keys, len(calls)))
+
+    def _call(self, cells: CellCalls, action: str, key: Value, number: int) -> Call:
+        if self._takes_element(action):
+            return Call(action, key, ELEMENTS[number % len(ELEMENTS)])
+        if action != "cas" and (action not in acknowledgements(self.model) or action in self.without_argument):
+            return Call(action, key)
+        if action in VALUE_ACTIONS or action == "delete":
+            return cells.call_or_mismatch(action, key, number)
+        return Call(action, key, cells.value(number))
+
+    def _takes_element(self, action: str) -> bool:
+        return isinstance(self.model, ElementSet | Multiset) and action != "read"

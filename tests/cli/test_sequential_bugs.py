@@ -1,0 +1,43 @@
+"""All worlds take their calls from one source, so each finds every sequential bug with its default search."""
+
+import json
+import runpy
+from pathlib import Path
+
+import pytest
+
+from upheld import exercise
+from upheld.harness.campaigns.explainer import Explainer
+
+FILE = Path(__file__).parent / "subjects" / "sequential_bugs.py"
+SUBJECTS = runpy.run_path(str(FILE))
+EXPECTED = {kind.__name__: "refuted" for kind in SUBJECTS["Correct"].__subclasses__()} | {"Correct": "upheld"}
+COMMANDS = {
+    "conform": ("implementation({})", "conform linearizable-store {} --exitfirst"),
+    "stress": ("partial(shared, {})", "stress {} --model kv"),
+    "service": ("service({})", "run {}"),
+}
+"""The subject for a store, and the command for that subject."""
+
+
+def exercised(name):
+    store, apply = SUBJECTS["shared"](SUBJECTS[name]), SUBJECTS["apply"]
+    verdict = exercise(
+        lambda call: apply(store, call.action, call.key, call.argument), "kv", actions=SUBJECTS["ACTIONS"]
+    )
+    return type(verdict).__name__.lower()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", EXPECTED)
+@pytest.mark.parametrize("world", ["exercise", *COMMANDS])
+def test_every_world_refutes_every_bug_and_upholds_the_correct_store(world, name, upheld, monkeypatch):
+    if world == "exercise":
+        assert exercised(name) == EXPECTED[name]
+        return
+    monkeypatch.setattr(Explainer, "shrink", lambda *_, **__: None)
+    subject, command = COMMANDS[world]
+    path = Path(f"{world}_{name}.py")
+    path.write_text(f"{FILE.read_text(encoding='utf-8')}\nSUBJECT = {subject.format(name)}\n", encoding="utf-8")
+    result = upheld(*command.format(f"{path}:SUBJECT").split(), "--jobs", 1, "--json")
+    assert json.loads(result.out)["verdict"] == EXPECTED[name], result
