@@ -9,6 +9,7 @@ from ..histories.event import Kind, Operation
 from ..histories.evidence import Evidence
 from ..histories.history import History
 from ..specs.consistency.lattice import family
+from ..specs.model import Call
 from .assess import assess
 from .convergence.quiescence import Quiescence
 from .invariants import SetFull
@@ -57,7 +58,7 @@ def find_protocol_violation(evidence: Evidence) -> Refuted | None:
     return None
 
 
-def category_of(operation: Operation) -> str:
+def category_of(operation: Operation | Call) -> str:
     """Return the action. Writing transactions count separately, because successful reads say nothing about them."""
     steps = operation.argument if operation.action == "txn" and isinstance(operation.argument, tuple) else ()
     return "txn that writes" if any(isinstance(step, tuple) and step[0] != "r" for step in steps) else operation.action
@@ -84,14 +85,16 @@ def with_availability(
         return Refuted(
             Anomaly("unavailable", explanation, (unsuccessful[0],)), checker="availability", operations=len(completed)
         )
-    succeeded_categories = {category_of(each) for each in completed if each.outcome is Kind.OK}
-    unchecked = (each for each in unsuccessful if category_of(each) not in succeeded_categories)
-    never_succeeded = next((each for each in unchecked if {each.action, "all"}.isdisjoint(accept)), None)
-    if never_succeeded is not None and (isinstance(verdict, Upheld) or verdict.is_vacuous):
-        return undecided_on(
-            history,
-            f"no {category_of(never_succeeded)} ever succeeded; the first: {quote(never_succeeded)}",
-            checker=verdict.checker,
-            is_vacuous=is_short,
-        )
+    if (reason := describe_never_succeeded(history, accept)) and (isinstance(verdict, Upheld) or verdict.is_vacuous):
+        return undecided_on(history, reason, checker=verdict.checker, is_vacuous=is_short)
     return replace(verdict, evidence={**verdict.evidence, "ok": ok_count})
+
+
+def describe_never_succeeded(history: History, accept: Collection[str]) -> str:
+    """Return a phrase about the first action that never succeeded and is not accepted, or "" if there is none."""
+    completed = [each for each in history.operations if each.completion is not None]
+    succeeded = {category_of(each) for each in completed if each.outcome is Kind.OK}
+    for each in completed:
+        if category_of(each) not in succeeded and {each.action, "all"}.isdisjoint(accept):
+            return f"no {category_of(each)} ever succeeded; the first: {quote(each)}"
+    return ""

@@ -12,6 +12,7 @@ from typing import Final, Literal
 
 from msgspec.structs import replace
 
+from ...checkers.maelstrom import describe_never_succeeded
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_name
 from ...histories.errors import UsageError
 from ...histories.event import Kind
@@ -210,11 +211,12 @@ def check_nearby_run(checked: ProgramRun, saved: Plan, original: Plan | None) ->
     If the workload's checker objects to such a plan, it is run again with that time.
     """
     plan, kinds = checked.run.plan, set(saved.expect.anomaly.values())
-    is_wrong = isinstance(checked.verdict, Refuted) and checked.verdict.checker not in {"protocol", "availability"}
+    objects = bool(checked.anomaly) or _may_need_more_time(checked)
+    is_wrong = objects and checked.verdict.checker not in {"protocol", "availability"}
     has_recovery = original is not None and (plan.size, recovery_ns(plan)) == (original.size, recovery_ns(original))
     if is_wrong and workload_named(plan.workload).converges and kinds <= SERVICE_ANOMALIES and not has_recovery:
         checked = MaelstromWorld().run(_with_recovery(plan, original))
-    return checked, _check_saved_failure(checked, saved)
+    return checked, _check_saved_failure(checked, saved, is_shrunk=not has_recovery)
 
 
 def _with_recovery(plan: Plan, original: Plan | None) -> Plan:
@@ -226,18 +228,23 @@ def _with_recovery(plan: Plan, original: Plan | None) -> Plan:
     return replace(plan, operations=(*plan.operations, *reads), phases=phases)
 
 
-def _check_saved_failure(checked: ProgramRun, saved: Plan) -> Verdict:
+def _check_saved_failure(checked: ProgramRun, saved: Plan, *, is_shrunk: bool = True) -> Verdict:
     """Return what a run says about a saved failure, whose shrinking kept only the preconditions of its own anomaly.
 
-    After a violation of the protocol or of availability, the plan may lack the reads that the workload's checker needs
-    in order to decide. After any other anomaly, it may have too few operations outside of its faults to be available.
+    The objection of a checker stands, but a shrunk plan may have too few attempts for an action to succeed. A run in
+    which the checker had nothing to check can still show that a violation of the protocol or of availability is gone.
     """
     verdict, kinds = checked.verdict, set(saved.expect.anomaly.values())
-    if verdict.checker == "protocol" or checked.anomaly in kinds:
+    if isinstance(verdict, Refuted) and checked.anomaly == "unavailable" and checked.anomaly not in kinds:
+        found = " ".join(map(str.strip, verdict.anomaly.explanation))
+        return Undecided(f"{found} (this plan may have too few operations outside of its faults)")
+    if not isinstance(verdict, Undecided):
         return verdict
-    if checked.anomaly == "unavailable" or (isinstance(verdict, Undecided) and _lost_an_action(checked.run)):
-        return NOT_AT_RISK
-    if isinstance(verdict, Refuted) or not kinds <= SERVICE_ANOMALIES:
+    if logged := [each for each in verdict.coverage.unchecked if each.name == "assertions"]:
+        return Undecided(logged[0].reason)
+    if verdict.reason == describe_never_succeeded(checked.run.evidence.history, read_settings(saved).accept):
+        return NOT_AT_RISK if is_shrunk and (kinds <= SERVICE_ANOMALIES or _lost_an_action(checked.run)) else verdict
+    if not verdict.is_vacuous or not kinds <= SERVICE_ANOMALIES:
         return verdict
     operations = checked.run.evidence.history.operations
     is_answered = any(each.outcome is Kind.OK for each in operations)

@@ -389,6 +389,30 @@ def test_a_shrunk_plan_that_the_checker_rejects_does_not_pass(upheld: Upheld) ->
     assert verdict_name(maelstrom.check_nearby_run(checked, saved, None)[1]) == "upheld"
 
 
+@pytest.mark.slow
+@pytest.mark.linux("runs a Maelstrom node in virtual time")
+@pytest.mark.parametrize(
+    ("change", "options", "evidence"),
+    [
+        pytest.param("print('AssertionError', file=sys.stderr)", (), "logged AssertionError", id="logged assertion"),
+        pytest.param("pass\n    if body['type'] == 'read':\n        continue", (), "final read", id="no final read"),
+        pytest.param("if seen: continue", ("--availability", "total"), "100% must", id="unavailable"),
+    ],
+)
+def test_an_objection_near_a_fixed_crash_does_not_pass(
+    change: str, options: tuple[str, ...], evidence: str, upheld: Upheld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(maelstrom, "PROCESS_BUDGET", SearchBudget(runs=5, events=2_000))
+    Path("node.py").write_text(BROADCAST)
+    usual = ("--bin", f"{shlex.quote(sys.executable)} -S node.py", "--node-count", 1, "--time-limit", 2)
+    assert upheld("maelstrom", "-w", "broadcast", *usual, *options).status == 1
+    edit("assert False", change, "node.py")
+    fields = json.loads(upheld("replay", "latest", "--json").out)
+    assert fields["verdict"] == "undecided"
+    assert evidence in fields["nearby"]["reason"]
+    assert Path(fields["nearby"]["plan"]).exists()
+
+
 FORGETFUL = """
 import json, os, sys, time
 
