@@ -4,25 +4,35 @@ from __future__ import annotations
 
 from typing import ClassVar, Final
 
-from ...histories.event import Kind, Operation
+from ...histories.event import Operation
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
-from .deadline import METHOD, BoundedLiveness, ask_to_retry, is_cut_off
+from .deadline import METHOD, BoundedLiveness, ask_to_retry
 from .notes import milliseconds
+from .recovery import Recovery, find_unserved
 from .timeline import Timeline
 
 ATTEMPTS_MIN: Final = 2
 """How many attempts of an action must fail for a refutation. One may be lost to a spurious election."""
 
+BASIC_ACTIONS: Final = frozenset({"put", "get"})
+PROBE_PREFIX: Final = "final-"
+"""The actions that every plan probes, and the start of the keys on which the others are probed."""
 
-def _final_operations(timeline: Timeline) -> list[Operation]:
+
+def _final_probes(timeline: Timeline) -> list[Operation]:
+    """Return the probes of the final phase. Other requests are late, and may all have gone to followers."""
     final_ns = timeline.begin_ns("final")
-    operations = () if final_ns is None else timeline.evidence.history.operations
-    return [each for each in operations if (each.invoked_ns or 0) >= (final_ns or 0) and isinstance(each.process, int)]
+    return [
+        each
+        for each in timeline.evidence.history.operations
+        if final_ns is not None and (each.invoked_ns or 0) >= final_ns and each.node not in timeline.removed
+        if each.action in BASIC_ACTIONS or str(each.key).startswith(PROBE_PREFIX)
+    ]
 
 
 class ServesAfterHeal(BoundedLiveness):
-    """Checks that some `put` and some `get` of the final phase succeed.
+    """Checks that some probe of each action succeeds in the final phase.
 
     If none does, an extended run repeats them after the bound, and lets them wait for as long again. The bound can
     therefore be generous without making the runs of a correct system long.
@@ -35,23 +45,18 @@ class ServesAfterHeal(BoundedLiveness):
         timeline = Timeline(evidence)
         if (vacuous := self.check_preconditions(timeline)) is not None:
             return vacuous
-        final = [each for each in _final_operations(timeline) if each.node not in timeline.removed]
-        attempts = [[each for each in final if each.action == action] for action in ("put", "get")]
-        unserved = [each for each in attempts if not any(operation.outcome is Kind.OK for operation in each)]
-        if not unserved:
-            return Upheld(checker=self.name, method=METHOD, operations=sum(map(len, attempts)))
-        if not any(unserved):
+        probes = _final_probes(timeline)
+        if not (unserved := find_unserved(probes)):
+            if BASIC_ACTIONS.issubset(each.action for each in probes):
+                return Upheld(checker=self.name, method=METHOD, operations=len(probes))
             reason = "nothing to check: the final phase has too few requests"
             return Undecided(reason, is_vacuous=True, checker=self.name, method=METHOD)
         deadline = self.deadline(evidence, timeline.heal_ns or 0)
-
-        def is_conclusive(operation: Operation) -> bool:
-            is_due = (operation.invoked_ns or 0) >= deadline.at_ns
-            return is_due and not is_cut_off(operation, deadline.bound_ns, timeline)
-
-        failed = max((list(filter(is_conclusive, each)) for each in unserved), key=len)
-        if len(failed) < ATTEMPTS_MIN:
-            retries = [*{(each.action, each.session): each for group in unserved for each in group}.values()]
+        recovery = Recovery(timeline, due_ns=deadline.at_ns, bound_ns=deadline.bound_ns, attempts=ATTEMPTS_MIN)
+        results = [recovery.check(unserved[action]) for action in sorted(unserved, reverse=True)]  # put, get, others
+        failed = max((each.failed for each in results), key=len)
+        if all(each.retries for each in results):
+            retries = [retry for each in results for retry in each.retries]
             at_ns = max(deadline.at_ns, timeline.ended_ns)
             return ask_to_retry(retries, evidence, at_ns=at_ns, bound_ns=deadline.bound_ns, checker=self.name)
         down = ", ".join(sorted(map(str, timeline.permanently_crashed)))

@@ -45,15 +45,17 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from itertools import permutations
+from itertools import count, permutations
 from typing import Final
 
 from msgspec.structs import replace
 
 from ...checkers.runs.delays import Delays
+from ...checkers.runs.final_phase import ATTEMPTS_MIN, PROBE_PREFIX
 from ...checkers.runs.timeline import Timeline
 from ...harness.faults.membership import needs_operator
 from ...harness.plan import Delay, Disk, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
+from ...harness.probes import plan_probes
 from ...harness.randomness import SeededRng, stream
 from ...harness.system import Budget, Stage
 from ...harness.timing import plan_delays, scale_latencies, scale_schedule
@@ -87,8 +89,6 @@ PARTITION_CLIENT_TIMEOUTS: Final = 10
 
 FINAL_READS_MAX: Final = 8
 """The number of keys that each live node is asked for in the final phase."""
-
-FINAL_OPERATIONS_MAX: Final = FINAL_READS_MAX + 4
 
 SAFE_TRIGGERS: Final = frozenset({"store", "sync", "message", "timer"})
 """The events that may trigger a crash or pause. Any other could come between a sync and the note that reports it."""
@@ -126,7 +126,8 @@ class RaftWorkload:
         """Return the plan at the time scale of its settings, with scenarios or random faults."""
         rng, timeout_ns = SeededRng(stream(plan.seed, "raft")), plan.settings["election_max_ns"]
         plan = self._with_fault_phase(replace(plan, settings={"retry_ns": timeout_ns, **plan.settings}), kinds, rng)
-        return _with_final_phase(plan if self.budget.permanent_crashes else replace(plan, forsaken=()), rng)
+        plan = plan if self.budget.permanent_crashes else replace(plan, forsaken=())
+        return _with_final_phase(plan, self.actions, rng)
 
     def _with_fault_phase(self, plan: Plan, kinds: Sequence[str], rng: SeededRng) -> Plan:
         may_crash_all = self.budget.crashed_max == "all"
@@ -300,7 +301,7 @@ def _between_steps(fault: Fault) -> Fault:
     return replace(fault, on=replace(fault.on, event="message"))
 
 
-def _with_final_phase(plan: Plan, rng: SeededRng) -> Plan:
+def _with_final_phase(plan: Plan, actions: Sequence[str], rng: SeededRng) -> Plan:
     """Add a recovery phase in which each live node gets a write, and a final phase in which it gets its own client."""
     removed = {node for fault in plan.faults if needs_operator(fault) for node in fault.nodes}
     live = [node for node in plan.node_ids if node not in removed and node not in plan.forsaken]
@@ -310,13 +311,15 @@ def _with_final_phase(plan: Plan, rng: SeededRng) -> Plan:
     keys = sorted({operation.key for operation in operations})
     first_client = 1 + max((operation.client for operation in operations), default=-1)
     early_ns = (heal_ns + final_ns) // 2
+    probes: list[PlannedOperation] = []
     for client, node in enumerate(live, first_client):
-        operations.append(PlannedOperation(client + len(live), early_ns, "put", f"final-{node}", 3, node))
-        probes = [("put", f"final-{node}", 1), ("get", f"final-{node}", None)]
-        reads = [("get", key, None) for key in rng.shuffled(keys)[: max(1, FINAL_READS_MAX * 2 // len(live))]]
-        steps = (*probes, *reads[:FINAL_READS_MAX], ("put", f"final-{node}", 2), probes[1])
-        operations += [PlannedOperation(client, final_ns, *step, node) for step in steps]
-    end_ns = final_ns + FINAL_OPERATIONS_MAX * plan.client_timeout_ns
+        own = PROBE_PREFIX + node
+        operations.append(PlannedOperation(client + len(live), early_ns, "put", own, 3, node))
+        probes = plan_probes(actions, [node] * ATTEMPTS_MIN, client=client, at_ns=final_ns, key=own, values=count(1))
+        read_keys = rng.shuffled(keys)[: max(1, FINAL_READS_MAX * 2 // len(live))]
+        reads = [PlannedOperation(client, final_ns, "get", key, None, node) for key in read_keys[:FINAL_READS_MAX]]
+        operations += [*probes[:2], *reads, *probes[2:]]
+    end_ns = final_ns + (FINAL_READS_MAX + len(probes)) * plan.client_timeout_ns
     return replace(plan, operations=tuple(operations), phases=Phases(heal_ns, final_ns, final_ns, end_ns))
 
 

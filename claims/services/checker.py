@@ -41,6 +41,7 @@ from .recovery import (
     describe_silent,
     find_crash_loop,
     find_silent,
+    find_unserved_writes,
     later_deadline_ns,
     recovery_deadline,
 )
@@ -104,7 +105,7 @@ class ServiceChecker:
         """Return the verdict for a service that does not serve its final operations, or None if it does."""
         final = _split_at(evidence.history, "final")[1]
         groups, nodes = self._find_unserved_clients(final), self.service.targets or evidence.trace.nodes
-        if unserved := self._find_unserved(evidence.history, final):
+        if unserved := self._find_unserved(evidence, final):
             problem, groups = describe_unread(unserved), {**groups, unserved[0].session: unserved}
         elif groups:
             session, unserved = next(iter(groups.items()))
@@ -137,17 +138,21 @@ class ServiceChecker:
             if _unless_any_succeeded(own) and required <= {each.action for each in own}
         }
 
-    def _find_unserved(self, history: History, final: Sequence[Operation]) -> list[Operation]:
-        """Return the final operations of one call, or of the writes, if none of them succeeded."""
+    def _find_unserved(self, evidence: Evidence, final: Sequence[Operation]) -> list[Operation]:
+        """Return the final operations of one read, or of some kinds of write, if none of them succeeded."""
         workload = self.workload
         if workload is None:
             return []
         actions = plain_writes(workload) if self.service.must_recover and not self.service.workload else ()
         reads = [each for each in final if each.action not in actions]
         writes = [each for each in final if each.action in actions]
-        if unread := _find_unread(workload, history, reads, ignored=writes):
+        if writes and later_deadline_ns(evidence):  # the reads among the probes cannot show a lost write
+            reads = [each for each in reads if each.session != writes[0].session or each.began < writes[0].began]
+        if unread := _find_unread(workload, evidence.history, reads, ignored=writes):
             return [each for each in unread if call_of(each) == call_of(unread[0])]
-        return _unless_any_succeeded(writes)
+        if isinstance(workload, ContainerWorkload):  # one kind of write may fill it, and block the next
+            return _unless_any_succeeded(writes)
+        return _unless_any_succeeded(writes) or find_unserved_writes(writes, final)
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
         if self.service.invariant and (unchecked := _find_unchecked(evidence)):

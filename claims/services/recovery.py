@@ -12,12 +12,12 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
-import msgspec
-
-from ...checkers.runs.deadline import Deadline, as_sent, is_cut_off
+from ...checkers.runs.deadline import Deadline
+from ...checkers.runs.recovery import Recovery, find_unserved
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
 from ...harness.faults import FAULTS
+from ...harness.probes import OVERWRITES, READS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
 from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
@@ -105,23 +105,34 @@ def check_recovery(
     timeline, retries = deadline.timeline, list[Operation]()
     for unserved in groups:
         session = unserved[0].session
-        failed = [
-            each for each in unserved if each.session == session and not is_cut_off(each, deadline.period_ns, timeline)
-        ]
-        attempts = Counter((each.action, as_sent(each, evidence).node) for each in failed)
         needed = max(ATTEMPTS_MIN, 1 + count_pooled(session, evidence, before_ns=deadline.at_ns))
-        missing = [
-            msgspec.structs.replace(each, node=node, session=session)
-            for action, each in {each.action: each for each in unserved}.items()
-            for node in nodes
-            for _ in range(needed - attempts[action, node])
-        ]
+        recovery = Recovery(timeline, bound_ns=deadline.period_ns, attempts=needed)
+        own = [each for each in unserved if each.session == session]
+        missing = [each for sent in find_unserved(own).values() for each in recovery.check(sent, nodes).retries]
         if not missing:
-            return _refute_recovery(failed, deadline, evidence)
+            return _refute_recovery(recovery.check(own).failed, deadline, evidence)
         retries += missing
     reason = f"a final {retries[0].action} failed, but too few times to show that the service does not recover"
     timeout_ns = deadline.bound_ns + 1 if kills_clients(service) else 2 * deadline.period_ns
     return Undecided(reason, until_ns=timeline.ended_ns, retries=tuple(retries), timeout_ns=timeout_ns)
+
+
+def find_unserved_writes(writes: Sequence[Operation], final: Sequence[Operation]) -> list[Operation]:
+    """Return the final writes of the actions that neither succeeded nor may have been rejected because of the state."""
+    unserved = find_unserved(writes).values()
+    return [write for sent in unserved if not any(_may_be_rejection(each, final) for each in sent) for write in sent]
+
+
+def _may_be_rejection(write: Operation, final: Sequence[Operation]) -> bool:
+    """Return whether an error may be the answer, because no read shows that a `cas` matches or a `delete` has a key."""
+    if write.action in {*OVERWRITES, "append"} or NO_ANSWER.search(str(write.error or "timeout")):
+        return False
+    earlier = [each for each in final if each.key == write.key and each.began < write.began and each.outcome is Kind.OK]
+    if not earlier or earlier[-1].action not in READS:
+        return True
+    if write.action == "cas" and isinstance(write.argument, tuple):
+        return earlier[-1].result != write.argument[0]
+    return write.action != "delete" or earlier[-1].result is None
 
 
 def _refute_recovery(failed: Sequence[Operation], deadline: Deadline, evidence: Evidence) -> Refuted:

@@ -40,6 +40,9 @@ MAX_START_NS: Final = 2 * GREETING_NS
 
 STALL_MIN_NS: Final = 10 * SECOND
 
+SAMPLED_INVOCATIONS: Final = 100
+"""Enough generated operations to include every action of a workload."""
+
 Duration: TypeAlias = Annotated[int, msgspec.Meta(ge=0, le=2**62)]
 
 

@@ -38,7 +38,7 @@ from ..styles.calibration import UNIT_MAX_NS, Calibration, count_events, fault_p
 from ..system import Stage, System
 from ..timing import UNIT_NS, scale_schedule
 from .operations import KeyPool, final_key_reads
-from .plans import MAX_START_NS, NEMESES, Setup, plan_final_operations, plan_operation
+from .plans import MAX_START_NS, NEMESES, SAMPLED_INVOCATIONS, Setup, plan_final_operations, plan_operation
 from .runs import ProgramRun
 from .systems import build_system
 from .workloads import workload_named
@@ -57,9 +57,6 @@ ISOLATION_NS: Final = 2 * UNIT_MAX_NS
 
 PATIENCE_FACTORS: Final = (1, 1, 4)
 """Factors for both the timeout and the number of clients. Only clients that wait long can see a late reply."""
-
-SAMPLED_INVOCATIONS: Final = 100
-"""Enough generated operations to include every action of a workload."""
 
 LONG_PERIOD: Final = 8
 """One in this many seeds has Maelstrom's schedule. It is coprime to the period of the styles, so that none is left out."""

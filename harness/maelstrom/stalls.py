@@ -10,34 +10,45 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import takewhile
+from itertools import islice, takewhile
 from typing import Final
 
 from msgspec.structs import replace
 
 from ...checkers.invariants.invariant import quote
 from ...checkers.maelstrom import category_of
+from ...checkers.runs.recovery import Recovery, find_unserved
+from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Verdict, undecided_on
 from ...histories.event import Kind, Operation
-from ...impl.node import SECOND
-from ..plan import Plan
+from ...impl.node import SECOND, Error, Invocation
+from ...specs.model import Call
+from ..plan import Plan, PlannedOperation
 from ..shrinking.edits import extend_until
 from ..shrinking.failure import Preconditions
 from ..simulator.run import Run
-from .plans import Setup, plan_operation, read_settings
+from .plans import SAMPLED_INVOCATIONS, Setup, plan_operation, read_settings
 
 ACCEPT_NAME: Final = "stall"
 ANY_ACTION: Final = "request"
 
 PROBES_PER_NODE: Final = 24
-"""The number of requests that each node gets in the calm period."""
+"""The number of random requests that each node gets in the calm period."""
+
+MISMATCHES: Final = (f"error {Error.KEY_DOES_NOT_EXIST}", f"error {Error.PRECONDITION_FAILED}")
+"""The errors that answer a `cas`."""
 
 
 def may_have_stalled(run: Run) -> bool:
-    """Return whether the run ends with unserved requests at every node that has clients, or with a silent node."""
+    """Return whether the run ends with an action unserved since the heal or at every node with clients, or a silent node."""
     nodes = {each.node for each in run.plan.operations}.difference(run.plan.forsaken)
-    is_unserved = any(_asked_nodes(unserved, run.plan) >= nodes for _, unserved in _last_unserved(run))
-    return is_unserved or any(_silent_nodes(run))
+    recovery, heal_ns = Recovery(Timeline(run.evidence)), run.plan.phases.heal_ns
+    since_heal = find_unserved(each for each in run.evidence.history.operations if (each.invoked_ns or 0) >= heal_ns)
+    for category, unserved in _last_unserved(run):
+        is_unserved_since_heal = read_settings(run.plan).is_search and unserved[-1] in since_heal.get(category, ())
+        if is_unserved_since_heal or not recovery.check(unserved, nodes).retries:
+            return True
+    return any(_silent_nodes(run))
 
 
 def with_calm_period(setup: Setup, seed: int) -> Plan:
@@ -51,6 +62,7 @@ def with_calm_period(setup: Setup, seed: int) -> Plan:
     for number in range(count):
         at_ns = plan.phases.quiet_ns + number * calm_ns // count
         probes.append(replace(plan_operation(first + number, at_ns, next(invocations), nodes), timeout_ns=timeout_ns))
+    probes += _missing_probes(probes[count // 2 :], invocations)
     longer = extend_until(plan, plan.phases.final_ns + calm_ns)
     phases = longer.phases
     return replace(
@@ -59,6 +71,19 @@ def with_calm_period(setup: Setup, seed: int) -> Plan:
         settings=plan.settings | {"stall_ns": setup.stall_ns, "availability": 0.0},  # the original run had enough
         phases=replace(phases, quiet_ns=phases.quiet_ns + calm_ns, end_ns=phases.end_ns + timeout_ns),
     )
+
+
+def _missing_probes(probes: Sequence[PlannedOperation], invocations: Iterator[Invocation]) -> list[PlannedOperation]:
+    """Return a request for each action that the random probes do not send to some node, just before its last probe."""
+    asked = {(each.node, category_of(Call(each.action, each.key, each.argument))) for each in probes}
+    earlier_ns, missing = (probes[1].at_ns - probes[0].at_ns) // 2, list[PlannedOperation]()
+    for node, last in {each.node: each for each in probes}.items():
+        for each in islice(invocations, SAMPLED_INVOCATIONS):
+            if (target := (node, category_of(Call(each.action, each.key, each.argument)))) not in asked:
+                asked.add(target)
+                probe = plan_operation(probes[-1].client + 1 + len(missing), last.at_ns - earlier_ns, each, [node])
+                missing.append(replace(probe, timeout_ns=last.timeout_ns))
+    return missing
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -101,8 +126,9 @@ def find_stall(run: Run) -> Verdict | None:
     if not settings.stall_ns or begin_ns - phases.heal_ns < settings.stall_ns:  # shrinking may have shortened it
         return None
     for category, unserved in _last_unserved(run):
-        first, late = unserved[0], [each for each in unserved if (each.invoked_ns or 0) >= begin_ns]
-        if first not in late and _asked_nodes(late, run.plan) >= nodes:
+        first = unserved[0]
+        late, unasked = Recovery(Timeline(run.evidence), due_ns=begin_ns).check(unserved, nodes)
+        if first not in late and not unasked:
             text = (
                 f"no {category} succeeded from {(first.invoked_ns or 0) / SECOND:.1f} s to the end at "
                 f"{run.ended_ns / SECOND:.1f} s, although the faults ended at {phases.heal_ns / SECOND:.1f} s and every "
@@ -158,7 +184,7 @@ def _last_unserved(run: Run) -> Iterator[tuple[str, list[Operation]]]:
         return
     groups: dict[str, list[Operation]] = defaultdict(list)
     for operation in run.evidence.history.operations:
-        may_be_answer = operation.action == "cas" and operation.outcome is Kind.FAIL
+        may_be_answer = operation.action == "cas" and str(operation.error).partition(":")[0] in MISMATCHES
         if operation.action not in accepted and not may_be_answer:
             groups[ANY_ACTION].append(operation)
             groups[category_of(operation)].append(operation)
@@ -179,9 +205,3 @@ def _silent_nodes(run: Run) -> Iterator[tuple[str, list[Operation]]]:
         unanswered = list(takewhile(lambda each: each.error == "timeout", reversed(completed)))
         if unanswered and any(each.outcome is Kind.OK for each in asked):
             yield node, unanswered[::-1]
-
-
-def _asked_nodes(operations: Sequence[Operation], plan: Plan) -> set[str]:
-    """Return the nodes that received the requests. Another node may have answered."""
-    sessions = {each.session for each in operations}
-    return {each.node for each in plan.operations if each.client in sessions}

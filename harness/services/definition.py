@@ -72,7 +72,7 @@ class Service:
         must_finish: The actions whose calls must return or raise by the recovery deadline, or True for all. A later
             call has as long again. These calls have no shorter timeout, unless they are cancelled in mid-request.
             If the client has a timer pending at the deadline, such as a socket timeout, the call may wait for that.
-        must_recover: Whether the service must serve reads and plain writes again by the recovery deadline, for every
+        must_recover: Whether the service must serve reads and each kind of write by the recovery deadline, for every
             client. A call has failed to recover after five attempts on each node, or one more than there were pooled
             connections. So has a client that must be killed because a call after the faults misses the deadline, unless a
             node holds the request and the action may block (with a lock, a queue or no model). Without a model, any one

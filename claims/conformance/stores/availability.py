@@ -11,6 +11,7 @@ import msgspec
 from ....checkers.linearizability import Linearizable
 from ....checkers.runs.deadline import ask_to_retry, is_cut_off
 from ....checkers.runs.notes import milliseconds
+from ....checkers.runs.recovery import Recovery, find_unserved
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.runs.unread import describe_unread, find_unread
 from ....checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Upheld, Verdict, conclude, is_vacuous
@@ -116,7 +117,7 @@ def is_majority(connected: int, _action: str, evidence: Evidence) -> bool:
 
 @dataclass(frozen=True, kw_only=True)
 class Available:
-    """Checks that enough connected nodes serve puts and gets, once they have had `recovery_ns` to recover.
+    """Checks that enough connected nodes serve every action, once they have had `recovery_ns` to recover.
 
     Attributes:
         period: Finds the period to check.
@@ -138,24 +139,20 @@ class Available:
             reason = NO_LASTING_FAULT if self.period is lasting_fault else "the run ended before the heal"
             return Undecided(reason, is_vacuous=True, checker="available")
         timeline, served, anomaly, retries = Timeline(evidence), 0, None, list[Operation]()
-        for action, nodes in self._obligations(period, evidence):
-            attempts = [
-                [each for each in period.operations(node, evidence, after_ns=bound_ns) if each.action == action]
-                for node in nodes
-            ]
-            successes = sum(each.outcome is Kind.OK for at_node in attempts for each in at_node)
-            served += successes
-            if successes or any(len(at_node) < ATTEMPTS for at_node in attempts):
-                continue
-            cut_off = [at_node[-1] for at_node in attempts if all(is_cut_off(op, bound_ns, timeline) for op in at_node)]
-            retries += cut_off
-            if anomaly is None and not cut_off:
-                anomaly = anomaly_from_operations(
-                    "unavailable",
-                    f"No {action} sent to {', '.join(nodes)} succeeded, even {milliseconds(bound_ns)} after {period.cause}.",
-                    [at_node[-1] for at_node in attempts],
-                    f"The last of {ATTEMPTS} or more attempts at each node is shown.",
-                )
+        for nodes, requests in self._obligations(period, evidence, bound_ns):
+            served += sum(each.outcome is Kind.OK for each in requests)
+            for action, unserved in find_unserved(requests).items():
+                if Recovery(timeline, attempts=ATTEMPTS).check(unserved, nodes).retries:
+                    continue  # the plan has too few probes of this action
+                cut_off = Recovery(timeline, bound_ns=bound_ns).check(unserved, nodes).retries
+                retries += cut_off
+                if anomaly is None and not cut_off:
+                    anomaly = anomaly_from_operations(
+                        "unavailable",
+                        f"No {action} sent to {', '.join(nodes)} succeeded, even {milliseconds(bound_ns)} after {period.cause}.",
+                        list({asked_node(each, evidence.history): each for each in unserved}.values()),
+                        f"The last of {ATTEMPTS} or more attempts at each node is shown.",
+                    )
         if anomaly is None and retries:
             return ask_to_retry(retries, evidence, at_ns=timeline.ended_ns, bound_ns=bound_ns, checker="available")
         vacuous = "" if served else "no request went to enough connected nodes after they had time to recover"
@@ -163,13 +160,16 @@ class Available:
             anomaly, vacuous=vacuous, checker="available", operations=served, evidence={"bound_ns": bound_ns}
         )
 
-    def _obligations(self, period: StablePeriod, evidence: Evidence) -> Iterator[tuple[str, list[str]]]:
-        """Yield each action with nodes of which at least one must serve it."""
+    def _obligations(
+        self, period: StablePeriod, evidence: Evidence, bound_ns: int
+    ) -> Iterator[tuple[list[str], list[Operation]]]:
+        """Yield each group of nodes with the requests for the actions that one of them must serve, puts first."""
         for side in period.sides:
             nodes = _nodes(side, evidence)
-            for action in ("put", "get"):
-                if nodes and self.suffices(len(nodes), action, evidence):
-                    yield from ((action, group) for group in ([[n] for n in nodes] if self.at_every_node else [nodes]))
+            for group in [[node] for node in nodes] if self.at_every_node else [nodes]:
+                sent = [each for node in group for each in period.operations(node, evidence, after_ns=bound_ns)]
+                sent.sort(key=lambda each: each.action != "put")
+                yield group, [each for each in sent if self.suffices(len(nodes), each.action, evidence)]
 
 
 @dataclass(frozen=True)

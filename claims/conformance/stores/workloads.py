@@ -1,7 +1,7 @@
 """The two kinds of run of a store suite: random faults followed by a recovery, and one lasting fault.
 
 Most claims share the runs with random faults. After the heal and the recovery time, clients read every key through every
-node, and then send three puts and three gets to each node. A request that times out is repeated, and then may wait for
+node, and then try each action three times at each node. A request that times out is repeated, and then may wait for
 `recovery_ns`. Some runs restart a node in the middle of a write, connect it to another majority, and send it a second
 write of that key. Some have 12 keys. With `repeated-values`, some write the same values repeatedly, and claims that
 identify a write by its value skip those writes.
@@ -25,6 +25,7 @@ from typing import Any, Final, Literal
 from msgspec.structs import replace
 
 from ....harness.plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
+from ....harness.probes import plan_probes
 from ....harness.randomness import SeededRng, stream
 from ....harness.system import Stage
 from ....harness.workloads import GetsAndPuts, operation, with_constant_delays
@@ -79,12 +80,14 @@ def with_jitter(plan: Plan, kinds: Sequence[str]) -> Plan:
     return replace(plan, faults=(JITTER, *plan.faults)) if is_added else plan
 
 
-def _probes(plan: Plan, clients: Mapping[str, int], at_ns: int, values: Iterator[int]) -> Iterator[PlannedOperation]:
+def _probes(
+    plan: Plan, actions: Sequence[str], clients: Mapping[str, int], at_ns: int, values: Iterator[int]
+) -> Iterator[PlannedOperation]:
     """Yield the writes and reads that test availability. Each node gets its own key and start, to avoid contention."""
     for number, (node, client) in enumerate(clients.items()):
         start_ns = at_ns + number * plan.client_timeout_ns // len(clients)
-        for action in ("put", "get") * ATTEMPTS:
-            yield operation(client, start_ns, action, f"probe{number + 1}", values, node)
+        key = f"probe{number + 1}"
+        yield from plan_probes(actions, [node] * ATTEMPTS, client=client, at_ns=start_ns, key=key, values=values)
 
 
 def _with_interrupted_writes(plan: Plan, values: Iterator[int]) -> Plan:
@@ -182,7 +185,7 @@ class RandomOperations:
             for key in dict.fromkeys(each.key for each in planned)
             for node, client in clients.items()
         ]
-        probes = list(_probes(plan, clients, final_ns + 2 * round_ns, values))
+        probes = list(_probes(plan, self.actions, clients, final_ns + 2 * round_ns, values))
         end_ns = final_ns + 2 * round_ns + (2 + (len(reads) + len(probes)) // len(clients)) * plan.client_timeout_ns
         return replace(plan, operations=(*planned, *reads, *probes), phases=Phases(heal_ns, heal_ns, final_ns, end_ns))
 
@@ -225,7 +228,7 @@ class LastingFault:
             for at_ns, action in steps
             for turn, node in enumerate(rng.shuffled(plan.node_ids))
         ]
-        planned += _probes(plan, clients, recovered_ns + 2 * step_ns, values)
+        planned += _probes(plan, ("put", "get"), clients, recovered_ns + 2 * step_ns, values)
         end_ns = recovered_ns + 2 * step_ns + (2 * ATTEMPTS + 1) * timeout_ns
         possible = [kind for kind in kinds if kind in {"partition", "crash"} and plan.nodes > 1]
         faults = (self._draw_fault(rng.choice(possible), clients, fault_ns, rng),) if possible else ()

@@ -18,6 +18,7 @@ from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkl
 from ....specs.workloads.locks import LockWorkload
 from ....specs.workloads.planning import planned_turns
 from ...plan import LAST, PlannedOperation
+from ...probes import plan_probes
 from ...randomness import SeededRng
 from ...system import Stage
 from ...workloads import spread
@@ -32,6 +33,9 @@ ARGUMENT_MAX: Final = 9
 
 FINAL_WRITE_STEPS: Final = 40
 """The number of steps of a workload from which the final writes are taken."""
+
+FIRST_PROBE_VALUE: Final = 1_000_001
+"""Larger than the values of the random operations."""
 
 FINAL_READS_MAX: Final = 500
 """A limit for workloads that read until they see a certain result."""
@@ -123,15 +127,17 @@ def plain_writes(workload: Workload) -> frozenset[str]:
 
 
 def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[PlannedOperation]:
-    """Return a write for each node. They come well after the final reads, so that they hide no lost write."""
+    """Return each kind of write for each node. They come well after the final reads, so that they hide no lost write."""
     first, writes = len(writer.attempts), plain_writes(workload)
+    nodes, at_ns = _final_nodes(stage), stage.final_ns + stage.quiet_ns - stage.heal_ns
+    if isinstance(workload, CellWorkload) and len(writes) > 1:  # one may need the state that another leaves
+        key = "probe" if "get" in workload.model.actions else None
+        values = (f"{number};" if "append" in writes else number for number in count(FIRST_PROBE_VALUE))
+        return plan_probes(workload.actions, nodes, client=writer.number, at_ns=at_ns, key=key, values=values)
     for _ in range(FINAL_WRITE_STEPS if writes else 0):
         workload.step(writer)
-    calls = (each.call for each in writer.attempts[first:] if each.call.action in writes)
-    at_ns = stage.final_ns + stage.quiet_ns - stage.heal_ns
-    return [
-        _plan(writer.number, at_ns, call, node) for node, call in zip(_final_nodes(stage), cycle(calls), strict=False)
-    ]
+    calls = [[each.call for each in writer.attempts[first:] if each.call.action == action] for action in sorted(writes)]
+    return [_plan(writer.number, at_ns, call, node) for same in calls for node, call in zip(nodes, cycle(same))]
 
 
 def _final_nodes(stage: Stage) -> Sequence[str]:

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from upheld.harness.maelstrom.coverage import NOT_EXPLORED
 from upheld.harness.maelstrom.plans import MaelstromSettings, draw_original
 from upheld.harness.maelstrom.search import LONG_OPERATIONS, LONG_PERIOD, Search, search_kinds
-from upheld.harness.maelstrom.stalls import PROBES_PER_NODE, find_unrepeated_stall
+from upheld.harness.maelstrom.stalls import PROBES_PER_NODE, find_unrepeated_stall, with_calm_period
 from upheld.harness.maelstrom.systems import build_system
 from upheld.harness.maelstrom.workloads import WORKLOADS
 from upheld.harness.plan import Program, parse_plan, read_plan, write_plan
@@ -131,6 +131,32 @@ def test_one_node_that_stops_answering_without_faults_is_undecided(maelstrom, sc
     command = script(f"reply['id'] = [message['dest'], message['id']]\n        {stops}")
     result = maelstrom("unique-ids", command, "--node-count 2 --time-limit 15")
     assert (result["verdict"], result["reason"].startswith("n1 stopped answering")) == ("undecided", True)
+
+
+STORE = """table, kind = globals().setdefault("table", {{}}), body["type"]
+        if time.monotonic() - globals().setdefault("began", time.monotonic()) > 1 and kind == {!r}: {}
+        elif kind == "read": reply["value"] = table.get(body["key"])
+        elif kind == "write": table[body["key"]] = body["value"]
+        elif table.get(body["key"]) == body["from"]: table[body["key"]] = body["to"]
+        else: reply.update(type="error", code=22)"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("failure", ["continue", "reply.update(type='error', code=11)"], ids=["silent", "refused"])
+@pytest.mark.parametrize("action", ["read", "write", "cas", None])
+def test_a_store_that_stops_serving_an_action_passes_no_search(action, failure, maelstrom, script):
+    options = "--faults pause --runs 2 --node-count 1 --jobs 1"
+    result = maelstrom("lin-kv", script(STORE.format(action, failure)), options)
+    assert result["verdict"] == ("undecided" if action else "upheld")
+    assert not action or f"stopped serving: no {action} succeeded" in result["reason"]
+
+
+def test_the_calm_period_sends_every_action_to_every_node(size):
+    setup = search("lin-kv")
+    for seed in range(size(50)):
+        plan = with_calm_period(setup, seed)
+        late = [each for each in plan.operations if 0 < plan.phases.quiet_ns - each.at_ns <= setup.stall_ns]
+        assert len({(each.node, each.action) for each in late}) == 3 * (plan.nodes - len(plan.forsaken))
 
 
 def test_a_cluster_that_serves_again_has_not_stalled(maelstrom, script):

@@ -151,9 +151,17 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
     assert text in "\n".join(anomaly.explanation)
 
 
-@pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL"])
+@pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL", "STORE"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
+
+
+@pytest.mark.parametrize("action", ["get", "put", "delete", "cas"])
+def test_a_service_that_stops_serving_an_action_is_refuted(action):
+    verdicts = (decide(f"STOPS_{action.upper()}", "crash", seed) for seed in range(5))
+    anomaly = next(each.anomaly for each in verdicts if isinstance(each, Refuted))
+    assert anomaly.kind == "unavailable"
+    assert action in {each.action for each in anomaly.operations}
 
 
 def test_a_client_that_finds_a_queue_empty_has_recovered():

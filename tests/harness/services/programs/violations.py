@@ -334,3 +334,37 @@ def start_worker(machine):
 
 WORKER = replace(SHOP, start=start_worker, nodes=2, targets="n1", invariant=lambda node: node.state["credit"] >= 0)
 WORKER_NEVER_CHECKED = replace(WORKER, invariant=lambda node: node.name == "n1")
+
+
+def start_store(machine):
+    """Keep a table in a file, and reject what does not apply to it. After a restart, refuse the action `stops`."""
+    file = Path("table")
+    stops, table = (machine.settings["stops"], json.loads(file.read_text())) if file.exists() else ("", {})
+
+    def handle(action, key, value):
+        is_rejected = (action == "delete" and key not in table) or (action == "cas" and table.get(key) != value[0])
+        if action == stops or is_rejected:
+            return "refused"
+        if action == "get":
+            return table.get(key)
+        if action == "delete":
+            del table[key]
+        else:
+            table[key] = value[1] if action == "cas" else value
+        file.write_text(json.dumps(table))
+        return action == "cas" or None
+
+    serve(handle)
+
+
+STORE = replace(
+    RECOVERS,
+    start=start_store,
+    model="kv",
+    actions=["get", "put", "delete", "cas"],
+    definite=PermissionError,
+    settings={"stops": ""},
+)
+STOPS_GET, STOPS_PUT, STOPS_DELETE, STOPS_CAS = (
+    replace(STORE, settings={"stops": each}) for each in ("get", "put", "delete", "cas")
+)
