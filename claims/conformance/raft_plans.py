@@ -104,7 +104,8 @@ class RaftWorkload:
         opening: A scenario that needs a new cluster, and precedes the others.
         is_reference: Whether the nodes tolerate more than the suite demands: links that are slower than Raft's timing
             requirement allows, and a crash between any two effects of a handler. Their notes also show the state of
-            each follower, so they need no plans from `raft_repairs`.
+            each follower, so they need no plans from `raft_repairs`. They get only puts and gets as probes, because
+            more writes can overload a log on such links; the suites probe their other actions.
     """
 
     actions: tuple[str, ...]
@@ -127,7 +128,7 @@ class RaftWorkload:
         rng, timeout_ns = SeededRng(stream(plan.seed, "raft")), plan.settings["election_max_ns"]
         plan = self._with_fault_phase(replace(plan, settings={"retry_ns": timeout_ns, **plan.settings}), kinds, rng)
         plan = plan if self.budget.permanent_crashes else replace(plan, forsaken=())
-        return _with_final_phase(plan, self.actions, rng)
+        return _with_final_phase(plan, ("put", "get") if self.is_reference else self.actions, rng)
 
     def _with_fault_phase(self, plan: Plan, kinds: Sequence[str], rng: SeededRng) -> Plan:
         may_crash_all = self.budget.crashed_max == "all"
