@@ -80,7 +80,7 @@ def find_lost_transfer(history: History) -> str:
         )
         least, most = Counter[str](), Counter[str]()
         for (argument, is_certain), times in transfers.items():
-            source, target, amount = parse_transfer(Call("transfer", None, argument))
+            source, target, amount = parse_transfer(Call("transfer", None, argument), last.result)
             for account, change in ((source, -amount * times), (target, amount * times)):
                 least[account] += change if is_certain else min(change, 0)
                 most[account] += change if is_certain else max(change, 0)

@@ -180,7 +180,9 @@ class Bank(Invariant):
         for operation in history.operations:
             if operation.action == self.transfer and isinstance(operation.argument, Map):
                 accounts |= {
-                    account_name(operation.argument[end]) for end in ("from", "to") if end in operation.argument
+                    account_name(operation.argument[end], accounts)
+                    for end in ("from", "to")
+                    if end in operation.argument
                 }
         return accounts
 

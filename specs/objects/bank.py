@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, ClassVar, Final, NamedTuple, cast
 
 from ...histories.errors import MalformedHistory
 from ...histories.event import MISSING, Missing
+from ...histories.header import key_name
 from ...histories.values import Map, Value, normalize_numbers, to_json
 from ..anomaly_scripts import READ_ANOMALIES, AnomalyScript, lost_update
 from ..model import IMPOSSIBLE_SHIFT, Call, Shift
@@ -86,7 +87,7 @@ class Bank(BuiltinModel):
         if call.action == "read":
             yield state, state
             return
-        source, target, amount = parse_transfer(call)
+        source, target, amount = parse_transfer(call, state)
         if amount <= 0 or source not in state or target not in state:
             return
         balances = cast("dict[str, int]", dict(state))
@@ -117,7 +118,7 @@ class Bank(BuiltinModel):
     def shifts(self, call: Call, result: Value | Missing) -> Iterator[Shift]:
         balances = self._initial_state
         if call.action == "transfer":
-            source, target, amount = parse_transfer(call)
+            source, target, amount = parse_transfer(call, balances)
             if amount <= 0 or source not in balances or target not in balances:
                 yield IMPOSSIBLE_SHIFT
             elif result is False:
@@ -141,11 +142,11 @@ class Bank(BuiltinModel):
         return f"the balances are {to_json(state)}"
 
 
-def parse_transfer(call: Call) -> Transfer:
+def parse_transfer(call: Call, accounts: Container[str] = ()) -> Transfer:
     """Parse the argument of a transfer, or raise `MalformedHistory`."""
     match call.argument:
         case {"from": source, "to": target, "amount": amount} if type(amount) is int:
-            return Transfer(account_name(source), account_name(target), amount)
+            return Transfer(account_name(source, accounts), account_name(target, accounts), amount)
     raise MalformedHistory(
         f"{call.action} needs a source, a target and an integer amount, got {to_json(call.argument)}",
         field="value",
@@ -153,6 +154,9 @@ def parse_transfer(call: Call) -> Transfer:
     )
 
 
-def account_name(account: Value) -> str:
-    """Return the key of an account in a read. A transfer may use a number, but JSON keys are strings."""
-    return account if isinstance(account, str) else to_json(account)
+def account_name(account: Value, accounts: Container[str]) -> str:
+    """Return the key of an account among `accounts`. JSON keys are strings, so the account 1 is "1" or "1.0"."""
+    name = key_name(account)
+    if name not in accounts and type(account) is int and f"{name}.0" in accounts:
+        return f"{name}.0"
+    return name

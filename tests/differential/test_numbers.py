@@ -185,3 +185,12 @@ def test_conversion_keeps_numbers_as_recorded(format_name, page_events, tmp_path
     convert_history(converted, back)
     for part in ('"initial":3.0', '"key":1.0,', '"key":1,', "[2,2.0,-0.0]", "[2.0,2,0]"):
         assert part in back.read_text().replace("}", ",")
+
+
+@pytest.mark.parametrize("initial", [{}, {"initial": {"1.0": 5, "2.0": 5}}])
+@pytest.mark.parametrize("moved", [0, 1])
+def test_a_bank_with_floats_as_accounts(initial, moved, tmp_path):
+    before, after = (f'0 invoke read\n0 ok read {{"1.0":{5 - each},"2.0":{5 + each}}}\n' for each in (0, moved))
+    path = tmp_path / "history.txt"
+    path.write_text(before + '0 invoke transfer {"from":1.0,"to":2.0,"amount":1}\n0 ok transfer\n' + after)
+    assert isinstance(assess(read_history(path, **initial)).verdict, Upheld) == bool(moved)
