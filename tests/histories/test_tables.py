@@ -239,7 +239,7 @@ def test_what_a_broken_row_did_may_have_been_seen(tmp_path: Path) -> None:
     [
         ("1", 1), ("-1", -1), ("1.5", 1.5), ("1,5", 1.5), ("1.0", 1), ("007", "007"), ("1e5", "1e5"), ("1.50", "1.50"),
         ("TRUE", True), ("false", False), ("null", None), ("x y", "x y"), ("[1, 2]", (1, 2)), ('"1"', "1"), ("[x", "[x"),
-        ("1.0e0", 1.0), ("2.50e0", "2.50e0"),
+        ("1.0e0", 1.0), ("2.50e0", "2.50e0"), ("10.00", 10), ("-3.000000", -3), ("10,00", 10), ("1,000", "1,000"),
     ],
 )  # fmt: skip
 def test_a_cell_is_the_value_that_it_spells(tmp_path: Path, cell: str, value: Any) -> None:

@@ -1,7 +1,7 @@
 """Parsing and formatting of table cells. Text that spells a JSON value is that value; any other text is a string.
 
 Two cells have the same value only if their text is equal or differs in a way that spreadsheets and data frames
-introduce: `true` and `TRUE`, `1.5` and `1,5`, `1` and `1.0`. So `007` and `1e5` remain strings, and a whole float is
+introduce: `true` and `TRUE`, `1.5` and `1,5`, `1` and `1.00`. So `007` and `1e5` remain strings, and a whole float is
 written `1.0e0`. A cell may hold JSON: `"7"` with the quotes is a string.
 """
 
@@ -21,7 +21,8 @@ _LITERALS: Final = {
     "": MISSING, "null": None, "NULL": None, "None": None, "nil": None,
     "true": True, "True": True, "TRUE": True, "false": False, "False": False, "FALSE": False,
 }  # fmt: skip
-_INTEGER: Final = re.compile(r"-?[1-9]\d*|0", re.ASCII)
+_WHOLE: Final = re.compile(r"(-?[1-9]\d*|0)(?:\.0+|,00?)?", re.ASCII)
+"""A whole number. The comma of `1,000` may separate thousands, so that is text."""
 _ROUNDED: Final = re.compile(r"-?\d(?:[.,]\d+)?E[+-]\d\d+", re.ASCII)
 _FORMULA_ERRORS: Final = frozenset({"#DIV/0!", "#N/A", "#NAME?", "#NULL!", "#NUM!", "#REF!", "#VALUE!"})
 """The error values that spreadsheets show for a failed formula."""
@@ -62,11 +63,9 @@ def parse_cell(cell: str, depth_max: int = DEPTH_MAX) -> Value | Missing:
 
 def _number(text: str) -> int | float | None:
     """Return the number that `text` spells, or None if it is not a number's canonical spelling."""
-    if _INTEGER.fullmatch(text) and len(text) <= _DIGITS_MAX:
-        return int(text)
+    if (whole := _WHOLE.fullmatch(text)) and len(text) <= _DIGITS_MAX:
+        return int(whole[1])
     if _DECIMAL.fullmatch(text):
-        if text[-2:] in {".0", ",0"} and _INTEGER.fullmatch(text[:-2]):
-            return int(text[:-2])
         number = float(text.replace(",", "."))
         return number if repr(number) == text.replace(",", ".") else None
     if _SCALED.fullmatch(text):
