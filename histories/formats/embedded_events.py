@@ -96,8 +96,9 @@ def _damaged(text: str, names: Sequence[str]) -> str | None:
         is_event = set(names) <= set(_FIELD_NAME.findall(part))
     else:
         found = {*_FIELD_NAME.findall(f",{part}"), *_EDN_NAME.findall(part)}
-        has_result = not found.isdisjoint({"value", "result"})
-        is_event = len(found.intersection(names)) + has_result > 1 or _CUT_EVENT.search(part) is not None
+        shared = found.intersection(names)
+        has_result = not found.isdisjoint({"value", "result"}) and shared != {"type"}  # many objects have typed values
+        is_event = len(shared) + has_result > 1 or _CUT_EVENT.search(part) is not None
     return part if is_event and _try_decode(text[start:end]) is None else None
 
 

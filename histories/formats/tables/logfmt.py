@@ -123,9 +123,11 @@ class _RowShapes:
         is_in_name = any(name.startswith(words[-1]) for name in self._names)
         beginning, ending = self._shape(words[:-1] if is_in_name else words), self._shape(words[1:])
         has_result = not {"result", "value"}.isdisjoint(roles) and len(_OPERATION_ROLES.intersection(roles)) > 1
-        return any(
-            each.startswith(beginning) or (has_result and ending and each.endswith(ending)) for each in self._shapes
-        )
+        if has_result and ending and any(each.endswith(ending) for each in self._shapes):
+            return True
+        # A shape omits optional fields, so it takes more than a level and a client to tell that they are a row's.
+        may_be_beginning = _OPTIONAL_ROLES.isdisjoint(roles) or "action" in roles or (has_result and "process" in roles)
+        return may_be_beginning and any(each.startswith(beginning) for each in self._shapes)
 
     def _role(self, word: str) -> str | None:
         name, is_pair, _ = word.partition("=")
