@@ -12,6 +12,7 @@ from typing import Any
 
 from ...histories.event import Kind, Operation
 from ...histories.history import History
+from ...histories.outcomes.words import meaning_of_event_error
 from ...histories.values import identity, to_json
 from ...specs.model import Call
 from ...specs.objects.bank import parse_transfer
@@ -23,7 +24,7 @@ def find_lost_enqueue(history: History) -> str:
     """Describe the elements that were enqueued before an empty dequeue, and that no dequeue can have taken."""
     for operations in by_key(history.operations).values():
         dequeues = _successful(operations, "dequeue")
-        empty = [each for each in dequeues if each.result is None]
+        empty = [each for each in operations if each.action == "dequeue" and _found_nothing(each)]
         if not empty:
             continue
         due = Counter(
@@ -90,6 +91,12 @@ def find_lost_transfer(history: History) -> str:
             if not least[account] <= balance - first.result[account] <= most[account]:
                 return f"{_locate(last, history)} is the last, and the transfers do not add up to its balance of {to_json(account)}"
     return ""
+
+
+def _found_nothing(dequeue: Operation) -> bool:
+    if dequeue.outcome is Kind.FAIL:
+        return meaning_of_event_error(dequeue.error) == "absent"
+    return dequeue.outcome is Kind.OK and dequeue.result is None
 
 
 def _successful(operations: Iterable[Operation], action: str) -> list[Operation]:

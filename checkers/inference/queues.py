@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Final
 
+from ...histories.event import Kind
 from ...specs.model import Model
 from ...specs.objects.bag import Bag
 from ...specs.objects.deque import Deque
@@ -56,6 +57,8 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         bag = StrongerReading("an unordered queue that returns nothing only if it is empty", Bag(), "--model bag")
         fifo = fifo._replace(otherwise=bag)
     losses = LossCheck(find_lost_enqueue, "jepsen-queue", "--model bag or --model queue") if empty.any() else None
+    if (view.has_action("dequeue") & view.has_outcome(Kind.FAIL)).any():  # models ignore a failure that says "empty"
+        losses = LossCheck(find_lost_enqueue, "jepsen-queue", "--model total-queue", is_implied=False)
     return KnownWorkload(
         "queue",
         "treated as an unordered queue",

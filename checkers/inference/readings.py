@@ -110,7 +110,7 @@ class WithStrongerReading:
         if not isinstance(verdict, Upheld):
             return verdict
         results = list(_check_readings(self.stronger, history))
-        if not any(isinstance(result, Upheld) for _, result in results):
+        if not (self.losses and self.losses.is_implied and any(isinstance(result, Upheld) for _, result in results)):
             verdict = replace(verdict, coverage=verdict.coverage.with_entries(self._account_for_losses(history)))
         if any(isinstance(result, Upheld) and reading.is_exact for reading, result in results):
             verdict = replace(verdict, evidence={**verdict.evidence, "linearizable": True})
@@ -119,7 +119,7 @@ class WithStrongerReading:
     def _account_for_losses(self, history: History) -> Iterator[CoverageEntry]:
         if self.losses is None or not history.header.has_real_time:
             return
-        find, allowed_by, refuted_by = self.losses
+        find, allowed_by, refuted_by, _ = self.losses
         with suppress(MalformedHistory):  # the updates are invalid in the stronger reading
             if loss := find(history):
                 yield CoverageEntry(

@@ -54,11 +54,13 @@ class LossCheck(NamedTuple):
         find: A function of `lost_updates.py`.
         allowed_by: The name by which `--model` selects the guessed checker.
         refuted_by: The options that select a reading which forbids the loss.
+        is_implied: Whether a pass of a stronger reading rules out a loss.
     """
 
     find: Callable[[History], str]
     allowed_by: str
     refuted_by: str
+    is_implied: bool = True
 
 
 class Alternative(NamedTuple):

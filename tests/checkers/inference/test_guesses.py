@@ -5,7 +5,7 @@ from contextlib import nullcontext
 import pytest
 from shorthand import history
 
-from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability
+from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability, parse
 from upheld.checkers.assess import assess
 from upheld.platforms.shell import quote
 
@@ -170,3 +170,12 @@ def test_constant_totals_are_not_called_linearizable():
     stale = history(TRANSFER + BALANCES + TRANSFER + BALANCES + '1 read -> {"a":3,"b":2}')
     assert isinstance(assess(stale).verdict, Upheld)
     assert isinstance(Consistent("linearizable").check(stale), Undecided)
+
+
+@pytest.mark.parametrize(("error", "expected"), [("empty", Undecided), ("refused", Upheld)])
+def test_a_failed_dequeue_shows_a_loss_if_it_says_that_the_queue_is_empty(error, expected):
+    enqueues = "".join(f"0 invoke enqueue {each}\n0 ok enqueue\n" for each in range(3))
+    recorded = parse(f"{enqueues}1 invoke dequeue\n1 ok dequeue 0\n1 invoke dequeue\n1 fail dequeue error={error}")
+    assert isinstance(assess(recorded).verdict, expected)
+    assert isinstance(assess(recorded, model="jepsen-queue").verdict, Upheld)
+    assert isinstance(assess(recorded, model="total-queue").verdict, Refuted)
