@@ -59,7 +59,7 @@ class Counter(Invariant):
             for bounds in self._read_bounds(key_operations, history):
                 checked += 1
                 value, sums = self._value(bounds.read, history), bounds.sums()
-                is_possible = sums.allows(value)
+                is_possible = self._allows(sums, value)
                 if is_possible is False:
                     return ScanResult(
                         anomaly=self._explain_wrong_sum(bounds, value, sums, key_operations, history), checked=checked
@@ -73,10 +73,13 @@ class Counter(Invariant):
         )
         return ScanResult(checked=checked, undecided_reason=undecided_reason, evidence=evidence)
 
+    def _allows(self, sums: SubsetSums, value: int) -> bool | None:
+        return sums.allows(value)
+
     def extent(self, history: History, anomaly: Anomaly) -> str:  # noqa: ARG002
         """Count the reads that return an impossible sum."""
         is_wrong = [
-            bounds.sums().allows(self._value(bounds.read, history)) is False
+            self._allows(bounds.sums(), self._value(bounds.read, history)) is False
             for operations in self._by_counter(history)
             for bounds in self._read_bounds(operations, history)
         ]

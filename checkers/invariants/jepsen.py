@@ -15,6 +15,7 @@ from ...histories.history import History
 from ...histories.values import identity, to_json
 from ..convergence.collection import CollectionRead
 from ..convergence.final_reads import FinalReads
+from ..subset_sums import SubsetSums
 from ..verdict import Anomaly
 from .counter import Counter
 from .invariant import Invariant, ScanResult, completion_position, format_share, key_suffix
@@ -90,16 +91,8 @@ class JepsenTotalQueue(TotalQueue):
 class JepsenCounter(Counter):
     """Checks only that each read lies between the least and the greatest possible sum."""
 
-    def scan(self, history: History) -> ScanResult:
-        checked = 0
-        for operations in self._by_counter(history):
-            for bounds in self._read_bounds(operations, history):
-                checked += 1
-                value, sums = self._value(bounds.read, history), bounds.sums()
-                if not sums.minimum <= value <= sums.maximum:
-                    anomaly = self._explain_wrong_sum(bounds, value, sums, operations, history)
-                    return ScanResult(anomaly=anomaly, checked=checked)
-        return ScanResult(checked=checked, evidence={"reads": checked, "reads_between_bounds": checked})
+    def _allows(self, sums: SubsetSums, value: int) -> bool:
+        return sums.minimum <= value <= sums.maximum
 
 
 DEFINITIONS: Final[Mapping[str, Callable[..., Invariant]]] = {

@@ -179,3 +179,8 @@ def test_a_failed_dequeue_shows_a_loss_if_it_says_that_the_queue_is_empty(error,
     assert isinstance(assess(recorded).verdict, expected)
     assert isinstance(assess(recorded, model="jepsen-queue").verdict, Upheld)
     assert isinstance(assess(recorded, model="total-queue").verdict, Refuted)
+
+
+def test_jepsens_counter_counts_only_the_reads_outside_its_bounds():
+    verdict = assess(history("0 add 2; 1 read -> 1; 1 read -> 2; 1 read -> 9"), model="jepsen-counter").verdict
+    assert "1 of 3 reads" in str(verdict.anomaly)
