@@ -20,7 +20,7 @@ FULL = '{"a":7,"b":3}'
         pytest.param([FULL, FULL, "{}"], Undecided, id="an empty read"),
         pytest.param([FULL, '{"a":7,"b":3,"c":5}', '{"a":7,"b":3,"c":5}'], Undecided, id="a new account has money"),
         pytest.param([FULL, '{"a":7,"b":3,"c":5}'], Undecided, id="one full read"),
-        pytest.param([FULL, FULL, '{"a":10}'], Upheld, id="an empty account is omitted"),
+        pytest.param(['{"a":10}', FULL, FULL], Upheld, id="an empty account is omitted"),
         pytest.param([FULL, '{"a":null,"b":3}'], Refuted, id="a null balance"),
     ],
 )
@@ -34,3 +34,8 @@ def test_the_bank_model_asks_for_the_initial_balances():
     verdict = check_linearizability(history(FULL), "bank")
     assert isinstance(verdict, Undecided)
     assert "--initial" in verdict.reason
+
+
+def test_a_transfer_that_is_undone_gives_no_pass():
+    verdict = check_linearizability(history(FULL, FULL, '{"a":10}'))
+    assert [entry.name for entry in verdict.coverage.unchecked] == ["lost-updates"]
