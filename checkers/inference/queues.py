@@ -38,6 +38,7 @@ def infer_queue(view: OperationView) -> KnownWorkload:
     empty = view.has_action("dequeue") & view.is_ok & ~view.has_value(view.result)
     is_exact = not empty.any()  # the elements of an unordered queue are independent, unless it is found empty
     if "drain" in view.actions:
+        is_exact = is_exact and not _takes_after_drain(view)
         view.apply(ignored("result", "a dequeue may find nothing until the last enqueue has completed"), empty)
         reason = "a drained queue is checked without its peeks"
         decision = unchecked("result", reason, "record a drain as dequeues, and pass --model queue")
@@ -67,6 +68,13 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         losses=losses,
         is_exact=is_exact,
     )
+
+
+def _takes_after_drain(view: OperationView) -> bool:
+    """Return whether an element came out after a drain, which may therefore have left it behind."""
+    drained_at = view.pairing.ended[view.has_action("drain") & view.is_ok].min(initial=2**62)
+    later = view.has_action("dequeue", "drain") & view.is_ok & (view.pairing.began > drained_at)
+    return any(each != () for each in view.values_at(view.result, later))
 
 
 def suggest_containers(view: OperationView) -> str:

@@ -184,3 +184,15 @@ def test_a_failed_dequeue_shows_a_loss_if_it_says_that_the_queue_is_empty(error,
 def test_jepsens_counter_counts_only_the_reads_outside_its_bounds():
     verdict = assess(history("0 add 2; 1 read -> 1; 1 read -> 2; 1 read -> 9"), model="jepsen-counter").verdict
     assert "1 of 3 reads" in str(verdict.anomaly)
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("1 drain -> [1,2]; 2 drain -> []", Upheld),
+        ("1 drain -> []; 2 drain -> [1,2]", Undecided),
+        ("1 drain -> [1]; 2 dequeue -> 2", Undecided),
+    ],
+)
+def test_a_drain_that_leaves_elements_is_not_called_linearizable(text, expected):
+    assert isinstance(Consistent("linearizable").check(history(QUEUE + text)), expected)
