@@ -73,8 +73,12 @@ class JepsenTotalQueue(TotalQueue):
         result = super().scan(history)
         if result.anomaly is not None:
             return result
-        for enqueues, dequeued, _ in self._queues(history):
+        for enqueues, dequeued, dequeues in self._queues(history):
             if lost := _unmatched_enqueues(enqueues, dequeued):
+                if any(each.action == self.drain and each.is_pending for each in dequeues):
+                    return replace(
+                        result, undecided_reason="a drain without a response may have taken the missing elements"
+                    )
                 headline = (
                     f"{to_json(lost[0].argument)} was acknowledged, but no dequeue{key_suffix(lost[0])} returned it:"
                 )

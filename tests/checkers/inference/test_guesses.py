@@ -196,3 +196,7 @@ def test_jepsens_counter_counts_only_the_reads_outside_its_bounds():
 )
 def test_a_drain_that_leaves_elements_is_not_called_linearizable(text, expected):
     assert isinstance(Consistent("linearizable").check(history(QUEUE + text)), expected)
+
+
+def test_total_queue_is_undecided_after_a_drain_without_a_response():
+    assert isinstance(assess(history(QUEUE + "1 dequeue -> 1; 1 drain"), model="total-queue").verdict, Undecided)
