@@ -55,6 +55,7 @@ class Client:
         self.number, self.clients, self.below = number, clients, below
         self.attempts: list[Attempt] = []
         self._numbers_drawn = 0
+        self._earlier_calls: int | None = None
 
     def perform(self, call: Call) -> Attempt:
         """Try the call once, and append the attempt to `attempts`."""
@@ -68,6 +69,12 @@ class Client:
         """Return a positive integer that no client has drawn before."""
         self._numbers_drawn += 1
         return (self._numbers_drawn - 1) * self.clients + self.number + 1
+
+    def count_progress(self) -> int:
+        """Return the number of calls since the first use of this method. In a step, that excludes the opening."""
+        if self._earlier_calls is None:
+            self._earlier_calls = len(self.attempts)
+        return len(self.attempts) - self._earlier_calls
 
     def choice(self, options: Sequence[T]) -> T:
         return options[self.below(len(options))]

@@ -28,7 +28,8 @@ CALLS_PER_KEY: Final = 6
 
 def draw_key(client: Client) -> str:
     """Return a shared key, or one that is in use for only a short time."""
-    return client.choice(SHARED_KEYS) if client.below(2) else f"k{len(client.attempts) // CALLS_PER_KEY}"
+    number = client.count_progress() // CALLS_PER_KEY
+    return client.choice(SHARED_KEYS) if client.below(2) else f"k{number}"
 
 
 def calls_for(model: Model[Any], actions: Collection[str]) -> CellCalls:

@@ -57,3 +57,12 @@ def test_maelstrom_expects_only_integers_and_keeps_even_keys_in_its_range():
     values = [(call.key, value) for call in calls if call.action == "cas" for value in call.argument]
     assert {type(value) for _, value in values} == {int}
     assert {value for key, value in values if key % 2 == 0} == set(range(5))
+
+
+@pytest.mark.parametrize("clients", [2, 4])
+def test_clients_reach_each_new_key_together_whatever_their_share_of_the_opening(clients):
+    keys = {number: set() for number in range(clients)}
+    exercise(lambda call: keys[call.process].add(call.key), "kv", actions=["get", "put"], clients=clients)
+    numbers = [{int(key[1:]) for key in own if key.startswith("k")} for own in keys.values()]
+    assert set.intersection(*numbers)
+    assert set.union(*numbers) == set(range(5))
