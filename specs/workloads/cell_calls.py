@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from ...aliases import renamed_parameters
 from ...histories.event import MISSING, Missing
-from ...histories.values import Value, same
+from ...histories.values import Value
 from ..model import Call
 
 T = TypeVar("T")
@@ -83,7 +83,8 @@ class CellCalls:
     def wrong_values(self, key: Value, unused: int = UNUSED_NUMBER) -> list[Value]:
         """Return the values that a `cas` could match by mistake: the replaced one, an unused one, zero and None."""
         values = dict.fromkeys((self._replaced.get(key, self.initial), self.value(unused), self.value(0), None))
-        return [each for each in values if not same(each, self.current(key)) and (self._has_null or each is not None)]
+        values.pop(self.current(key), None)  # by Python's equality, since a correct store may take 0 for False
+        return [each for each in values if self._has_null or each is not None]
 
     def mismatch(self, key: Value, number: int, unused: int = UNUSED_NUMBER) -> Call:
         """Return a `cas` that is unlikely to match. Successive ones rotate through the wrong values."""

@@ -29,6 +29,13 @@ def test_mismatches_expect_every_wrong_value(writes, expected):
     assert {calls.mismatch("x", 9).argument[0] for _ in expected} == expected
 
 
+def test_zero_is_no_mismatch_for_false():
+    calls = CellCalls(initial=False)
+    calls.call("put", "x", 2)
+    calls.call("delete", "x", 0)
+    assert calls.wrong_values("x") == [2, UNUSED_NUMBER, None]
+
+
 @pytest.mark.parametrize("may_repeat", [False, True])
 @pytest.mark.parametrize("initial", [None, 0])
 def test_edge_cases_repeat_a_value_only_if_allowed_and_never_the_initial_one(initial, may_repeat):
