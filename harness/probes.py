@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from typing import Any, Final
+from typing import Any
 
-from .plan import LAST, PlannedOperation
-
-OVERWRITES: Final = ("put", "write", "set")
-READS: Final = ("get", "read")
+from ..specs.workloads.cell_calls import OVERWRITES, READS
+from .plan import PlannedOperation
+from .workloads import operation
 
 
 def plan_probes(
@@ -26,10 +25,4 @@ def plan_probes(
         steps += [(other, node) for node in nodes]
         following = reads if other == "cas" else basic
         steps += [(action, node) for node in dict.fromkeys(nodes) for action in following]
-    return [PlannedOperation(client, at_ns, action, key, _argument(action, values), node) for action, node in steps]
-
-
-def _argument(action: str, values: Iterator[Any]) -> Any:
-    if action == "cas":
-        return LAST, next(values)
-    return next(values) if action in {*OVERWRITES, "append"} else None
+    return [operation(client, at_ns, action, key, values, node) for action, node in steps]

@@ -19,6 +19,8 @@ from ..specs.workloads.cell_calls import (
     MANY,
     RARELY_TO_OFTEN,
     USUAL_KEYS,
+    VALUE_ACTIONS,
+    CellCalls,
     SwarmMix,
     draw_keys,
     drawn,
@@ -218,15 +220,10 @@ def _plan_calls(starts: Sequence[tuple[int, int, str]], calls: Sequence[Call]) -
 
 
 def operation(
-    client: int, at_ns: int, action: str, key: str, values: Iterator[int], node: str = ""
+    client: int, at_ns: int, action: str, key: str | None, values: Iterator[Any], node: str = ""
 ) -> PlannedOperation:
-    """Return an operation on `key`. A `put` or `cas` writes the next element of `values`."""
-    argument: Any = None
-    match action:
-        case "put":
-            argument = next(values)
-        case "cas":
-            argument = (LAST, next(values))
+    """Return an operation on `key`. If it writes a value, that is the next element of `values`."""
+    argument = CellCalls().call(action, key, next(values), LAST).argument if action in VALUE_ACTIONS else None
     return PlannedOperation(client=client, at_ns=at_ns, action=action, key=key, argument=argument, node=node)
 
 

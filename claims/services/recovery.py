@@ -17,7 +17,6 @@ from ...checkers.runs.recovery import Recovery, find_unserved
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
 from ...harness.faults import FAULTS
-from ...harness.probes import OVERWRITES, READS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
 from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
@@ -25,6 +24,7 @@ from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
+from ...specs.workloads.cell_calls import OVERWRITES, READS
 
 CRASHES_MIN: Final = 3
 """The number of consecutive crashes with one exception after which a node counts as unable to run."""

@@ -157,7 +157,7 @@ def _workload_entries(run: LiveRun, *, is_isolation: bool) -> Iterator[CoverageE
 
 
 def _opening_entries(run: LiveRun, workload: Workload) -> Iterator[CoverageEntry]:
-    """Yield the entries for an incomplete opening. The later phases test all that it does, except for a capacity."""
+    """Yield the entries for an incomplete opening. Only an untested capacity makes the verdict undecided."""
     if run.opening is None:
         return
     writes = sum(each.is_ok and each.call.action in workload.write_actions for each in run.opening.attempts)

@@ -18,7 +18,9 @@ from ..model import Call
 
 T = TypeVar("T")
 
-VALUE_ACTIONS: Final = frozenset({"write", "put", "set", "cas", "append"})
+READS: Final = ("get", "read")
+OVERWRITES: Final = ("put", "write", "set")
+VALUE_ACTIONS: Final = frozenset({*OVERWRITES, "cas", "append"})
 """The actions that write a value."""
 
 RARELY_TO_OFTEN: Final = (0.0, 0.25, 1.0, 3.0)

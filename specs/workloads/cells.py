@@ -14,7 +14,7 @@ from ...histories.values import Value
 from ..model import Call, Model
 from ..objects.multi_register import WRITES, steps_of
 from .base import FILLED_SIZE_MAX, Client, Turn, Workload
-from .cell_calls import MANY, VALUE_ACTIONS, CellCalls
+from .cell_calls import MANY, OVERWRITES, READS, VALUE_ACTIONS, CellCalls
 
 SHARED_KEYS: Final = ("x", "y")
 """The keys for which the clients contend during the whole run."""
@@ -41,7 +41,7 @@ class CellWorkload(Workload):
     """Edge cases, and then reads and writes of unique values. A `cas` usually expects the value that its client read last."""
 
     write_actions = VALUE_ACTIONS | {"delete"}
-    known_actions = write_actions | {"read", "get"}
+    known_actions = write_actions.union(READS)
 
     def __init__(self, model: Model[Any], actions: frozenset[str]) -> None:
         super().__init__(model, actions)
@@ -60,14 +60,14 @@ class CellWorkload(Workload):
         Another client reads after each of the first writes, and makes the next. A `cas` is tried with each wrong value
         on a key that is unwritten, overwritten, deleted or zero.
         """
-        key, actions = self._first_key, self.supported("write", "put", "set", "cas", "append", "delete")
+        key, actions = self._first_key, self.supported(*OVERWRITES, "cas", "append", "delete")
         yield Turn(0, partial(self._try_mismatches, key=key))
         for number, action in enumerate(actions * 2):
             yield Turn(number, partial(self._read, key=key))
             yield Turn(number, partial(self._write, action=action, key=key))
             if number < len(actions) and action in {"cas", "delete"}:
                 yield Turn(number, partial(self._try_mismatches, key=key))
-        for action in self.supported("write", "put", "set", "cas")[:1]:
+        for action in self.supported(*OVERWRITES, "cas")[:1]:
             if self._calls.value(0) != self._calls.initial:  # otherwise a read of it would have two sources
                 yield Turn(0, partial(self._write_zero, action=action))
             if self._spare_keys:
@@ -90,7 +90,7 @@ class CellWorkload(Workload):
 
     def closing(self, client: Client) -> None:
         self._read(client, self._first_key)
-        for action in self.supported("write", "put", "set", "append", "cas")[:1]:
+        for action in self.supported(*OVERWRITES, "append", "cas")[:1]:
             client.perform(self._write_call(client, action, self._first_key))
 
     def reads_of(self, write: Call) -> Sequence[Call]:

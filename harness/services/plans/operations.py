@@ -13,7 +13,7 @@ from ....histories.values import Map, freeze
 from ....impl.node import MS
 from ....specs.model import Call, Model, acknowledgements, is_by_process
 from ....specs.workloads import Attempt, Client, Workload, workload_for
-from ....specs.workloads.cells import SHARED_KEYS, CellWorkload
+from ....specs.workloads.cells import SHARED_KEYS, CellWorkload, calls_for
 from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
 from ....specs.workloads.locks import LockWorkload
 from ....specs.workloads.planning import planned_turns
@@ -132,7 +132,7 @@ def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[
     nodes, at_ns = _final_nodes(stage), stage.final_ns + stage.quiet_ns - stage.heal_ns
     if isinstance(workload, CellWorkload) and len(writes) > 1:  # one may need the state that another leaves
         key = "probe" if "get" in workload.model.actions else None
-        values = (f"{number};" if "append" in writes else number for number in count(FIRST_PROBE_VALUE))
+        values = map(calls_for(workload.model, writes).value, count(FIRST_PROBE_VALUE))
         return plan_probes(workload.actions, nodes, client=writer.number, at_ns=at_ns, key=key, values=values)
     for _ in range(FINAL_WRITE_STEPS if writes else 0):
         workload.step(writer)
