@@ -26,9 +26,11 @@ from ...specs.model import (
     get_accepts,
     get_touches,
     implies_acknowledgement,
+    is_by_process,
     is_pure,
     observing_actions,
     put_by,
+    returns_flag,
     shard_of,
     shown_by,
 )
@@ -135,6 +137,8 @@ class ModelEffects:
 
     def _is_constant(self, call: Call, result: Value) -> bool:
         """Return whether the operation is an update that gives this result in all sample states, also if repeated."""
+        if is_by_process(self._model) and returns_flag(self._model, call.action):
+            return False  # the sample may lack a state in which another process holds the lock
         if result is not None and same(result, call.argument):  # it may be the state, as a proposal that won is
             others = (each.call for each in self._sample if each.call.action == call.action)
             if get_accepts(self._model) is not None or all(same(each.argument, result) for each in others):

@@ -149,7 +149,9 @@ class TestAVerdictThatHangsOnAnAssumption:
         assert "this depends on the initial value: with --initial 5 the verdict would be upheld" in notes(result)
 
     def test_names_the_initial_value_that_it_was_given(self, upheld: Callable[..., Any]) -> None:
-        name = write("initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n")
+        name = write(
+            "initial.txt", "0 invoke read\n0 ok read 5\n1 invoke write 6\n1 ok write\n0 invoke read\n0 ok read 6\n"
+        )
         result = upheld("check", name, "--json", "--initial", "5")
         assert result.status == 0
         assert "this depends on the initial value: without --initial the verdict would be refuted" in notes(result)

@@ -48,9 +48,11 @@ def test_a_header_may_order_by_time_instead() -> None:
         0 ok     write    time=950
         1 invoke read     time=100
         1 ok     read null time=150
+        1 invoke read     time=960
+        1 ok     read 1   time=970
     """
     history = parse(text, header=Header(order="time"))
-    read, write = history.operations
+    read, write, _ = history.operations
     assert read.precedes(write)
     assert history.remarks == ()
     assert verdict(text, order="time") is Upheld
