@@ -153,15 +153,18 @@ def service(kind):
         store = kind()
 
         async def serve(reader, writer):
-            if line := await reader.readline():
-                writer.write(json.dumps(apply(store, *json.loads(line))).encode())
+            async for line in reader:
+                writer.write(json.dumps(apply(store, *json.loads(line))).encode() + b"\n")
             writer.close()
 
         return await asyncio.start_server(serve, machine.ip, 7000)
 
-    def perform(_machine, call):
-        with socket.create_connection((call.node, 7000)) as connection, connection.makefile() as reply:
-            connection.sendall(json.dumps([call.action, call.key, call.argument]).encode() + b"\n")
-            return json.load(reply)
+    def perform(machine, call):
+        connection = machine.state.pop("idle", None) or socket.create_connection((call.node, 7000))
+        connection.sendall(json.dumps([call.action, call.key, call.argument]).encode() + b"\n")
+        with connection.makefile() as reply:
+            result = json.loads(reply.readline())
+        machine.state["idle"] = connection
+        return result
 
     return Service(start, perform, actions=ACTIONS, nodes=1, never_crash=["n1"])
