@@ -128,7 +128,8 @@ class ModelEffects:
         return self._touches is not None and all(each.left is MISSING for each in self._touches(call, result))
 
     def _key(self, call: Call) -> Hashable:
-        return identity(call.key if self._is_cache else shard_of(self._model, call))
+        key: Hashable = identity(call.key if self._is_cache else shard_of(self._model, call))
+        return key
 
     def _result(self, operation: Operation) -> Value:
         if implies_acknowledgement(self._model, operation):

@@ -21,6 +21,7 @@ from ...checkers.runs.recovery import Recovery, find_unserved
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Verdict, undecided_on
 from ...histories.event import Kind, Operation
+from ...histories.values import freeze
 from ...impl.node import SECOND, Error, Invocation
 from ...specs.model import Call
 from ..plan import Plan, PlannedOperation
@@ -75,11 +76,11 @@ def with_calm_period(setup: Setup, seed: int) -> Plan:
 
 def _missing_probes(probes: Sequence[PlannedOperation], invocations: Iterator[Invocation]) -> list[PlannedOperation]:
     """Return a request for each action that the random probes do not send to some node, just before its last probe."""
-    asked = {(each.node, category_of(Call(each.action, each.key, each.argument))) for each in probes}
+    asked = {(each.node, category_of(Call(each.action, None, freeze(each.argument)))) for each in probes}
     earlier_ns, missing = (probes[1].at_ns - probes[0].at_ns) // 2, list[PlannedOperation]()
     for node, last in {each.node: each for each in probes}.items():
         for each in islice(invocations, SAMPLED_INVOCATIONS):
-            if (target := (node, category_of(Call(each.action, each.key, each.argument)))) not in asked:
+            if (target := (node, category_of(Call(each.action, None, freeze(each.argument))))) not in asked:
                 asked.add(target)
                 probe = plan_operation(probes[-1].client + 1 + len(missing), last.at_ns - earlier_ns, each, [node])
                 missing.append(replace(probe, timeout_ns=last.timeout_ns))

@@ -95,7 +95,7 @@ class SelfCheck:
     def _run_alone(self, plan: StressPlan, random_seed: int) -> list[CallRecord]:
         run = self._runner.execute(self._caller, plan, random_seed=random_seed)
         self.sequential_runs.note_violations(run)
-        return run.calls
+        return list(run.calls)
 
     def _explain(self, run: StressRun, mismatch: Mismatch) -> Refuted:
         call, history = mismatch.call, self.history(run)

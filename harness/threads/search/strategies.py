@@ -142,7 +142,7 @@ def _windows(rng: Rng, rate: float) -> Script:
         if choice.thread == paused:
             paused = None
         if choice.place is None:
-            if paused is not None and has_other_run and choice.kind != "yield" and rng.happens(1, 2):
+            if paused is not None and has_other_run and choice.kind != "yield" and not rng.below(2):
                 return Move(paused) if Move(paused) in choice.moves else None
             has_other_run = False
         elif paused is not None:

@@ -186,9 +186,8 @@ def as_integer(number: Any) -> Any:
     """Convert a whole float or a string of digits to an integer. Data frames with gaps store integers as floats."""
     if isinstance(number, str) and _NUMBER.fullmatch(number):
         return int(number)
-    return (
-        normalize_numbers(number, inf) if type(number) is float else number
-    )  # a Unix time in ns exceeds the usual limit
+    # A Unix time in ns exceeds the usual limit.
+    return normalize_numbers(number, inf) if type(number) is float else number
 
 
 def _text(fields: Mapping[str, Any], name: str, expected: str) -> str:
