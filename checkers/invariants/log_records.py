@@ -178,8 +178,13 @@ def _parse_steps(operation: Operation, responses: Value, history: History) -> Lo
 
 
 def name_of(key: Value) -> str:
-    """Return a log's name as a string, because a numeric key becomes a string when used as a JSON object key."""
-    return key if isinstance(key, str) else to_json(key)
+    """Return a log's name as a string, because a numeric key becomes a string when used as a JSON object key.
+
+    A poll may call the log 1 either "1" or "1.0".
+    """
+    if not isinstance(key, str):
+        return to_json(key)
+    return key[:-2] if key.endswith(".0") and key[:-2].removeprefix("-").isdecimal() else key
 
 
 def _offset(value: Value, returned: Value, operation: Operation, history: History) -> int | None:
@@ -203,7 +208,7 @@ def _array(pairs: Value, operation: Operation, history: History) -> Sequence[Val
 def _polled(key: str, pair: Value, operation: Operation, history: History) -> Polled:
     match pair:
         case (int() as offset, value) if type(offset) is int:
-            return Polled(key, value, offset, operation)
+            return Polled(name_of(key), value, offset, operation)
     raise _malformed_step(operation, history)
 
 

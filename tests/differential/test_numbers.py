@@ -194,3 +194,10 @@ def test_a_bank_with_floats_as_accounts(initial, moved, tmp_path):
     path = tmp_path / "history.txt"
     path.write_text(before + '0 invoke transfer {"from":1.0,"to":2.0,"amount":1}\n0 ok transfer\n' + after)
     assert isinstance(assess(read_history(path, **initial)).verdict, Upheld) == bool(moved)
+
+
+@pytest.mark.parametrize(("polled", "expected"), [(7, Upheld), (8, Refuted)])
+def test_a_log_with_a_float_as_its_name(polled, expected):
+    send = '0 invoke send [["send",1.0,7]]\n0 ok send [["send",1.0,[0,7]]]\n'
+    poll = f'1 invoke poll [["poll"]]\n1 ok poll [["poll",{{"1.0":[[0,{polled}]]}}]]\n'
+    assert isinstance(assess(parse(send + poll)).verdict, expected)
