@@ -126,6 +126,8 @@ class CellWorkload(Workload):
         self._write(client, action, key, 0)
         self._try_mismatches(client, key)
         self._write(client, "cas", key)
+        if self._spare_keys:  # on another key, so that the values of each stay unique
+            self._write(client, "cas", self._spare_keys[-2], 0)
 
     def _write_many_keys(self, client: Client, action: str) -> None:
         """Write all spare keys, and delete one. A `cas` creates that one, both before and after."""

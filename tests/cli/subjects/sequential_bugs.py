@@ -75,6 +75,11 @@ class ZeroIsAbsent(Correct):
         return super().get(key) or None
 
 
+class CasToZeroDeletes(Correct):
+    def cas(self, key, expected, value):
+        return super().cas(key, expected, value or None)
+
+
 class DropsThirdKey(Correct):
     def put(self, key, value):
         if key in self.data or len(self.data) < 2:
