@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from upheld.checkers.verdict import Refuted, Upheld
+from upheld.checkers.verdict import Refuted, Undecided
 from upheld.claims.conformance.raft_claims import LINEARIZABLE
 from upheld.claims.consensus.raft import SETTINGS, SYSTEM
 from upheld.harness.plan import LEADER, Delay, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
@@ -46,7 +46,8 @@ class EchoesStaleRound(Raft):
             super().on_append_entries(sender, message, out)
 
 
-@pytest.mark.parametrize(("nodes", "expected"), [(Raft, Upheld), (EchoesStaleRound, Refuted)])
+@pytest.mark.parametrize(("nodes", "expected"), [(Raft, Undecided), (EchoesStaleRound, Refuted)])
 def test_the_rejection_of_a_stale_request_confirms_no_read(nodes: type[Raft], expected: type) -> None:
+    """The reference leaves the last read unanswered, so its history has no evidence."""
     system = replace(SYSTEM, variants={"reference": replace(SYSTEM.variants["reference"], nodes=nodes)})
     assert isinstance(LINEARIZABLE(run_plan(PLAN, system).evidence), expected)
