@@ -24,6 +24,7 @@ from ..io.sources import Limits, Source
 from ..outcomes.words import Meaning, is_mismatch, parse_overrides
 from ..tally import Tally
 from ..values import Map, Value
+from .log_lines import LogLines
 from .lookalikes import find_lookalike_keys
 from .parsing.dates import DateOrder
 from .parsing.key_value_pairs import TRANSACTION, are_pairs, split_pairs
@@ -93,6 +94,7 @@ class PartialHistory:
         notes: Remarks for the user.
         coverage: What was interpreted or set aside.
         tally: Counts the decisions that repeat. `finish` adds them to `coverage`.
+        log_lines: The lines of a log, for finding damaged operations among the skipped ones.
         outcomes: The meanings that the user gave to outcome words.
         lenient: Whether malformed lines are skipped with a note, instead of raising an error.
         failed_cas: Whether a failed cas is dropped, or observed with the result false.
@@ -125,6 +127,7 @@ class PartialHistory:
         self.notes: list[str] = []
         self.coverage: list[CoverageEntry] = []
         self.tally = Tally()
+        self.log_lines = LogLines()
         self.omitted = OmittedFields(self.tally)
         self.outcomes: Mapping[str, Meaning] = {}
         self._overrider: TypeOverrider | None = None

@@ -40,9 +40,6 @@ _LOG_PREFIX: Final = re.compile(r"\d:\d\d|\b(?:TRACE|DEBUG|INFO|NOTICE|WARN|ERRO
 """Text that precedes an event in a log, but not in a document that merely quotes one."""
 _FIELD_NAME: Final = re.compile(r"[{,]\W{0,4}(\w{1,40})\W{0,4}?:")
 """The name of a field, with any kind of quotes or none."""
-_EDN_NAME: Final = re.compile(r"(?<![^\s{,]):(\w{1,40})\s")
-_CUT_EVENT: Final = re.compile(rf"""\btype\W{{1,6}}(?:invoke|ok)\b|"\d+ (?:{_KINDS}) \w""")
-"""The type of an event in an object that was cut off, as a field or in a message in the short notation."""
 EVENT_NAMES: Final = ("process", "type", "f")
 _EVENT: Final = frozenset(EVENT_NAMES)
 _LOG_FIELDS: Final = frozenset({"level", "severity", "msg", "message", "logger", "log"})
@@ -73,33 +70,22 @@ def find_row_names(lines: Iterable[bytes]) -> list[str]:
 
 def _extract(find: Finder, line: bytes, names: Sequence[str]) -> bytes:
     text = line.decode(errors="surrogateescape").rstrip("\r\n")
-    extracted = find(text)
-    if extracted is None:
-        extracted = _damaged(text, names) or (text if names and find(unspace(text)) else None)
-    elif text.count("{") > text.count("}"):  # the event may follow one that was cut off
-        extracted = _damaged(text[: max(text.find(extracted), 0)], names) or extracted
+    extracted = find(text) or _damaged(text, names) or (text if names and find(unspace(text)) else None)
+    if extracted and text.count("{") > text.count("}"):  # the event may follow one that was cut off
+        before = text[: max(text.find(extracted), 0)]
+        if sum(bool(re.search(rf"[\"':]{re.escape(name)}\b", before)) for name in names) > 1:
+            extracted = before
     if not line.endswith(b"\n"):
         return line if extracted is None else extracted.encode(errors="surrogateescape")
     return (extracted or "").encode(errors="surrogateescape") + b"\n"
 
 
 def _damaged(text: str, names: Sequence[str]) -> str | None:
-    """Return the part of `text` that is a damaged object with fields of these `names`, or None.
-
-    An invalid object must have all of them. One that has lost its beginning or end must have two, or one with a result.
-    """
+    """Return the object in `text` if it is not JSON but has these fields, or the first two if it was cut off."""
     start, end = text.find("{"), text.rfind("}") + 1
-    if not names or (start < 0 and not end):
+    if start < 0 or not names or not set(names if end else names[:2]) <= set(_FIELD_NAME.findall(text, start)):
         return None
-    part = text[max(start, 0) :]
-    if start >= 0 and text.count("{") == text.count("}"):
-        is_event = set(names) <= set(_FIELD_NAME.findall(part))
-    else:
-        found = {*_FIELD_NAME.findall(f",{part}"), *_EDN_NAME.findall(part)}
-        shared = found.intersection(names)
-        has_result = not found.isdisjoint({"value", "result"}) and shared != {"type"}  # many objects have typed values
-        is_event = len(shared) + has_result > 1 or _CUT_EVENT.search(part) is not None
-    return part if is_event and _try_decode(text[start:end]) is None else None
+    return text[start:] if _try_decode(text[start:end]) is None else None
 
 
 def is_log(head: bytes) -> bool:

@@ -41,6 +41,7 @@ class Source:
         opening: The skipped start of the object that encloses the list of events, if there is one.
         is_rewritten: Whether `rewrite` was called.
         ignored_lines: The number of lines that `rewrite` turned into blank lines.
+        on_rewrite: Called with the number and the text of each line that `rewrite` sees, and with `is_read`.
         guessed_encoding: The encoding that was assumed for a file that is not UTF-8, or None.
     """
 
@@ -57,6 +58,7 @@ class Source:
         self.ignored_lines, self._bytes_read, self._errors = 0, 0, UNREADABLE
         self._head, self._head_bytes = b"", 0
         self.guessed_encoding: str | None = None
+        self.on_rewrite: Callable[..., None] | None = None
 
         def is_wanted_member(member: io.BufferedReader, name: str) -> bool:
             return is_wanted is not None and is_wanted(Source(member, name, limits, encoding=encoding))
@@ -93,11 +95,13 @@ class Source:
 
     def rewrite(self, transform: Callable[[bytes], bytes]) -> None:
         """Pass each remaining line, with its newline, through `transform`. Lines that become blank are counted."""
-        read, size = self._stream.readline, self.limits.line_bytes_max + 1
+        read, size, first = self._stream.readline, self.limits.line_bytes_max + 1, self.number + 1
 
         def lines() -> Iterator[bytes]:
-            while original := read(size):
+            for number, original in enumerate(iter(lambda: read(size), b""), first):
                 rewritten = transform(original)
+                if self.on_rewrite:
+                    self.on_rewrite(number, original.decode(errors="replace"), is_read=not rewritten.isspace())
                 self.ignored_lines += rewritten.isspace() and not original.isspace()
                 yield rewritten
 

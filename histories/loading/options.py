@@ -75,12 +75,18 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
             parts.append(Part(options._read_into(draft, path, History.of_draft), draft))  # noqa: SLF001
         return join(parts)
 
-    def read_stream(self, stream: BinaryIO, name: str) -> History:
-        """Read the history in an open binary file. `name` is used in error messages."""
+    def read_stream(self, stream: BinaryIO, name: str, examples: set[str] | None = None) -> History:
+        """Read the history in an open binary file. `name` is used in error messages.
+
+        Calls that read parts of one log share a set of `examples` (see `LogLines`).
+        """
         if self.encoding is not None:
             validate_encoding(self.encoding)
         source = Source(stream, name, self.limits, is_history, self.encoding)
-        return self._read_source(self._configure(PartialHistory(self.limits)), source, History.of_draft)
+        draft = self._configure(PartialHistory(self.limits))
+        if examples is not None:
+            draft.log_lines.examples = examples
+        return self._read_source(draft, source, History.of_draft)
 
     @contextmanager
     def pages(self, path: Path | str | Any, warn: Callable[[str], object] = lambda _: None) -> Iterator[Paged]:
@@ -120,7 +126,12 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     def _read_source(self, draft: D, source: Source, finish: Callable[[D, Header, str | None], H]) -> H:
         try:
+            source.on_rewrite = draft.log_lines.add
             self._add_events(source, draft)
+            if draft.log_lines.skipped:
+                from ..formats.remnants import report_remnants  # noqa: PLC0415  # only for logs
+
+                report_remnants(draft)
             if source.ignored_lines:
                 draft.tally.add(OTHER_LOG_LINES, count=source.ignored_lines)
             if source.guessed_encoding:

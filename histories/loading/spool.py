@@ -12,6 +12,7 @@ from ..coverage import NO_COVERAGE
 from ..errors import MalformedHistory
 from ..formats.codec import PartialHistory
 from ..formats.registry import detect_format
+from ..formats.remnants import report_remnants
 from ..history import History
 from ..io.sources import Source
 from .options import ReadingOptions
@@ -28,6 +29,7 @@ class Spool:
         self._folder = tempfile.TemporaryDirectory(prefix="upheld-")
         self._path = Path(self._folder.name, "history")
         self._new, self._has_keys = bytearray(), False
+        self._examples: set[str] = set()
 
     def write(self, lines: bytes) -> None:
         """Append complete lines."""
@@ -44,10 +46,13 @@ class Spool:
         source = Source(io.BytesIO(self._flush()), self._name, self._options.limits, encoding=self._options.encoding)
         draft = PartialHistory(self._options.limits, failed_cas=self._options.failed_cas)
         draft.set_outcomes(self._options.outcomes)
+        draft.log_lines.examples, source.on_rewrite = self._examples, draft.log_lines.add
         codec = detect_format(source, draft)
         if codec.NAME not in BY_LINE:
             raise MalformedHistory(f"a {codec.NAME} line cannot be parsed without the preceding lines")
         codec.read(source, draft)
+        if draft.log_lines.skipped:
+            report_remnants(draft)
         if draft.pairs is None:  # a few lines can look like key-value pairs by accident
             draft.pairs = self._has_keys and all((columns.key == ABSENT).all() for columns in draft.batches_so_far())
         columns = draft.finish()
@@ -62,7 +67,7 @@ class Spool:
         self._flush()
         with self._path.open("rb") as file:
             try:
-                history = self._options.read_stream(file, self._name)
+                history = self._options.read_stream(file, self._name, self._examples)
             except MalformedHistory as problem:
                 if problem.code != "all-skipped":
                     raise

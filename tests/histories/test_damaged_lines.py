@@ -1,4 +1,8 @@
-"""A damaged event in a log or table is refused. If it were skipped as noise, a violation could be lost with it."""
+"""A damaged event in a log or table gives no pass. If it were skipped as noise, a violation could be lost with it."""
+
+from contextlib import suppress
+from random import Random
+from string import Template
 
 import pytest
 
@@ -31,13 +35,7 @@ def write(tmp_path, intact, line):
         pytest.param(ROW, ROW.encode("cp1252"), id="another encoding"),
         pytest.param(EVENT, EVENT.replace('"', ""), id="event without quotes"),
         pytest.param(LOGFMT, LOGFMT.partition("lue=")[0] + "...", id="logfmt with an ellipsis"),
-        pytest.param(LOGFMT, "level=INFO msg=done client=B op=get key=x result=2 st", id="logfmt cut in a name"),
-        pytest.param(LOGFMT, "level=INFO msg=done client=B op=g", id="logfmt cut in a value"),
-        pytest.param(LOGFMT, LOGFMT.removesuffix("d=200"), id="logfmt cut in its last name"),
-        pytest.param(LOGFMT, "et key=x result=2 start=300 end=400", id="logfmt without its beginning"),
         pytest.param(LOGFMT, "level=INFO msg=done client=B op=get key=x result=2" + LOGFMT, id="logfmt joined"),
-        pytest.param(ROW, '"op": "get", "result": 2, "start": 300, "end": 400}', id="row without its beginning"),
-        pytest.param(EVENT, '10:00:00 INFO {"type": "ok", "f": "re', id="event cut before its process"),
         pytest.param(EVENT, '10:00:00 INFO {"type": "ok", "f": "re' + EVENT, id="event joined"),
         pytest.param(JEPSEN, "1\t:ok\t:", id="Jepsen without a logger"),
         pytest.param(JEPSEN, "INFO  jepsen.util - 1\t", id="Jepsen cut after the process"),
@@ -66,6 +64,12 @@ def test_a_damaged_line_is_refused_unless_reading_is_lenient(tmp_path, intact, l
         (LOGFMT, "level=INFO msg=begin client=B op=get key=x"),
         (LOGFMT, "level=INFO msg=connecting..."),
         (LOGFMT, "level=INFO msg=done"),
+        (LOGFMT, "level=INFO msg=done client=B op=connect"),
+        (LOGFMT, "level=INFO msg=start client=B op=put key=x value=1"),
+        (LOGFMT, 'level=INFO msg="request started" client=B op=put key=x value=1'),
+        (JEPSEN, " :op {:process 0, :type :ok, :f :write, :value 1},"),
+        (JEPSEN, "  :write {:valid? true, :ok-count 3, :fail-count 0}"),
+        (JEPSEN, "\tat jepsen.util$write.invoke(util.clj:12)"),
         (LOGFMT, "key=timeout value=30"),
         (LOGFMT, "level=INFO key=x"),
         (LOGFMT, 'level=INFO msg=done client=B error="connection reset"'),
@@ -79,6 +83,7 @@ def test_a_damaged_line_is_refused_unless_reading_is_lenient(tmp_path, intact, l
     ],
 )
 def test_other_lines_are_still_ignored(tmp_path, intact, line):
+    assert not damaged_lines(write(tmp_path, intact, line))
     assert len(read_history(write(tmp_path, intact, line))) == len(read_history(write(tmp_path, intact, "")))
 
 
@@ -90,21 +95,72 @@ def test_a_read_with_a_result_and_no_end_gives_no_pass(tmp_path, intact, line):
     read = "C,get,x,,1,210,220" if intact == CSV else "client=C op=get key=x result=1 start=210 end=220"
     history = read_history(write(tmp_path, intact, f"{read}\n{line}"))
     assert isinstance(check_linearizability(history), Undecided)
-    assert isinstance(check_linearizability(history, accept=["cut-reads"]), Upheld)
+    assert isinstance(check_linearizability(history, accept=["damaged-lines"]), Upheld)
 
 
 @pytest.mark.parametrize(
     ("template", "damaged"),
     [
-        ("0\t:%s\t:%s\t1", "1\t:ok"),
+        ("INFO  jepsen.util - 0\t:%s\t:%s\t1", "INFO  jepsen.utl - 1\t:ok\t:read\t2"),
         ("10:00:00 INFO {:type :%s, :f :%s, :value 1, :process 0}", "10:00:00 INFO {:type :ok, :f :read, :value 2, :p"),
         ("msg=op process=0 type=%s f=%s value=1", "msg=op process=1 type=o"),
     ],
 )
-def test_a_damaged_line_is_refused_in_a_growing_file(template, damaged):
+def test_a_damaged_line_gives_no_pass_in_a_growing_file(template, damaged):
     lines = "".join(template % (kind, action) + "\n" for action in ("write", "read") for kind in ("invoke", "ok"))
     with Follower(window=8) as follower:
         follower.add_lines(lines.encode() * 10)
+        follower.add_lines(f"starting\n{lines * 2}".encode())
         assert isinstance(follower.verdict(), Upheld)
-        with pytest.raises(MalformedHistory, match=r"line 4[56]"):
-            follower.add_lines(f"{lines}{damaged}\n{lines * 10}".encode())
+        follower.add_lines(f"{damaged}\n{lines.splitlines()[0]}\n".encode())
+        assert [entry.line for entry in follower.verdict().coverage.unchecked] == [50]
+        assert isinstance(follower.verdict(), Undecided)
+
+
+def damaged_lines(path):
+    return [entry.line for entry in read_history(path).coverage if entry.name == "damaged-lines"]
+
+
+@pytest.mark.parametrize(
+    ("intact", "line"),
+    [
+        (LOGFMT, "level=INFO msg=done client=B op=put key=y value=2 st"),
+        (LOGFMT, "level=INFO msg=done client=B op=p"),
+        (LOGFMT, LOGFMT.removesuffix("d=200").replace("=A", "=B")),
+        (LOGFMT, "alue=2 start=300 end=400"),
+        (ROW, '10:00:00 INFO done {"client": "B", "op"'),
+        (ROW, 'B", "op": "put", "key": "y", "value": 2, "start": 300, "end": 400}'),
+        (CSV, "B,put,x,2,300,400"),
+    ],
+)
+def test_a_remnant_is_reported_with_its_line(tmp_path, intact, line):
+    assert damaged_lines(write(tmp_path, intact, line)) == [len(intact.splitlines()) + 2]
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        "level=INFO msg=done client=c$n op=$f key=x value=$n start=${n}0 end=${n}5",
+        '10:00:00 INFO {"client": "c$n", "op": "$f", "value": $n, "start": ${n}0, "end": ${n}5}',
+        "c$n,$f,$n,${n}0,${n}5",
+        "msg=op process=$n type=$kind f=$f value=$n",
+        '10:00:00 INFO {"process": $n, "type": "$kind", "f": "$f", "value": $n}',
+        "10:00:00 INFO {:process $n, :type :$kind, :f :$f, :value $n}",
+        '{"level": "info", "msg": "$n $kind $f x: $n"}',
+        "10:00:00 INFO $n $kind $f $n",
+        "INFO  jepsen.util - $n\t:$kind\t:$f\t$n",
+        "$n\t:$kind\t:$f\t$n",
+    ],
+)
+def test_a_line_that_lacks_one_character_is_never_skipped_in_silence(tmp_path, template):
+    kinds = ("invoke", "ok") if "$kind" in template else ("ok",)
+    lines = ["client,op,value,start,end"] if template.startswith("c$n") else []
+    for n, action in enumerate(["write", "read"] * 4, 1):
+        lines += [Template(template).substitute(n=n, f=action, kind=kind) for kind in kinds]
+    path, random = tmp_path / "history.log", Random(0)
+    for place in range(len(lines[-1])):
+        at = random.randrange(4, len(lines) - 1)
+        line = lines[at][:place] + lines[at][place + 1 :]
+        path.write_text("\n".join([*lines[:at], line, *lines[at + 1 :], ""]))
+        with suppress(MalformedHistory):
+            assert at + 1 in read_history(path).lines or damaged_lines(path) == [at + 1], line

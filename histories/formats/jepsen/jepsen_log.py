@@ -38,6 +38,9 @@ _DAMAGED: Final = re.compile(
     rf"{_LOGGER.pattern}(?:[^\w\s]\s+)?\d+(?:\s+:|\s*$)|^\d+\s+:(?:inv|ok\b|fail\b|info\b|[a-z]*\s*$)|^:ok\t:"
 )
 """A part of a client's event, for lines that `_EVENT` does not match."""
+_USUAL_EVENT: Final = re.compile(rb" jepsen\.(?:util|print)(?: -|:)? \d+\t:\w+\t:\w")
+"""A quick test that most events pass."""
+_EXAMPLES_PER_BLOCK: Final = 200
 _NOT_OK: Final = frozenset({Kind.FAIL, Kind.INFO})
 
 
@@ -49,7 +52,7 @@ def recognize(head: bytes) -> bool:
 def read(source: Source, draft: PartialHistory) -> None:
     """Add the events to `draft`. Lines from other loggers are ignored, and counted in the coverage."""
     draft.pairs = None
-    ignored = 0
+    ignored = collected = 0
 
     def line(text: bytes, number: int, draft: PartialHistory) -> None:
         nonlocal ignored
@@ -59,7 +62,20 @@ def read(source: Source, draft: PartialHistory) -> None:
         nonlocal ignored
         ignored += lines - events
 
-    read_lines(source, draft, line, native_lines=NativeLines("log", count=count), closed=False)
+    def collect(first: int, block: bytes) -> None:
+        """Collect the first events of a block and its skipped lines, which the Rust reader only counts."""
+        nonlocal collected
+        lines = block.split(b"\n", -1 if ignored > collected else _EXAMPLES_PER_BLOCK)[:-1]
+        collected = ignored
+        wanted = _EXAMPLES_PER_BLOCK
+        for at, raw in enumerate(lines):
+            if wanted > 0 or not _USUAL_EVENT.search(raw):
+                text = raw.decode(errors="replace")
+                is_read = _event(text) is not None
+                wanted -= is_read
+                draft.log_lines.add(first + at, text, is_read=is_read)
+
+    read_lines(source, draft, line, native_lines=NativeLines("log", count=count), closed=False, after_block=collect)
     if ignored:
         draft.tally.add(OTHER_LOG_LINES, count=ignored)
 

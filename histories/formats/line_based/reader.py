@@ -32,6 +32,7 @@ def read_lines(
     *,
     native_lines: NativeLines | None = None,
     closed: bool = True,
+    after_block: Callable[[int, bytes], None] = lambda *_: None,
 ) -> None:
     """Read a format with one event per line. Blank lines are ignored.
 
@@ -43,6 +44,7 @@ def read_lines(
         native_lines: The Rust fast path, which is tried first.
         closed: Whether an event's syntax shows that it is complete. If not, a last line without a newline is checked
             for truncation (see `truncation`).
+        after_block: Called with the first line number and the text of each block that has been parsed.
 
     Raises:
         MalformedHistory: A line is malformed and reading is not lenient.
@@ -58,6 +60,7 @@ def read_lines(
         text, last = block[:end], block[end:].rstrip(b"\r")
         for number, unparsed in native_lines.read(text, first, draft) if native_lines else [(first, text)]:
             read_bisecting(lines_of(unparsed) if unparsed else (), number, draft, parse_bulk, parse_each)
+        after_block(first, text)
         if last.strip():
             _read_last(last, source.number, draft, parse, closed=closed)
 

@@ -28,6 +28,7 @@ from ..codec import PartialHistory
 from ..json.jsonl import add_header, decode_object
 from ..line_based.fields import decode_lines
 from ..line_based.truncation import STORAGE_ACTIONS, TRUNCATION_HINT, find_truncated_cell
+from ..log_lines import DAMAGED_LINES
 from ..parsing.cells import parse_cell
 from ..parsing.headings import TIME_ROLES, Headings
 from ..parsing.outcomes import parse_kind
@@ -191,6 +192,9 @@ class _Table:
             if any(cell.strip() for cell in row[self._width :]):
                 self._draft.skip_or_raise(_wrong_width_error(row, self._width).located(line=line))
                 return
+            lacks_end = any(self._places.get(role, -1) >= len(row) for role in ("end", "duration"))
+            if lacks_end and not self._draft.lenient:
+                self._draft.tally.add(DAMAGED_LINES, line)
             row = [*row[: self._width], *repeat("", self._width - len(row))]
         self._rows.append(row)
         self.lines.append(line)

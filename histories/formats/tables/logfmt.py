@@ -2,15 +2,14 @@
 
     time=2026-03-01T10:00:00.200Z level=INFO msg=done client=A op=put key=x value=1 start=100 end=200
 
-Other text on a line is ignored, as are other lines, unless they are parts of rows.
+Other text on a line is ignored, as are other lines.
 """
 
 from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
-from itertools import chain
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -20,22 +19,14 @@ from ...io.sources import Source
 from ..codec import OTHER_LOG_LINES, PartialHistory
 from ..line_based.fields import damaged_line_error, decode_lines, spaced_line_error, unspace
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
+from ..log_lines import DAMAGED_LINES
 from ..parsing.cells import format_cell
-from ..parsing.headings import TIME_ROLES, Headings
 from .record_table import RecordTable
 from .records import identifying_names, is_row, may_be_row
 
 NAME = "logfmt"
 
 _PAIR: Final = re.compile(r"""(?:^|(?<=[\s,;|\[(]))([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)""")
-_WORD: Final = re.compile(r"""(?:[^\s"]|"(?:[^"\\]|\\.)*+"?)++""")
-_VARIABLE: Final = re.compile(r"(?<![\w.:+-])[A-Za-z_.:+-]*+\d[\w.:+-]*")
-"""A word with a digit, such as a time or an id."""
-_OPERATION_ROLES: Final = frozenset({"process", "action", "start", "key", "value", "result"})
-_VARYING_ROLES: Final = TIME_ROLES | {"process", "action", "duration", "session", "node"}
-_OPTIONAL_ROLES: Final = frozenset({"key", "value", "expected", "result", "error"})
-_EXAMPLES_MAX: Final = 100
-"""The number of rows with the same fields that other lines are compared with."""
 _DETECTION_LINES_MAX: Final = 1000
 """The number of lines searched for the first operation."""
 
@@ -61,38 +52,36 @@ def read(source: Source, draft: PartialHistory) -> None:
     """
     records = RecordTable(draft, is_text=True)
     requested = {*draft.columns.values()}
-    layouts: dict[tuple[str, ...], list[str]] = {}
-    others = draft.spill_buffer()
+    row_names: list[str] = []
+    layouts: set[tuple[str, ...]] = set()
     for first, lines in source.batches():
-        skipped = []
         for number, line in enumerate(decode_lines(lines, first).split("\n"), first):
             pairs = _pairs(line)
             if number == source.number and not source.complete and _may_be_cut(line, pairs, layouts):
                 draft.skip_or_raise(MalformedHistory("the last line is truncated", line=number, hint=TRUNCATION_HINT))
             elif requested & pairs.keys() or may_be_row(pairs):
-                if _has_two_rows(line, pairs) or _ends_in_name(line, pairs, layouts):
+                if _has_two_rows(line, pairs):
                     draft.skip_or_raise(damaged_line_error(number))
                     continue
-                if len(examples := layouts.setdefault(_layout(pairs), [])) < _EXAMPLES_MAX:
-                    examples.append(line)
+                if _has_broken_name(line, pairs, row_names):
+                    draft.tally.add(DAMAGED_LINES, number)
+                draft.log_lines.add(number, line, is_read=True)
+                row_names = [*pairs]
+                layouts.add(_layout(pairs))
                 records.add(number, pairs)
+            elif _is_shortened(line, [*pairs], row_names):
+                draft.skip_or_raise(MalformedHistory("the line was shortened with an ellipsis", line=number))
             elif may_be_row(_pairs(unspace(line))):
                 draft.skip_or_raise(spaced_line_error(number))
             elif line.strip():
-                skipped.append((number, line if pairs else ""))
-        others.put(skipped)
-    shapes = _RowShapes(chain.from_iterable(layouts.values()), records.headings)
-    for number, line in chain.from_iterable(others):
-        if shapes.is_fragment(line):
-            draft.skip_or_raise(damaged_line_error(number))
-        else:
-            draft.tally.add(OTHER_LOG_LINES, number)
+                draft.tally.add(OTHER_LOG_LINES, number)
+                draft.log_lines.add(number, line, is_read=False)
     if not source.complete and records.lines[-1:] == [source.number]:
         _check_last_line(records, draft)
     records.end()
 
 
-def _may_be_cut(line: str, pairs: Mapping[str, str], layouts: Collection[tuple[str, ...]]) -> bool:
+def _may_be_cut(line: str, pairs: Mapping[str, str], layouts: set[tuple[str, ...]]) -> bool:
     """Return whether a line begins like a row, and ends within a value or unlike the rows with these `layouts`."""
     layout = _layout(pairs)
     is_short = line.endswith("=") or any(len(layout) < len(each) for each in layouts)
@@ -104,53 +93,20 @@ def _layout(pairs: Mapping[str, str]) -> tuple[str, ...]:
     return tuple(name if value else f"{name}=" for name, value in pairs.items())
 
 
-class _RowShapes:
-    """Recognizes what is left of a row that has lost its beginning or its end.
-
-    The shape of a line is what the logging call that wrote it always prints: its level, its message and the names of its
-    fields. Lines from other calls have other shapes, even if they mention a client and an action.
-    """
-
-    def __init__(self, rows: Iterable[str], headings: Headings) -> None:
-        self._names, self._roles = headings.names, {headings.names[at]: role for role, at in headings.indices.items()}
-        self._shapes = {self._shape(_WORD.findall(row)) for row in rows}
-
-    def is_fragment(self, line: str) -> bool:
-        words = _WORD.findall(line.rstrip().rstrip(".…"))
-        roles = [self._role(word) for word in words]
-        if _OPERATION_ROLES.isdisjoint(roles):
-            return False
-        is_in_name = any(name.startswith(words[-1]) for name in self._names)
-        beginning, ending = self._shape(words[:-1] if is_in_name else words), self._shape(words[1:])
-        has_result = not {"result", "value"}.isdisjoint(roles) and len(_OPERATION_ROLES.intersection(roles)) > 1
-        if has_result and ending and any(each.endswith(ending) for each in self._shapes):
-            return True
-        # A shape omits optional fields, so it takes more than a level and a client to tell that they are a row's.
-        may_be_beginning = _OPTIONAL_ROLES.isdisjoint(roles) or "action" in roles or (has_result and "process" in roles)
-        return may_be_beginning and any(each.startswith(beginning) for each in self._shapes)
-
-    def _role(self, word: str) -> str | None:
-        name, is_pair, _ = word.partition("=")
-        return (self._roles.get(name) or (name if name in _OPTIONAL_ROLES else None)) if is_pair else None
-
-    def _shape(self, words: Iterable[str]) -> str:
-        parts = []
-        for word in words:
-            role = self._role(word)
-            if role in _VARYING_ROLES:
-                parts.append(f"{role}=")
-            elif role not in _OPTIONAL_ROLES:
-                parts.append(_VARIABLE.sub("0", word))
-        return " ".join(parts)
-
-
-def _ends_in_name(line: str, pairs: Mapping[str, str], layouts: Collection[tuple[str, ...]]) -> bool:
-    """Return whether a row ends within the name of the field that comes next in an earlier row."""
-    last = line.rpartition(" ")[2]
-    if not last.isidentifier():
+def _is_shortened(line: str, names: list[str], row_names: list[str]) -> bool:
+    """Return whether a line begins like the previous row, with two identifying fields, and an ellipsis cuts a field."""
+    if not line.rstrip().endswith(("...", "…")) or names != row_names[: len(names)] or names == row_names:
         return False
-    layout, size = _layout(pairs), len(pairs)
-    return any(len(each) > size and each[:size] == layout and each[size].startswith(last) for each in layouts)
+    last = line.rsplit(maxsplit=1)[-1].rstrip(".…")
+    return ("=" in last or row_names[len(names)].startswith(last)) and len(identifying_names(tuple(names))) > 1
+
+
+def _has_broken_name(line: str, pairs: Mapping[str, str], row_names: list[str]) -> bool:
+    """Return whether a row ends in a remnant of a field of the previous row, such as `en` or `end200`."""
+    last = line.rpartition(" ")[2]
+    if not last or "=" in last:
+        return False
+    return any(name.startswith(last) or last.startswith(name) for name in row_names if name not in pairs)
 
 
 def _has_two_rows(line: str, pairs: Mapping[str, str]) -> bool:

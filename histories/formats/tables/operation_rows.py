@@ -17,6 +17,7 @@ from ...outcomes.results import written_field_names
 from ...outcomes.words import Meaning
 from ...values import Value, same
 from ..codec import PartialHistory
+from ..log_lines import DAMAGED_LINES
 from .column_table import Cells, ColumnTable, RowBatch
 from .extra_columns import extra_cells, extra_column, is_in_request
 from .operation_sink import OperationSink
@@ -33,13 +34,6 @@ _EMPTY_RESULT: Final = CoverageEntry(
 )
 _VALUE_AS_ARGUMENT: Final = CoverageEntry(
     kind="value", name="value of a read with a result", treatment="interpreted", reason="read as its argument"
-)
-_CUT_READ: Final = CoverageEntry(
-    kind="line",
-    name="cut-reads",
-    treatment="unchecked",
-    reason="a read has a result but no end, so its line may be cut off",
-    remedy="record its end or its status",
 )
 
 
@@ -192,7 +186,7 @@ class _OperationBatch:
                 each[row] not in ("", None, MISSING) for each in outcomes
             )
             if classify_action(action[row] or "") in {"read", "take"} and not is_explained:
-                self._draft.tally.add(_CUT_READ, self._rows.lines[row])
+                self._draft.tally.add(DAMAGED_LINES, self._rows.lines[row])
 
     def _place_results(self, action: Cells, argument: Cells, result: Cells, outcome: Sequence[Kind]) -> None:
         """Give each ok read a result: its value if that is the only cell, and otherwise null.

@@ -1,0 +1,103 @@
+"""The rule that tells a damaged operation from the other lines that a reader skips.
+
+The *wording* of a line is its letters without its data: the level, message, field names, event type and action. A
+skipped line is a *remnant* if its wording is that of a line that was read, less the beginning, the end or one word.
+Lines from other logging calls have words of their own, even if they mention a client and an action.
+
+Cost: linear, because the number and the length of the examples are bounded.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from functools import lru_cache
+from os.path import commonprefix
+from string import digits
+from typing import Final
+
+from msgspec import structs
+
+from .codec import PartialHistory
+from .line_based.truncation import STORAGE_ACTIONS
+from .log_lines import DAMAGED_LINES
+from .parsing.headings import Headings
+
+_GAP_LETTERS_MAX: Final = 12
+_EVENT_WORDS: Final = frozenset({"invoke", "ok", "fail", *STORAGE_ACTIONS})
+_FIXED_VALUES: Final = _EVENT_WORDS | {"info", "INFO"}
+_MESSAGE_FIELDS: Final = frozenset({"level", "severity", "msg", "message", "log", "event"})
+_OPERATION_ROLES: Final = frozenset({"process", "type", "action", "key", "value", "result", "start", "end", "duration"})
+_FIELD: Final = re.compile(
+    r"""\b([A-Za-z_]\w*+) (?: = | ["']\s?:\s? | ["':]\s?(?=["']) )
+        ( "[^"{]*+"(?!\w) | \[[^:=]{0,500}\] | ["']?[^\s"',={}]*+ )""",
+    re.VERBOSE,
+)
+"""A name and its value, even if a quote or the colon is missing."""
+_POSITIONAL_DATA: Final = re.compile(r"(?<![A-Za-z=])(invoke|ok|fail(?![a-z])|[ok]\s)[\s:]*+([a-z]++)[^=]*+")
+"""A type and an action, and the unnamed data after them, as in `ok get x: 2`."""
+_WORD: Final = re.compile(r"\w++(?:-\w++)*+")
+
+
+def report_remnants(draft: PartialHistory) -> None:
+    """Add the skipped lines that are remnants to the coverage. Lenient reading accepts them."""
+    entry = structs.replace(DAMAGED_LINES, treatment="accepted") if draft.lenient else DAMAGED_LINES
+    wordings = _Wordings(draft.log_lines.examples)
+    for line, (first, count) in draft.log_lines.skipped.items():
+        if wordings.is_remnant(line):
+            draft.tally.add(entry, first, count=count)
+
+
+class _Wordings:
+    """The wordings of some lines that were read."""
+
+    def __init__(self, examples: Iterable[str]) -> None:
+        self._wordings = {"".join(_words(line)) for line in examples}
+        self._matches = lru_cache(maxsize=1000)(self._match)
+
+    def is_remnant(self, line: str) -> bool:
+        """Return whether `line` may be what is left of an operation."""
+        words = _words(line)
+        specific = {word for word in words if word in _EVENT_WORDS or _role(word)}
+        if not specific:
+            return False
+        rest = "".join(words[1:])  # the first word may be a value that has lost its name
+        if len(specific) > 2 and any(whole.endswith(rest) for whole in self._wordings):
+            return True
+        return self._matches("".join(words), len(specific))
+
+    def _match(self, part: str, specific_words: int) -> bool:
+        # A single word such as `ok` proves little, unless most of the line is there too.
+        return any(
+            _lacks_one_piece(part, whole)
+            for whole in self._wordings
+            if specific_words > 1 or 2 * len(part) > len(whole)
+        )
+
+
+def _lacks_one_piece(part: str, whole: str) -> bool:
+    if 0 < len(whole) - len(part) <= _GAP_LETTERS_MAX:
+        return whole.endswith(part.removeprefix(commonprefix([part, whole])))  # noqa: RUF071  # not paths
+    return whole.startswith(part) or whole.endswith(part)
+
+
+def _words(line: str) -> list[str]:
+    """Return the words of a line's wording. Those with digits are data, unless a lost space explains the digits."""
+    text = _POSITIONAL_DATA.sub(r"\1 \2 ", line.replace('\\"', '"'))
+    words = _WORD.findall(_FIELD.sub(_without_data, text))
+    return [
+        word.strip(digits).replace("-", "")
+        for word in words
+        if set(word).isdisjoint(digits) or word.strip(digits) in _EVENT_WORDS
+    ]
+
+
+def _without_data(field: re.Match[str]) -> str:
+    name, value = field.groups()
+    is_wording = name in _MESSAGE_FIELDS or _role(name) in {"type", "action"} or value.strip("\"'") in _FIXED_VALUES
+    return f"{name} {value} " if is_wording else f"{name} "
+
+
+@lru_cache(maxsize=10_000)
+def _role(name: str) -> str | None:
+    return next((role for role in Headings([name], {}).indices if role in _OPERATION_ROLES), None)
