@@ -337,9 +337,6 @@ def test_they_agree_with_every_order_tried() -> None:
             MEMORY: is_causal_memory(told),
         }
         found = words(told)
-        if all(is_write for deeds in told for is_write, _, _ in deeds):
-            assert set(found.values()) == {"undecided"}
-            continue
         assert {name: each == "upheld" for name, each in found.items()} == defined, told
         seen.add(tuple(found.values()))
     assert len(seen) == 4, "some of the models were never told apart"

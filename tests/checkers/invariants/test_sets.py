@@ -225,7 +225,9 @@ def lacks(history: History, read: Any) -> bool:
 
 def is_vacuous(history: History) -> bool:
     reads = small.ok(history, "read")
-    return not reads or not (small.ok(history, "add") or any(read.result for read in reads))
+    if adds := small.ok(history, "add"):
+        return all(read.precedes(add) and add.argument not in read.result for read in reads for add in adds)
+    return not any(read.result for read in reads)
 
 
 @given(small.histories(REQUESTS, answers, size=14))
@@ -233,14 +235,12 @@ def is_vacuous(history: History) -> bool:
 def test_a_set_is_its_definition(history: History) -> None:
     reads, last = small.ok(history, "read"), last_reads(history)
     ending = closing_reads(history) or [read for read in last if not any(map(read.precedes, reads))]
-    if is_vacuous(history):
-        expected = "undecided"
-    elif ending and all(lacks(history, read) for read in ending):
+    if ending and all(lacks(history, read) for read in ending):
         expected = "lost-element"
     elif is_strange(history):
         expected = "unexpected-element"
     else:
-        expected = "undecided" if any(lacks(history, read) for read in last) else "upheld"
+        expected = "undecided" if is_vacuous(history) or any(lacks(history, read) for read in last) else "upheld"
     allowed = {expected, "unexpected-element"} if is_strange(history) else {expected}
     assert small.judged(Set(), history) in allowed
 
