@@ -29,7 +29,7 @@ from .coverage import WRITTEN_IN_C, Coverage
 from .delegation import SEQUENTIAL_RUNS, Delegation
 from .durations import WAKEUP_COUNTS, draw_idle_time
 from .execution import Invariant
-from .failures import explain_hang, minimize_and_confirm, repeat_in_sequence
+from .failures import explain_hang, minimize_and_confirm, repeat_suspect
 from .long_sequences import find_failing_sequence
 from .model_setup import levels_of
 from .modeled.subject import Invoke
@@ -429,9 +429,11 @@ def _find_failures(
 def _make_final_runs(sampler: Sampler, coverage: Coverage, control: RunControl) -> Iterator[CheckedRun]:
     """Yield the runs that follow the sampler's, for as long as none has failed."""
     testbed = coverage.testbed
-    for run, is_possible in [*testbed.oracle.sequential_runs.suspects.values()]:
-        if not (testbed.is_state_machine or coverage.failed or control.stopped_by):
-            yield repeat_in_sequence(testbed, run, testbed.find_violation(run) if is_possible else None)
+    for suspect in [*testbed.runner.suspects.found.values()]:
+        if testbed.is_state_machine or coverage.failed or control.stopped_by:
+            break
+        if not (suspect.is_trial and coverage.undecided) and (checked := repeat_suspect(testbed, suspect)):
+            yield checked
     if not coverage.failed and (broken := find_failing_sequence(coverage, sampler.seed, control)):
         yield broken
     has_passed = not (coverage.failed or coverage.undecided or control.stopped_by)

@@ -136,7 +136,8 @@ class Coverage:
             self.undecided += 1
             self.undecided_reason = self.undecided_reason or verdict.reason
             # An assertion of a state machine is undecided if the test itself has a race.
-            is_unconfirmed = not self.testbed.is_state_machine and self.testbed.find_violation(checked.run) is not None
+            find = self.testbed.find_violation if checked.run.is_computing else self.testbed.find_problem
+            is_unconfirmed = not self.testbed.is_state_machine and find(checked.run) is not None
             if self.unresolved is None and (is_unconfirmed or uncontrolled_hang(checked.run) is not None):
                 self.unresolved = checked
 

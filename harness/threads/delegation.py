@@ -159,7 +159,7 @@ def _observations(coverage: Coverage) -> set[object]:
         testbed.excused.reasons,
         testbed.excused.preconditions,
         oracle.sequential_runs.places,
-        oracle.sequential_runs.suspects,
+        testbed.runner.suspects.found,
         coverage.unused.found.items() if coverage.unused else (),
         testbed.runner.classes.fallbacks.items(),
         map(format_place, testbed.runner.baseline.endless),

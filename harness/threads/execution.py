@@ -32,6 +32,7 @@ from .durations import find_durations
 from .plan import ClockStart, StressPlan, ThreadOperation
 from .recording import CallRecord, StressRun, format_error, worker_of
 from .results import EqualityClasses, Outcome, Snapshots
+from .suspects import Suspects
 
 Invariant: TypeAlias = Callable[[Any], object]
 
@@ -56,6 +57,7 @@ class Runner:
         invariant: The user's function that checks an object while no call is in progress, or None.
         uses_network: See `Scheduler`.
         durations: The numbers in the object that may be durations, in seconds.
+        suspects: The runs in which something failed, whatever they were made for.
     """
 
     points: Points
@@ -72,6 +74,7 @@ class Runner:
 
     def __post_init__(self) -> None:
         self._first_readings = first_readings(is_frozen=self.is_clock_frozen)
+        self.suspects = Suspects(self.points)
 
     @contextmanager
     def open(self, caller: Caller, *, spin_steps: int = 0, random_seed: int = 0) -> Iterator[Session]:
@@ -137,7 +140,9 @@ class Runner:
             stuck = [] if is_finished or session.broken_invariant else session.workers.describe_stuck()
             is_computing = bool(stuck) and scheduler.progress.is_computing
             session.finish_background_work()
-        return session.record(argument, stuck, is_computing=is_computing)
+        run = session.record(argument, stuck, is_computing=is_computing)
+        self.suspects.note(run, caller, is_possible=not hides_stalls)
+        return run
 
     def track_shared_state(self, caller: Caller, program: Sequence[ThreadOperation]) -> object:
         """Return a new object, and track the state of its class. A singleton is tracked itself."""
@@ -150,16 +155,24 @@ class Runner:
 
     def probe(self, caller: Caller, operations: Sequence[ThreadOperation]) -> list[Attempt]:
         """Implement `caller.Probe`."""
+        attempts, run = self.record_probe(caller, operations)
+        self.suspects.note(run, caller, is_probe=True)
+        return attempts
+
+    def record_probe(self, caller: Caller, operations: Sequence[ThreadOperation]) -> tuple[list[Attempt], StressRun]:
+        """Return the attempts of a probe, and its recording."""
+        argument, stuck = creation_argument(operations), []
         with self.open(caller) as session:
             session.is_probe = True
-            attempts = [session.try_create(creation_argument(operations))]
+            attempts = [session.try_create(argument)]
             for at, operation in enumerate(operations if attempts[0].error is None else ()):
                 if operation.action != CREATE:
                     record = session.submit(MAIN, [(at, operation)])[0]
                     if not session.run([MAIN]):
+                        stuck = session.workers.describe_stuck()
                         break
                     attempts.append(Attempt(record.result, record.error))
-        return attempts
+        return attempts, session.record(argument, stuck)
 
 
 class Session:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from itertools import islice, pairwise
@@ -14,10 +15,12 @@ from ...usercode.stopping import RunControl
 from ...usercode.time_limits import TimeUp, time_limit
 from ..stopped_runs import GRACE_S
 from . import properties
+from .caller import needs_loop
 from .cancellation import failure_note
 from .clock_starts import REAL_TIME_NOTE
 from .control.choices import Choice, Move, Script, script_of
 from .control.long_loops import SAMPLING_NOTE
+from .methods.programs import creation
 from .oracle import list_calls
 from .plan import StressPlan
 from .recording import StressRun
@@ -27,6 +30,7 @@ from .search.sampling import Sampler
 from .search.shrink import RUNS_MIN, STEPS_MAX, shrink
 from .search.stalls import repeat_stalls
 from .self_check import SelfCheck
+from .suspects import Suspect
 from .testbed import CheckedRun, Testbed, with_explanation
 
 GIL_RUNS_MAX: Final = 100
@@ -143,6 +147,27 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     if failure.has_cancellation:
         failure = failure.with_note(failure_note(failure.plan, failure.run))
     return with_interleaving(failure, testbed)
+
+
+def repeat_suspect(testbed: Testbed, suspect: Suspect) -> CheckedRun | None:
+    """Return the result of repeating a suspect's calls, or None if its failure is allowed."""
+    run, runner = suspect.run, testbed.runner
+    problem = testbed.find_problem(run) if suspect.is_trial else testbed.find_violation(run)
+    if problem is None:
+        return None
+    if isinstance(problem, Refuted) and not suspect.is_trial:
+        return repeat_in_sequence(testbed, run, problem if suspect.is_possible else None)
+    program = (*creation(run.argument), *(call.operation for call in run.calls))
+    with warnings.catch_warnings(action="ignore"):  # a probe may call a deprecated method
+        attempts, again = runner.record_probe(suspect.caller, program)
+    needs_loop(attempts)  # closes coroutines
+    if not suspect.is_possible or {*runner.suspects.symptoms(run)} <= {*runner.suspects.symptoms(again)}:
+        return None
+    failure = CheckedRun(testbed.plan(program), run, problem)
+    if isinstance(problem, Undecided):
+        return failure
+    lines = (NOT_REPEATED, *problem.anomaly.explanation, *problem.notes, NOT_REPEATED_ADVICE)
+    return _unconfirmed(failure, testbed, *lines)
 
 
 def repeat_in_sequence(testbed: Testbed, run: StressRun, violation: Refuted | None) -> CheckedRun:

@@ -18,9 +18,8 @@ from ..randomness import SeededRng, stream
 from .coverage import Coverage
 from .failures import repeat_in_sequence
 from .methods.programs import MethodPrograms
-from .oracle import uncontrolled_hang
 from .recording import StressRun
-from .testbed import CheckedRun, Testbed
+from .testbed import CheckedRun
 
 LENGTHS: Final = (8,) * 20 + (32,) * 10 + (128,) * 10
 
@@ -48,7 +47,7 @@ def find_failing_sequence(coverage: Coverage, seed: int, control: RunControl) ->
             break
         plan, limit = testbed.plan(programs.draw_sequence(rng, length)), _GrowthLimit()
         run = testbed.runner.execute(testbed.caller, plan, is_too_large=limit)
-        problem = _find_problem(testbed, run)
+        problem = testbed.find_problem(run)
         if isinstance(problem, Undecided):  # each such hang takes seconds
             return undecided or CheckedRun(plan, run, problem)
         if problem is not None:
@@ -67,14 +66,6 @@ def find_failing_sequence(coverage: Coverage, seed: int, control: RunControl) ->
     if hang_entry:
         coverage.sequence_entries.append(hang_entry)
     return undecided
-
-
-def _find_problem(testbed: Testbed, run: StressRun) -> Refuted | Undecided | None:
-    if (violation := testbed.find_violation(run)) is not None:
-        return violation
-    if (hang := uncontrolled_hang(run)) is not None:
-        return hang
-    return testbed.properties.check_termination(run)
 
 
 def _describe_hang(run: StressRun, coverage: Coverage) -> CoverageEntry | None:

@@ -76,7 +76,7 @@ def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:
             if subject.working and isinstance(call.error, CALL_ERRORS) and not isinstance(call.error, subject.definite):
                 raise broken_action(call)
         if isinstance(checked.verdict, Refuted):
-            if number == 1:
+            if number == 1 and not _is_transient(testbed, checked):
                 raise UsageError(
                     f"a new {subject.name} starts with the state of the previous one. Make the factory "
                     "clear the shared state, such as a file or a database"
@@ -85,3 +85,8 @@ def run_alone(testbed: Testbed, subject: Subject) -> CheckedRun:
         if checked.verdict is not None and checked.run.stuck:
             hang = hang or checked
     return hang or checked
+
+
+def _is_transient(testbed: Testbed, failure: CheckedRun) -> bool:
+    """Return whether a hang or a failed assertion or invariant is gone on the next object."""
+    return bool(testbed.runner.suspects.symptoms(failure.run)) and testbed.run(failure.plan, None).verdict is None

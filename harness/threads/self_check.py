@@ -82,20 +82,15 @@ class SelfCheck:
         """Run the operations in one worker with several seeds for `random`. Explain a difference, or return ""."""
         operations = tuple(replace(each, thread=0, first=True, last=False) for each in plan.operations)
         plan, outcome_of = replace(plan, operations=operations), self.sequential_runs.outcome_of
-        first = self._run_alone(plan, 0)
+        first = self._runner.execute(self._caller, plan).calls
         for seed in range(1, repetitions + 1):
-            again = self._run_alone(plan, seed)
+            again = self._runner.execute(self._caller, plan, random_seed=seed).calls
             for count, calls in enumerate(zip(first, again, strict=False), 1):
                 if outcome_of(calls[0]) != outcome_of(calls[1]):
                     return nondeterminism(
                         self._caller, [each.operation for each in first[:count]], *map(describe_ending, calls)
                     )
         return ""
-
-    def _run_alone(self, plan: StressPlan, random_seed: int) -> list[CallRecord]:
-        run = self._runner.execute(self._caller, plan, random_seed=random_seed)
-        self.sequential_runs.note_violations(run)
-        return list(run.calls)
 
     def _explain(self, run: StressRun, mismatch: Mismatch) -> Refuted:
         call, history = mismatch.call, self.history(run)

@@ -20,7 +20,7 @@ from .control.progress import COMPUTING_STEPS_MAX, STEPS_MAX
 from .excused import Excused
 from .execution import Runner
 from .methods.programs import creation
-from .oracle import Oracle, describe_background_errors, refutation
+from .oracle import Oracle, describe_background_errors, refutation, uncontrolled_hang
 from .plan import ClockStart, StressPlan, ThreadOperation
 from .properties import UNFINISHED, Properties
 from .recording import StressRun
@@ -162,6 +162,14 @@ class Testbed:
         if run.broken_invariant:
             return self.properties.explain_invariant(run)
         return self.properties.check_assertions(run)
+
+    def find_problem(self, run: StressRun) -> Refuted | Undecided | None:
+        """Like `find_violation`, but also return a hang in real time or in a call that must finish."""
+        if (violation := self.find_violation(run)) is not None:
+            return violation
+        if (hang := uncontrolled_hang(run)) is not None:
+            return hang
+        return self.properties.check_termination(run)
 
     def _compare(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
         """Return the oracle's verdict, corrected for the calls that read the clock both before and after a stall.

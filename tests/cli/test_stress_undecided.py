@@ -110,6 +110,61 @@ def test_an_assertion_that_fails_once_is_undecided(preconditions, expected):
     assert isinstance(stress_briefly(journal(flush), preconditions=preconditions).verdict, expected)
 
 
+def failing_once(position, fail):
+    """Return a store that calls `fail` in one `get` of the whole test."""
+    visits = count(1)
+
+    class Store:
+        def __init__(self):
+            self._values, self._guard = {}, threading.Lock()
+
+        def put(self, key: str, value: int):
+            with self._guard:
+                self._values[key] = value
+
+        def get(self, key: str):
+            if next(visits) == position:
+                fail()
+            with self._guard:
+                return self._values.get(key)
+
+    return Store
+
+
+def corrupt():
+    raise AssertionError("corrupt")
+
+
+@pytest.mark.parametrize("position", [1, 7, 20, 40])
+@pytest.mark.parametrize("model", [None, "kv"])
+@pytest.mark.parametrize(("fail", "evidence"), [(corrupt, "corrupt"), (lambda: threading.Event().wait(), "waits")])
+def test_one_failure_in_the_early_runs_is_saved(position, model, fail, evidence, tmp_path):
+    result = stress(failing_once(position, fail), model=model, must_finish=True, runs=8, store=tmp_path)
+    verdict = result.verdict
+    assert evidence in (verdict.reason if isinstance(verdict, Undecided) else str(verdict.anomaly.explanation))
+    assert result.folder.is_dir()
+
+
+def test_a_probe_that_hangs_once_in_real_time_is_undecided(wait_for_reply):
+    assert "outside the scheduler's control" in stress_briefly(failing_once(1, wait_for_reply)).verdict.reason
+
+
+@pytest.mark.parametrize(("position", "expected"), [(0, Upheld), (20, Undecided)])
+def test_an_assertion_may_reject_a_probed_argument_every_time(position, expected):
+    visits = count(1)
+
+    class Picky(journal(id)):
+        def __init__(self, size: int = -7):
+            assert size == -7
+            super().__init__()
+
+        def add(self, label: str = "default"):
+            assert (label, next(visits) == position) == ("default", False)
+            super().add()
+
+    assert isinstance(stress_briefly(Picky).verdict, expected)
+
+
 def test_a_long_sequence_that_hangs_in_real_time_is_undecided(wait_for_reply):
     result = stress_briefly(journal(lambda _: wait_for_reply()))
     assert isinstance(result.verdict, Undecided)

@@ -14,11 +14,10 @@ from typing import Final, Literal, NamedTuple
 from ....histories.values import Value, float_as_written, identity
 from ....usercode.blame import is_allocation_failure
 from ..caller import Caller, describe_call
-from ..control.points import format_place
 from ..control.workers import Worker
 from ..execution import Runner, Session
 from ..plan import ThreadOperation
-from ..recording import CallRecord, StressRun
+from ..recording import CallRecord
 from ..results import ANY_RESULT, Outcome
 
 NODES_MAX: Final = 50_000
@@ -79,17 +78,6 @@ class Node:
         return self.outcome.describe() if self.outcome else "is cancelled" if self.has_ended else "blocks"
 
 
-class Suspect(NamedTuple):
-    """A run that was made only for comparison, and in which an assertion or the invariant failed.
-
-    Attributes:
-        is_possible: False if it was given the clock readings of another run, so that time may have gone backward.
-    """
-
-    run: StressRun
-    is_possible: bool
-
-
 class SequentialRuns:
     """Answers what an object does after any sequence of steps. Call `close` before starting another run.
 
@@ -100,7 +88,6 @@ class SequentialRuns:
         count: The number of objects created.
         errors: The types of all exceptions that were raised, in operations or in the background.
         places: The locations at which operations raised them.
-        suspects: The first run for the location of each failed assertion, and for the invariant.
         last_clock: The treatment of time that was last needed to match a run; see `orders`.
     """
 
@@ -110,7 +97,6 @@ class SequentialRuns:
         self.last_clock = ""
         self.errors: set[type] = set()
         self.places: set[str] = set()
-        self.suspects: dict[str, Suspect] = {}
         self.ran_out_of_memory = self._has_set_clock = False
         self._roots: dict[Hashable, Node] = {}
         self._stack = ExitStack()
@@ -156,12 +142,6 @@ class SequentialRuns:
         self._session.finish_background_work()
         self.close()
 
-    def note_violations(self, run: StressRun, *, is_possible: bool = True) -> None:
-        """Keep a run if it is the first in which the invariant, or the assertion at some place, has failed."""
-        places = [format_place(self._runner.points.raised(error)) for error in run.log.assertions]
-        for place in ["invariant"] if run.broken_invariant else places:
-            self.suspects.setdefault(place, Suspect(run, is_possible))
-
     def close(self) -> None:
         if self._session is not None:
             raised = [
@@ -171,7 +151,7 @@ class SequentialRuns:
             self.errors.update(map(type, raised))
             self.places.update(call.where for call in self._session.calls if call.error is not None)
             run = self._session.record(self._argument)
-            self.note_violations(run, is_possible=not self._has_set_clock)
+            self._runner.suspects.note(run, self._caller, is_possible=not self._has_set_clock)
             self.ran_out_of_memory |= any(map(is_allocation_failure, raised))
         self._session, self._position, self._waiting = None, None, {}
         self._stack.close()
@@ -216,6 +196,9 @@ class SequentialRuns:
                 raise Inconclusive(
                     f"a call blocks outside the scheduler's control, {where}; leave it out with --exclude"
                 )
+            elif step.kind == "expire" and len(self._waiting) == 1 and not self._has_set_clock:
+                run = session.record(self._argument, session.workers.describe_stuck())
+                self._runner.suspects.note(run, self._caller)
         node.woken = tuple(filter(session.workers.can_run, self._waiting))
         node.has_background_work = session.workers.has_background_work()
         return node
