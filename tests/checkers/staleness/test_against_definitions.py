@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from upheld.checkers.assess import check_linearizability
+from upheld.checkers.evidence import require_evidence
 from upheld.checkers.staleness.decision import NoStalerThan, decide
 from upheld.checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
 from upheld.histories.history import History
@@ -144,7 +145,7 @@ def test_one_version_is_linearizability(history: History) -> None:
 @pytest.mark.slow
 def test_a_bound_below_the_least_is_refuted_by_a_smallest_part(history: History, bound: str) -> None:
     model = {"k": "register.k-atomic", "delta_ns": "register.delta-atomic", "t_ns": "register.t-visible"}[bound]
-    measured = decide(history, [model])[model]
+    measured = require_evidence(decide(history, [model])[model], history)
     if not isinstance(measured, Upheld):
         return
     least = measured.evidence[bound]
