@@ -55,6 +55,7 @@ class Coverage:
         failed: The number of refuted runs.
         undecided, undecided_reason: The number of undecided runs, and the reason for the first.
         unresolved: The first undecided run that hung in real time, or whose failure was not confirmed.
+        worker_failure: The explanation of the first failure in a worker process, which this process repeats.
         sequence_entries: The coverage of the long sequences.
     """
 
@@ -85,6 +86,7 @@ class Coverage:
     undecided: int = 0
     undecided_reason: str = ""
     unresolved: CheckedRun | None = None
+    worker_failure: str = ""
     sequence_entries: list[CoverageEntry] = field(default_factory=list)
 
     def __post_init__(self) -> None:
@@ -218,6 +220,9 @@ class Coverage:
                 "run", "invariant", "checked" if self.finished and not sys.flags.optimize else "unchecked", text
             )
         yield from self.sequence_entries
+        if self.worker_failure and not self.failed:
+            text = f"a run failed in a worker process, but not when it was repeated: {self.worker_failure}"
+            yield _entry("run", "worker-failure", "unchecked", text)
         if required := self.testbed.template.must_finish:
             yield _entry("run", "must-finish", "checked", f"calls that must finish: {', '.join(required)}")
         totals = sum(self.outcomes.values(), Counter[str]())

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Any, Final, NamedTuple
 
+from ...checkers.verdict import Refuted
 from ..campaigns.lookahead import Lookahead
 from .caller import ProgramSource
 from .control.points import format_place
@@ -47,11 +48,12 @@ _UNTIL_EXIT: Final = ExitStack()
 
 
 class ProgramResult(NamedTuple):
-    """The statistics of the runs of one program, and what the process that made them has observed."""
+    """The statistics of the runs of one program, what their process has observed, and their first failure or ""."""
 
     counts: dict[str, Any]
     outcomes: dict[str, Any]
     observations: set[object]
+    failure: str
 
 
 @dataclass
@@ -77,12 +79,11 @@ class Delegation:
             return False
         work = _Work(self._pickled, coverage.testbed.runner.baseline.spin_steps, coverage.uses_clock)
         result = self.lookahead.result(work, number)
-        if (
-            result is None
-            or coverage.runs + result.counts["runs"] >= self.runs
-            or (result.counts["failed"] and not coverage.failed)
-            or result.observations - _observations(coverage)
-        ):
+        if result is None or coverage.runs + result.counts["runs"] >= self.runs:
+            return False
+        if self._is_verified:
+            coverage.worker_failure = coverage.worker_failure or result.failure
+        if (result.failure and not coverage.failed) or result.observations - _observations(coverage):
             return False
         if not self._is_verified:  # the code in this process may have been patched, or its file edited
             own = work.run(coverage.testbed, coverage.programs, self.new_sampler, number)
@@ -127,12 +128,16 @@ class _Work:
         """Return the result, or None if a run was undecided or changed how runs are made."""
         coverage, baseline = Coverage(testbed, programs, uses_clock=self.uses_clock), testbed.runner.baseline
         baseline.longest, expected = self.spin_steps // SPIN_FACTOR, _expected_errors(testbed)
+        failure = ""
         for trial in new_sampler(coverage).random_program(number):
-            coverage.add(testbed.run(testbed.plan(trial.program, trial.loop_phase), trial.script), trial.strategy)
+            checked = testbed.run(testbed.plan(trial.program, trial.loop_phase), trial.script)
+            coverage.add(checked, trial.strategy)
+            if isinstance(checked.verdict, Refuted):
+                failure = failure or "\n".join(checked.verdict.anomaly.explanation)
         if coverage.undecided or baseline.spin_steps != self.spin_steps or _expected_errors(testbed) != expected:
             return None
         return ProgramResult(
-            {name: getattr(coverage, name) for name in COUNTS}, {**coverage.outcomes}, _observations(coverage)
+            {name: getattr(coverage, name) for name in COUNTS}, {**coverage.outcomes}, _observations(coverage), failure
         )
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld import Upheld, stress
+from upheld import Undecided, Upheld, stress
 from upheld.harness.campaigns import lookahead
 from upheld.harness.threads import delegation
 from upheld.harness.threads.testbed import Testbed as ThreadTestbed
@@ -135,3 +135,16 @@ def test_workers_are_not_used_if_they_run_other_code(monkeypatch):
     result = stress(Patched, runs=20, jobs=2, control=RunControl(notify=messages.append))
     assert isinstance(result.verdict, Upheld)
     assert messages == ["continuing in one process: the object behaves differently in another process"]
+
+
+def test_a_failure_in_a_worker_that_does_not_recur_is_no_pass(monkeypatch):
+    result = lookahead.Lookahead.result
+
+    def fail_once(self, work, number):
+        found = result(self, work, number)
+        return found._replace(failure="read() returns 1") if found and number == 6 else found
+
+    monkeypatch.setattr(lookahead.Lookahead, "result", fail_once)
+    verdict = stress(Patched, runs=60, jobs=2).verdict
+    assert isinstance(verdict, Undecided)
+    assert "read() returns 1" in verdict.reason
