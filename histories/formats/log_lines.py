@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from ..coverage import CoverageEntry
@@ -13,9 +14,13 @@ DAMAGED_LINES: Final = CoverageEntry(
     reason="looks like a part of an operation",
     remedy="repair or remove the line",
 )
-_EXAMPLES_MAX: Final = 1000
+_FIRST_EXAMPLES: Final = 1000
+"""After this many examples, one is taken whenever the log has grown by 1%, because a later phase may have other actions."""
+_EXAMPLES_MAX: Final = 2500
 _LINE_LENGTH_MAX: Final = 4000
 _DIGITS_AS_ZERO: Final = str.maketrans("123456789", "0" * 9)
+_HEX_ID: Final = re.compile(r"\b[0a-f]{8}[0a-f-]*+\b")
+"""A hash or a UUID whose digits have become zeros."""
 
 
 class LogLines:
@@ -24,13 +29,17 @@ class LogLines:
     def __init__(self) -> None:
         self.examples: set[str] = set()
         self.skipped: dict[str, tuple[int, int]] = {}  # the first line number and the count
+        self._next_example_at = _FIRST_EXAMPLES
 
     def add(self, number: int, line: str, *, is_read: bool) -> None:
-        if is_read and len(self.examples) >= _EXAMPLES_MAX:
-            return
+        if is_read and len(self.examples) >= _FIRST_EXAMPLES:
+            if number < self._next_example_at or len(self.examples) >= _EXAMPLES_MAX:
+                return
+            self._next_example_at = number + number // 100
         line = line[:_LINE_LENGTH_MAX].translate(_DIGITS_AS_ZERO)
         if is_read:
             self.examples.add(line)
         else:
+            line = _HEX_ID.sub("0", line)
             first, count = self.skipped.get(line, (number, 0))
             self.skipped[line] = first, count + 1

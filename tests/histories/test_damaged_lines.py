@@ -3,12 +3,14 @@
 from contextlib import suppress
 from random import Random
 from string import Template
+from uuid import UUID
 
 import pytest
 
 from upheld import Undecided, Upheld, check_linearizability, read_history
 from upheld.checkers.following.follower import Follower
 from upheld.histories.errors import MalformedHistory
+from upheld.histories.formats.log_lines import LogLines
 
 ROW = '10:00:00 INFO done {"client": "A", "op": "put", "key": "é", "value": 1, "start": 100, "end": 200}'
 EVENT = '10:00:00 INFO {"process": 0, "type": "invoke", "f": "write", "value": 1}'
@@ -164,3 +166,27 @@ def test_a_line_that_lacks_one_character_is_never_skipped_in_silence(tmp_path, t
         path.write_text("\n".join([*lines[:at], line, *lines[at + 1 :], ""]))
         with suppress(MalformedHistory):
             assert at + 1 in read_history(path).lines or damaged_lines(path) == [at + 1], line
+
+
+def test_a_quoted_message_may_end_in_the_name_of_a_field(tmp_path):
+    line = 'client=B op=get key=x result=1 start=300 end=400 msg="read the value"'
+    assert not damaged_lines(write(tmp_path, LOGFMT, line))
+
+
+def test_a_remnant_is_found_after_a_long_phase_with_other_actions(tmp_path):
+    path, random = tmp_path / "history.log", Random(0)
+    lines = [
+        f"msg=done client=A op={action} key=k{random.getrandbits(64):x} value=1 start={n}0 end={n}5"
+        for n, action in enumerate(["put"] * 1100 + ["get"] * 50, 1)
+    ]
+    lines[1120] = lines[1120].partition("art=")[0]
+    path.write_text("\n".join([*lines, ""]))
+    assert damaged_lines(path) == [1121]
+
+
+def test_skipped_lines_that_differ_in_ids_are_kept_once():
+    lines, random = LogLines(), Random(0)
+    for number in range(1, 101):
+        request = UUID(int=random.getrandbits(128))
+        lines.add(number, f"served request={request} trace={request.hex}", is_read=False)
+    assert [*lines.skipped.values()] == [(1, 100)]

@@ -104,7 +104,7 @@ def _is_shortened(line: str, names: list[str], row_names: list[str]) -> bool:
 def _has_broken_name(line: str, pairs: Mapping[str, str], row_names: list[str]) -> bool:
     """Return whether a row ends in a remnant of a field of the previous row, such as `en` or `end200`."""
     last = line.rpartition(" ")[2]
-    if not last or "=" in last:
+    if not last or "=" in last or last.count('"') == 1:  # a lone quote ends a value of several words
         return False
     return any(name.startswith(last) or last.startswith(name) for name in row_names if name not in pairs)
 
