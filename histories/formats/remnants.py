@@ -67,10 +67,12 @@ class _Wordings:
         return self._matches("".join(words), len(specific))
 
     def _match(self, part: str, specific_words: int) -> bool:
+        head, tail = part[: len(part) // 2], part[len(part) // 2 :]  # one gap leaves one of the halves intact
         # A single word such as `ok` proves little, unless most of the line is there too.
         return any(
             _lacks_one_piece(part, whole)
             for whole in self._wordings
+            if whole.startswith(head) or whole.endswith(tail)
             if specific_words > 1 or 2 * len(part) > len(whole)
         )
 

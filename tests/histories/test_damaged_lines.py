@@ -190,3 +190,8 @@ def test_skipped_lines_that_differ_in_ids_are_kept_once():
         request = UUID(int=random.getrandbits(128))
         lines.add(number, f"served request={request} trace={request.hex}", is_read=False)
     assert [*lines.skipped.values()] == [(1, 100)]
+
+
+def test_lenient_reading_accepts_a_row_that_ends_within_a_name(tmp_path):
+    path = write(tmp_path, LOGFMT, LOGFMT.removesuffix("d=200").replace("=A", "=B"))
+    assert not read_history(path, lenient=True).coverage.unchecked

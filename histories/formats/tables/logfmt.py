@@ -63,7 +63,7 @@ def read(source: Source, draft: PartialHistory) -> None:
                 if _has_two_rows(line, pairs):
                     draft.skip_or_raise(damaged_line_error(number))
                     continue
-                if _has_broken_name(line, pairs, row_names):
+                if not draft.lenient and _has_broken_name(line, pairs, row_names):
                     draft.tally.add(DAMAGED_LINES, number)
                 draft.log_lines.add(number, line, is_read=True)
                 row_names = [*pairs]
