@@ -134,13 +134,24 @@ def transactions(history: History) -> Iterator[LogTransaction]:
     columns = history.columns
     ends = history.pairing.completion[history.pairing.completion != ABSENT]
     value_codes = dict(zip(columns.index[ends].tolist(), columns.value[ends].tolist(), strict=True))
+    transactions = []
     for operation in history.operations:
         argument = operation.argument
         if operation.action in REPOSITIONING_ACTIONS or not isinstance(argument, tuple):
             continue
         if all(isinstance(step, tuple) and step[:1] in {("send",), ("poll",)} for step in argument):
             code = value_codes.get(operation.completion, ABSENT)
-            yield _transaction(operation, MISSING if code == ABSENT else columns.values[code], history)
+            transactions.append(_transaction(operation, MISSING if code == ABSENT else columns.values[code], history))
+    yield from _with_sent_names(transactions)
+
+
+def _with_sent_names(transactions: Sequence[LogTransaction]) -> Iterator[LogTransaction]:
+    """Rename the log "1.0" of a poll to "1" if the sends give it as a number. The field names of a poll are text."""
+    keys = {sent.key: sent.recorded_key for each in transactions for sent in each.sent}
+    names = {f"{name}.0": name for name, key in keys.items() if type(key) is int and f"{name}.0" not in keys}
+    for each in transactions:
+        polled = [one._replace(key=names[one.key]) if one.key in names else one for one in each.polled]
+        yield each._replace(polled=polled)
 
 
 def _transaction(operation: Operation, responses: Value | Missing, history: History) -> LogTransaction:
@@ -178,13 +189,8 @@ def _parse_steps(operation: Operation, responses: Value, history: History) -> Lo
 
 
 def name_of(key: Value) -> str:
-    """Return a log's name as a string, because a numeric key becomes a string when used as a JSON object key.
-
-    A poll may call the log 1 either "1" or "1.0".
-    """
-    if not isinstance(key, str):
-        return to_json(key)
-    return key[:-2] if key.endswith(".0") and key[:-2].removeprefix("-").isdecimal() else key
+    """Return a log's name as a string, because a numeric key becomes a string when used as a JSON object key."""
+    return key if isinstance(key, str) else to_json(key)
 
 
 def _offset(value: Value, returned: Value, operation: Operation, history: History) -> int | None:
@@ -208,7 +214,7 @@ def _array(pairs: Value, operation: Operation, history: History) -> Sequence[Val
 def _polled(key: str, pair: Value, operation: Operation, history: History) -> Polled:
     match pair:
         case (int() as offset, value) if type(offset) is int:
-            return Polled(name_of(key), value, offset, operation)
+            return Polled(key, value, offset, operation)
     raise _malformed_step(operation, history)
 
 

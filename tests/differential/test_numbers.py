@@ -201,3 +201,12 @@ def test_a_log_with_a_float_as_its_name(polled, expected):
     send = '0 invoke send [["send",1.0,7]]\n0 ok send [["send",1.0,[0,7]]]\n'
     poll = f'1 invoke poll [["poll"]]\n1 ok poll [["poll",{{"1.0":[[0,{polled}]]}}]]\n'
     assert isinstance(assess(parse(send + poll)).verdict, expected)
+
+
+def test_logs_whose_names_are_text_stay_apart():
+    sends = "".join(
+        f'0 invoke send [["send","{name}",{value}]]\n0 ok send [["send","{name}",[0,{value}]]]\n'
+        for name, value in (("1", 5), ("1.0", 6))
+    )
+    poll = '1 invoke poll [["poll"]]\n1 ok poll [["poll",{"1":[[0,5]],"1.0":[[0,6]]}]]\n'
+    assert isinstance(assess(parse(sends + poll)).verdict, Upheld)
