@@ -195,3 +195,10 @@ def test_skipped_lines_that_differ_in_ids_are_kept_once():
 def test_lenient_reading_accepts_a_row_that_ends_within_a_name(tmp_path):
     path = write(tmp_path, LOGFMT, LOGFMT.removesuffix("d=200").replace("=A", "=B"))
     assert not read_history(path, lenient=True).coverage.unchecked
+
+
+@pytest.mark.parametrize(("status", "is_damaged"), [("timeout", False), ("", True)])
+def test_a_status_explains_a_row_without_an_end(status, is_damaged, tmp_path):
+    path = tmp_path / "history.csv"
+    path.write_text(f"client,op,value,status,start,end\nA,write,1,ok,1,2\nB,write,2,{status},3\nA,read,1,ok,4,5\n")
+    assert bool(read_history(path).coverage.unchecked) == is_damaged

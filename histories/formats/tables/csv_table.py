@@ -23,6 +23,7 @@ from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
 from ...io.sources import HEAD_BYTES, Source
+from ...outcomes.words import meaning_of
 from ...values import thaw
 from ..codec import PartialHistory
 from ..json.jsonl import add_header, decode_object
@@ -193,7 +194,9 @@ class _Table:
                 self._draft.skip_or_raise(_wrong_width_error(row, self._width).located(line=line))
                 return
             lacks_end = any(self._places.get(role, -1) >= len(row) for role in ("end", "duration"))
-            if lacks_end and not self._draft.lenient:
+            status_at = self._places.get("status", len(row))
+            has_status = status_at < len(row) and meaning_of(row[status_at]) in {"info", "fail"}
+            if lacks_end and not has_status and not self._draft.lenient:
                 self._draft.tally.add(DAMAGED_LINES, line)
             row = [*row[: self._width], *repeat("", self._width - len(row))]
         self._rows.append(row)
