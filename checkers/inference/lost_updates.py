@@ -94,8 +94,8 @@ def find_lost_transfer(history: History) -> str:
 
 
 def _found_nothing(dequeue: Operation) -> bool:
-    if dequeue.outcome is Kind.FAIL:
-        return meaning_of_event_error(dequeue.error) == "absent"
+    if dequeue.outcome is Kind.FAIL:  # many clients report an empty queue as a failure, in words of their own
+        return dequeue.error is None or meaning_of_event_error(dequeue.error) in {"absent", None}
     return dequeue.outcome is Kind.OK and dequeue.result is None
 
 

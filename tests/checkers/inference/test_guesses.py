@@ -5,7 +5,7 @@ from contextlib import nullcontext
 import pytest
 from shorthand import history
 
-from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability, parse
+from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability, parse, read_history
 from upheld.checkers.assess import assess
 from upheld.platforms.shell import quote
 
@@ -200,3 +200,18 @@ def test_a_drain_that_leaves_elements_is_not_called_linearizable(text, expected)
 
 def test_total_queue_is_undecided_after_a_drain_without_a_response():
     assert isinstance(assess(history(QUEUE + "1 dequeue -> 1; 1 drain"), model="total-queue").verdict, Undecided)
+
+
+@pytest.mark.parametrize(
+    ("cause", "expected"), [("", Undecided), (":error :exhausted", Undecided), (":error :connection-refused", Upheld)]
+)
+def test_a_failed_dequeue_of_unknown_cause_may_have_found_nothing(cause, expected, tmp_path):
+    calls = [("enqueue", 1, ":ok :value 1"), ("enqueue", 2, ":ok :value 2"), ("dequeue", "nil", ":ok :value 1")]
+    path = tmp_path / "history.edn"
+    path.write_text(
+        "".join(
+            f"{{:process 0 :f :{action} :type :invoke :value {value}}}\n{{:process 0 :f :{action} :type {end}}}\n"
+            for action, value, end in [*calls, ("dequeue", "nil", f":fail {cause}")]
+        )
+    )
+    assert isinstance(assess(read_history(path)).verdict, expected)
