@@ -61,6 +61,8 @@ class _Wordings:
         specific = {word for word in words if word in _EVENT_WORDS or _role(word)}
         if not specific:
             return False
+        if "\0" in line:  # a crash can leave a hole in a file
+            return True
         rest = "".join(words[1:])  # the first word may be a value that has lost its name
         if len(specific) > 2 and any(whole.endswith(rest) for whole in self._wordings):
             return True

@@ -202,3 +202,14 @@ def test_a_status_explains_a_row_without_an_end(status, is_damaged, tmp_path):
     path = tmp_path / "history.csv"
     path.write_text(f"client,op,value,status,start,end\nA,write,1,ok,1,2\nB,write,2,{status},3\nA,read,1,ok,4,5\n")
     assert bool(read_history(path).coverage.unchecked) == is_damaged
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["client=B op=gclient=A op=put key=x value=2 start=3 end=4", "client=B o\0\0\0t key=x result=2 start=3 end=4"],
+)
+def test_a_torn_write_is_damage(line, tmp_path):
+    path = tmp_path / "client.log"
+    rows = [f"client=A op=put key=x value=1 start={at} end={at + 1}" for at in (1, 5, 7)]
+    path.write_text("\n".join([rows[0], line, *rows[1:], ""]))
+    assert [entry.name for entry in read_history(path).coverage.unchecked] == ["damaged-lines"]

@@ -63,7 +63,7 @@ def read(source: Source, draft: PartialHistory) -> None:
                 if _has_two_rows(line, pairs):
                     draft.skip_or_raise(damaged_line_error(number))
                     continue
-                if not draft.lenient and _has_broken_name(line, pairs, row_names):
+                if not draft.lenient and (_has_broken_name(line, pairs, row_names) or _is_ambiguous(line, pairs)):
                     draft.tally.add(DAMAGED_LINES, number)
                 draft.log_lines.add(number, line, is_read=True)
                 row_names = [*pairs]
@@ -107,6 +107,14 @@ def _has_broken_name(line: str, pairs: Mapping[str, str], row_names: list[str]) 
     if not last or "=" in last or last.count('"') == 1:  # a lone quote ends a value of several words
         return False
     return any(name.startswith(last) or last.startswith(name) for name in row_names if name not in pairs)
+
+
+def _is_ambiguous(line: str, pairs: Mapping[str, str]) -> bool:
+    """Return whether a line has two different values for a field that identifies its operation."""
+    if line.count("=") <= len(pairs):
+        return False
+    values = Counter(name for name, _ in {*_PAIR.findall(line)})
+    return any(values[name] > 1 for name in identifying_names(tuple(pairs)))
 
 
 def _has_two_rows(line: str, pairs: Mapping[str, str]) -> bool:
