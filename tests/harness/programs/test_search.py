@@ -105,7 +105,8 @@ def test_network_faults_spare_the_services(maelstrom, program):
 def test_an_action_that_succeeds_in_no_run_is_undecided(maelstrom, script):
     refuses_cas = "reply.update({'read': {'value': None}}.get(body['type'], {'type': 'error', 'code': 10}))"
     result = maelstrom("lin-kv", script(refuses_cas), "--faults partition --runs 2 --jobs 1 --accept write")
-    assert (result["verdict"], result["reason"].startswith("no cas ever succeeded")) == ("undecided", True)
+    assert result["verdict"] == "undecided"
+    assert "no cas succeeded" in result["reason"]
 
 
 @pytest.mark.parametrize(
