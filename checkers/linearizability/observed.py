@@ -34,6 +34,7 @@ from ...specs.model import (
     shard_of,
     shown_by,
 )
+from ...specs.objects.base import BuiltinModel
 from ...specs.objects.multi_register import MultiRegister
 from ..effects import ActionEffects, Effect, Effects, KeyedValues
 from .prepare import OpSignature, Prepared, call_of
@@ -156,6 +157,8 @@ class ModelEffects:
 
     def _updates(self, call: Call, result: Value) -> bool:
         """Return whether an observation also updates. A miss does not: it fits the initial state and keeps it."""
+        if not isinstance(self._model, BuiltinModel) and call.action not in acknowledgements(self._model):
+            return False  # a user's model has not declared it an update
         kind = call.action, result if isinstance(result, bool | None) else MISSING
         if kind not in self._changing:
             is_possible = any(self._after(state, call, result) for state in self._states)
