@@ -99,9 +99,10 @@ def test_a_history_that_cannot_be_written_leaves_the_old_file(tmp_path: Path) ->
 @pytest.mark.slow
 def test_each_line_is_that_of_its_event(told: list[Event]) -> None:
     history = History.of_events(told)
-    lines = [jsonl.encode_event(event) for event in history]
+    recorded = [*map(history.recorded_columns.event, range(len(history)))]
+    lines = [jsonl.encode_event(event) for event in recorded]
     assert b"".join(jsonl.write(history)) == jsonl.encode_header(history.header) + b"".join(lines)
-    assert b"".join(short.write(history)).decode() == "".join(f"{render_event(event)}\n" for event in history)
+    assert b"".join(short.write(history)).decode() == "".join(f"{render_event(event)}\n" for event in recorded)
     assert b"".join(json_array.write(history[:0])) == b'[\n{"upheld":1}\n]\n'
 
 

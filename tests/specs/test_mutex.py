@@ -124,6 +124,8 @@ def test_a_lock_is_its_definition(name: str) -> None:
     for _ in range(250):
         history = random_history(random)
         expected = by_definition(history, name)
-        assert verdict_name(Linearizable(MODELS[name]()).check(history)) == expected, list(map(str, history.operations))
+        assert verdict_name(Linearizable(MODELS[name]()).decide(history)) == expected, list(
+            map(str, history.operations)
+        )
         found.add(expected)
     assert found == {"upheld", "refuted", "undecided"}
