@@ -77,6 +77,20 @@ nav:
       - Driving code: model-based-testing.md
       - Validating traces: trace-validation.md
   - Reference:
+      - Rules by command:
+          - reference/index.md
+          - reference/check-files.md
+          - reference/check-inference.md
+          - reference/check-versioned.md
+          - reference/check-consistency.md
+          - reference/run.md
+          - reference/plans.md
+          - reference/conform.md
+          - reference/services.md
+          - reference/maelstrom.md
+          - reference/live.md
+          - reference/spec.md
+          - reference/spec-test.md
       - Consistency models: consistency.md
       - Faults: faults.md
       - JSON: json.md
