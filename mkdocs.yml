@@ -1,4 +1,4 @@
-# The site that `tox -e docs` builds. docs/reference.py generates the reference pages from the code.
+# The site that `tox -e docs` builds. docs/reference.py generates some reference pages from the code.
 site_name: upheld
 site_description: A testing toolkit for distributed systems
 use_directory_urls: false # so that pages also open from disk
@@ -109,7 +109,6 @@ nav:
           - reference/faults.md
           - reference/formats.md
           - reference/results.md
-          - reference/rules.md
   - About:
       - Comparison: comparison.md
       - Performance: performance.md

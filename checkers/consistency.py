@@ -67,25 +67,14 @@ class ModelVerdict(NamedTuple):
 class ConsistencyCheck:
     """A check of one history against many consistency models.
 
+    See docs/reference/check-consistency.md.
+
     For example:
 
         models = ConsistencyCheck(history=read_history("history.jsonl"))
         models.decide_all()
         print(models.frontier())
         print(models.verdict_on("causal.convergence").verdict)
-
-    Only the `isolation` models and `linearizable` apply to transactions on lists. The `fifo`, `register` and
-    `sequential` models, `causal.memory`, and for transactions all models outside `isolation` and `linearizable`, need
-    unique values. If a value that is read was written twice to its key, or is also the initial one, they are undecided
-    and name the operations, unless another model implies the verdict. They do not apply to reads of siblings or of
-    whole maps.
-
-    The other causal models and the session guarantees take near-linear time if each value is written once. Otherwise
-    they search for the updates that each read saw, which usually takes seconds for a few sessions and thousands of
-    operations. The search can refute, but not uphold, a history with a pending or rejected `cas`, or with deletes that
-    report whether the key existed. It does not apply to lists, text or queues.
-
-    Sequential consistency is NP-complete. Its search is fast if the writes took effect in roughly the recorded order.
 
     Attributes:
         history: The history to check.

@@ -1,11 +1,8 @@
 """The faults that an explanation lists: those during its operations, and earlier ones that had not ended.
 
-A history records the start and the end of a fault as separate events of a process that is not a client. Their names
-link them: `start-partition` and `stop-partition`, `start` and `stop`, `pause` and `resume`, `kill` and `start` in Jepsen;
-`crash` and `undo-crash` in upheld's own runs. `stop-X`, `undo-X`, `heal-X` and `reset-X` end `X` or `start-X`, and
-`restart` ends `kill` too. `heal` ends everything but a permanent crash.
-
 Cost: one vectorized pass over the events, and then O(f) for f fault events.
+
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

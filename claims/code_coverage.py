@@ -1,10 +1,6 @@
 """The functions and lines of a user's implementation that no run executed.
 
-The coverage includes every file of the user that the system imports, and no installed package. It leaves out
-`__repr__`, `__str__`, tests, checkers, stubs, cached functions, functions that an import calls, and mutants and
-variants that were not selected. On Python 3.11 it also leaves out functions whose assertions pytest has rewritten.
-Services and resumed runs are not measured. Recording changes no run, and works together with a debugger and `pytest
---cov`.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

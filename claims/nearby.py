@@ -1,17 +1,6 @@
 """The search near a saved failure in the simulator: which plans are run, and which refutations count.
 
-`upheld replay` saves a nearby failure as `replay-near-RUN`, without shrinking it. A run that is too short to decide is
-extended. The search depends on the command that saved the failure:
-
-- `run`, `verify` and `conform`: other seeds, shifted faults, the plan before shrinking, and copies of the saved plan
-  that are up to 8 times slower. The budget is 300 runs or 150,000 events, and 20 runs for a service. A plan with locks
-  keeps its times, because of leases.
-- `maelstrom` in virtual time: the same kinds of plan, and a longer run if the saved one is undecided, for up to 20
-  runs.
-- `exhaust`: 30 other seeds, and then all schedules up to one step longer (10,000 to 200,000 states). If that search is
-  incomplete and no seed puts the claim at risk, 30 longer random schedules follow.
-- `stress`: other schedules of the same calls.
-- `spec test`: no search, because its steps do not depend on timing.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

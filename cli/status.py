@@ -1,18 +1,6 @@
 """The exit statuses of all commands.
 
-A failure is announced on standard error before it is shrunk, and is reported whatever ends the command after that:
-
-- If the store is unwritable, the verdict and the shrunk failure are printed, and `live` and `sql` use a temporary
-  store. The status is 2, but that of the verdict for `spec test`, and for `exhaust` without a failure.
-- After an error in a handler, the error and the folder of the saved failure are printed, with status 2.
-- Lack of memory gives status 2, or an undecided verdict if only a run ran out.
-
-The time limit or an interrupt ends the runs in progress. If a campaign has found a failure but not yet saved it, that
-run is still repeated and saved after the limit, without further shrinking. If a suite was still searching for notes,
-its claims are undecided.
-
-A command that is interrupted while it is still loading prints no verdict or JSON. `spec test` stops only between steps,
-which `--step-timeout` limits.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

@@ -38,89 +38,6 @@ TABLES: Final[Mapping[str, tuple[str, Sequence[str]]]] = {
 }
 """For each page, its introduction and the lists of `upheld list` that it shows."""
 
-RULES: Final = {
-    "Parse functions": "histories.formats.custom.conversion",
-    "Joined files": "histories.loading.joining",
-    "Tables": "histories.formats.tables.rows",
-    "Events in logs": "histories.formats.embedded_events",
-    "Outcomes": "histories.outcomes.decision",
-    "Other fields": "histories.fields",
-    "Names of actions": "checkers.inference.names",
-    "Results of updates": "checkers.inference.results",
-    "Guessed models": "checkers.inference.readings",
-    "Versions in extra fields": "checkers.versioned.vocabulary",
-    "Faults in explanations": "checkers.fault_listing",
-    "OpenTelemetry spans": "histories.formats.third_party.otlp",
-    "Porcupine files": "histories.formats.third_party.porcupine",
-    "etcd reports": "histories.formats.third_party.etcd",
-    "Abbreviated transactions": "histories.formats.transactions",
-    "Encodings": "histories.io.encodings",
-    "Truncated lines": "histories.formats.line_based.truncation",
-    "The fast reader": "histories.formats.line_based.native_lines",
-    "Wrapped values and placeholders": "checkers.inference.values",
-    "Values that are not logged": "histories.formats.tables.unlogged_values",
-    "Version numbers": "checkers.versioned.numberings",
-    "The model versioned-kv": "specs.objects.versioned_kv",
-    "The model versioned-register": "specs.objects.versioned_register",
-    "Variants of linearizability": "checkers.linearizability.conditions",
-    "Readings of data types": "checkers.visibility.axioms",
-    "Final reads": "checkers.convergence.final_reads",
-    "Faults that have ended": "checkers.convergence.faults",
-    "Eventual consistency": "checkers.convergence",
-    "Replicated objects": "checkers.inference.replicated",
-    "Edits of lists and text": "checkers.inference.edit_forms",
-    "Convergence of lists and text": "checkers.convergence.lists",
-    "Deletes in lists and text": "checkers.convergence.list_bounds",
-    "Isolation levels": "checkers.isolation",
-    "Names of isolation levels": "specs.consistency.elle_names",
-    "Results and coverage of workloads": "specs.workloads",
-    "Following a history": "checkers.following",
-    "Built-in protocols": "specs.protocols.registry",
-    "Every schedule of an implementation": "claims.exhaustive",
-    "Drivers, traces and graphs": "model_based",
-    "Logs for trace validation": "checkers.traces.logs",
-    "Built-in trace mappings": "specs.maps",
-    "Coverage-guided runs": "harness.campaigns.guided_search",
-    "SQL databases": "sql",
-    "Strategies for linearizability": "checkers.linearizability.portfolio",
-    "Monitors": "checkers.linearizability.monitors",
-    "Order repair": "checkers.linearizability.repair",
-    "The search over visibility": "checkers.visibility",
-    "Shared entries of vector clocks": "checkers.causality.joined_order",
-    "The search for schedules": "harness.exhaustive",
-    "The nearby search of a replay": "claims.nearby",
-    "Ports of the guide's code": "impl",
-    "The sharded store": "claims.sharding",
-    "Plan styles": "harness.styles",
-    "Code that no run executed": "claims.code_coverage",
-    "Results files": "harness.campaigns.results_file",
-    "Stopping early": "cli.status",
-    "Differences between platforms": "platforms",
-    "Recorded steps": "harness.steps",
-    "Plans of the Raft suite": "claims.conformance.raft_plans",
-    "Claims of the Raft suite": "claims.conformance.raft_claims",
-    "Runs of the CRDT suites": "claims.conformance.crdts.workload",
-    "Timing of the store suites": "claims.conformance.stores.timing",
-    "Runs of the store suites": "claims.conformance.stores.workloads",
-    "The suite quorum-store": "claims.conformance.quorum",
-    "The suite available-store": "claims.conformance.available",
-    "The suite partitioning": "claims.conformance.partitioning",
-    "The suite sharded-store": "claims.conformance.sharding",
-    "The suite transactions": "claims.conformance.transactions",
-    "The suite causal-broadcast": "claims.conformance.broadcast",
-    "Programs in a suite": "harness.programs.bridge",
-    "Maelstrom's rules and differences": "harness.maelstrom",
-    "Maelstrom searches": "harness.maelstrom.search",
-    "Results of a Maelstrom run": "harness.maelstrom.figures",
-    "Processes and time modes": "harness.programs",
-    "Go packages": "harness.programs.go",
-    "Faults on real servers": "harness.servers.faults",
-    "Servers on other hosts": "harness.servers.remote",
-    "Determinism guards": "harness.guards",
-    "Repeated runs": "harness.campaigns.determinism",
-}
-"""For each section of the page of detailed rules, the module whose docstring it shows."""
-
 RESULTS: Final = (
     "histories.coverage.CoverageEntry",
     "claims.results.ClaimResult",
@@ -215,7 +132,6 @@ def pages() -> Iterator[tuple[str, str]]:
     )
     yield "suites", WIDE + "\n\n".join(["# Claims of the suites", *suites()])
     yield "results", "\n\n".join(["# Result objects", *results()])
-    yield "rules", "\n\n".join(["# Detailed rules", *rules()])
     yield "commands", "\n\n".join(["# Commands", *commands()])
     yield "api", "\n\n".join(["# Python API", *api()])
 
@@ -239,12 +155,6 @@ def results() -> Iterator[str]:
     for path in RESULTS:
         module, _, name = path.rpartition(".")
         yield f"## {name}\n\n```text\n{getdoc(getattr(import_module(f'upheld.{module}'), name))}\n```"
-
-
-def rules() -> Iterator[str]:
-    """Yield a section for each module whose docstring has rules that the manual refers to."""
-    for heading, name in RULES.items():
-        yield f"## {heading}\n\nFrom `upheld.{name}`:\n\n{getdoc(import_module(f'upheld.{name}'))}"
 
 
 def api() -> Iterator[str]:

@@ -3,15 +3,9 @@
 A reader keeps such fields in `Event.extra` as recorded. Fields from inside a request go into `extra["request"]` of the
 invocation, and fields from inside a response into `extra["response"]` of the completion.
 
-A top-level field is ignored unless its name means a condition, a version, an expiry, a consistency level, a result, a
-scope of the key or a transaction that several operations share. So `expected_version`, `revision`, `stale` and
-`transaction` count, and `service.version` does not. A field of a request or response is unchecked unless its name means
-metadata, as `response.Server` does. A field that is never set is ignored, and so is the consistency level `linearizable`.
+Fields that may explain a violation but cannot hide one are ignored, and keep their ambiguous events.
 
-Two kinds of field cannot hide a violation, although they may explain one: those of failed operations that the checker
-ignores, and a consistency level that every operation names. They are ignored, but keep their ambiguous events.
-
-An `isolation` field that is the same in every transaction has no effect. `convert` writes the fields to all formats but CSV.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

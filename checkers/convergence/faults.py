@@ -1,14 +1,6 @@
 """When the faults of a recorded history began and ended, according to the names of its nemesis events.
 
-| Begins a fault                                | Ends it                                      |
-|-----------------------------------------------|----------------------------------------------|
-| `start`, `start-X`                            | `stop`, `stop-X`, `end-X`, `reset-X`         |
-| `partition`, `isolate`, `split`               | `stop-partition`, `heal`, `reconnect`        |
-| `pause`, `suspend`, `freeze`                  | `resume`, `unpause`, `unfreeze`              |
-| `kill`, `crash`, `kill-X`, `stop-node`        | `start`, `restart`, `start-X`, `start-node`  |
-
-`undo-X` ends `X`, and a bare `heal` or `recover` ends every fault. Any other event, such as `bump-clock`, disturbs the
-system only at the moment that it is recorded. Targets are not compared: an event ends its fault on all nodes.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

@@ -1,19 +1,9 @@
 """Final reads: the reads that show the state of a system after it has had time to converge.
 
-A read is final if
+`with_final_actions` and `mark_settled_reads` turn final actions and settling times into marks on the events, which a
+counterexample carries with it.
 
-- its invocation or completion is marked, as in `:final? true`, `"final": true`, `"phase": "final"` or a column `final`;
-- its action is marked, as in `final-read`, `final_read` or `readFinal`;
-- it was invoked after the event `final` of the process "phases", which upheld records in the runs that it drives; or
-- it began a given settling time after the last heal and the last write.
-
-Eventual consistency has no deadline, so no other read is final, however late it is. `with_final_actions` and
-`mark_settled_reads` reduce the second and the fourth case to the first, which a counterexample carries with it.
-
-For the settling time, a failed write does not count, and an indeterminate one counts until its client gave up. Without
-timestamps, only a time of 0 is allowed. Every fault must have ended (see `faults.py`).
-
-Without final reads, a note says what the verdict would be with `--settle 0s`.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

@@ -1,13 +1,8 @@
 """Bounds on what the deletes of one replicated list have removed, in one reading of its edits.
 
-A history does not say what a replica had received, so it does not say which element a delete by position removed.
+Cost: O(n log n) for n elements inserted and read.
 
-- At most: each missing element needs a delete of its own that did not end before the element was inserted.
-- At least: the deletes of one replica remove different elements. Those of different replicas may remove the same.
-
-The removed elements are known if the argument or the result of the delete has them, if only one replica had made edits
-so far, or if two reads of the replica differ by as much as it deleted between them. O(n log n) for n elements inserted
-and read.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

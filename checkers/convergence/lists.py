@@ -1,15 +1,8 @@
 """Eventual visibility of lists and text.
 
-- The final reads of a list are equal, including their order.
-- They lack no more than the deletes can have removed, and no less than they must have (see `list_bounds.py`).
-- No read returns an element more often than it was inserted.
+`list_bounds.py` bounds what the deletes removed. Where an element belongs is not checked.
 
-Where an element belongs is not checked. A history can often be read in several ways, as when `[2, 3]` is a position
-with a count or with an end, or when positions may count bytes. It is refuted only if every reading is.
-
-A history does not say which updates a replica had received, so a position does not identify an element. Each missing
-element needs a delete of its own that did not end before the insert, and the deletes of one replica remove different
-elements. These bounds are tighter if values are unique and the removed elements are known.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

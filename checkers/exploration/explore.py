@@ -50,6 +50,8 @@ def explore(
 ) -> ExplorationResult:
     """Visit every state within the bounds, stopping at the first that violates an invariant.
 
+    See docs/reference/spec.md.
+
     For example:
 
         rules = rules_of(SPEC.build(bounds={"processes": 3}))
@@ -72,53 +74,6 @@ def explore(
     Raises:
         UsageError: A rule has a slip (see `slips.py`), the protocol does not support symmetry reduction, or its states
             cannot be fingerprinted.
-
-    Mistakes that are always detected:
-        - An action, domain, invariant, `within`, `@final_states`, `canonical` or `view` raises an exception.
-        - A rule changes a state in place, such as an attribute of an object in it, or a list inside that object.
-        - A rule draws from `random`, or from a `random.Random` in the protocol or its module.
-        - A rule uses an iterator a second time, such as `self.pairs = combinations(...)` or a generator in the class or
-          module.
-        - A state cannot be hashed, for example because a field holds a list or dict.
-        - An action returns no state, such as `False` from `ready and State(...)`, a generator or a tuple of states.
-        - A predicate returns no truth value, such as a generator or list of booleans without `all(...)`, a method that
-          is not called, or None.
-        - A predicate is always true, as with `ok or "message"`, `Result.BAD` or `~flag`. An `all(...)` over lists,
-          tuples or generators is always true as well, and is detected in the source of the class.
-        - A decorator has no effect, because its `@` is missing, two rules have one name, or the rule is outside the
-          class.
-
-        The error names the rule with its file and line, and shows the run that leads to the mistake, including the
-        arguments of the failing step.
-
-        Numbers, NumPy booleans and collections are truth values, so `return a and b` works. None counts as false if the
-        predicate otherwise returns only the constant True, or if it comes from such an expression outside an invariant.
-        A string or enum member is a truth value if it comes from the state, or takes the place of True as in `ok and
-        "yes"`. A state may contain mutable objects that no rule changes, but the search is then several times slower,
-        because it compares the state after every call.
-
-    Mistakes that are detected in a sample:
-        An action or domain is otherwise not deterministic (it uses a counter on `self`, a clock or NumPy's generators),
-        a state holds a new object that is compared by identity (a copy of an instance of a class without `__eq__`), or
-        an action depends on the order of a set, as in `tuple(state.names)` or `next(iter(state.waiting))`. Sets of
-        numbers are exempt, because their order is the same in every process. The sample is the same in every search. It
-        has the first few dozen to few hundred states, one in 128 of the later ones, the first steps of each action and
-        ever fewer of its later steps, and every step of a counterexample. Sampled steps are computed twice, and some
-        again at the end. Set order is checked in fewer states, by calling the action with each set in ascending and in
-        descending order.
-
-    Mistakes that are not detected:
-        - A predicate returns a non-empty collection of other values than booleans, such as `[p for p in processes if
-          ok(p)]`, or a message or enum member that it looks up in a table.
-        - A field is left out of a state's equality, as with `field(compare=False)`, which merges different states.
-        - A used-up iterator is in a collection of more than 1,000 items, more than three levels deep, or in a module
-          without a method of the protocol.
-        - Nondeterminism shows only outside the sample.
-        - A rule depends on the order of a set that it builds itself, as in `set(state.names).pop()`, or that `initial`,
-          `canonical` or `view` iterates.
-        - A rule changes a private attribute with `hash`, `cache` or `memo` in its name, or an object implemented in C
-          other than the built-in containers, or uses `object.__setattr__` after the first states.
-        - A `canonical` method merges states that are not symmetric.
     """
     if symmetric and rules.unnamed is None:
         raise UsageError("symmetry reduction needs a method 'canonical', which the protocol does not have")

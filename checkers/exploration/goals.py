@@ -37,6 +37,8 @@ class GoalResult(NamedTuple):
 def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float | None = None) -> Iterator[GoalResult]:
     """Yield the result for each liveness property. The state graph is built once.
 
+    See docs/reference/spec.md.
+
     The properties are checked from all initial states. The whole graph is kept in memory, in one process. `--symmetry`
     and `--fingerprints` do not apply to it.
 
@@ -47,29 +49,6 @@ def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float
 
     Raises:
         UsageError: A property or its trigger raises an exception or returns no truth value.
-
-    Undecided properties:
-        A property is undecided if its trigger never holds, a domain is empty, no step changes the state, or a limit is
-        reached. A fair step that leaves the bounds still counts as enabled, so a run cannot stutter before it. If no
-        fair run within the bounds refutes a property, such a step makes it undecided in these cases, and the output
-        shows a run that ends with the step:
-
-        - `<>P`: P has not been true yet, and is still false after the step.
-        - `Q ~> P`: P has been false since a state with Q, and is still false after the step.
-        - `[]<>P`: P is false after the step, and either it was false before or no fair run from there stays within the
-          bounds.
-        - `<>[]P` and `Q ~> []P`: after Q, if given, P is false before or after the step, or it went from true to false
-          earlier in the run.
-
-        P is therefore also evaluated in the first state outside the bounds. An upheld property says nothing about
-        obligations that arise further out. TLC ignores runs that leave the bounds, so there a client that retries
-        forever and counts its attempts satisfies any liveness property.
-
-    Making a model finite:
-        Higher bounds help only if the states stop growing by themselves. A counter that grows forever leaves any bound,
-        so even a true property stays undecided. Instead of using `within`, let the counter wrap around if only its
-        remainder matters, or let the action return None after the last timeout or the third lost message. That states
-        the assumption on which liveness rests, which is that faults eventually stop.
 
     Counterexamples:
         A counterexample is a lasso: a prefix, and then a cycle that repeats forever.

@@ -1,19 +1,6 @@
 """The forms in which clients record the edits of a list or text.
 
-| Edit | Forms |
-|---|---|
-| `insert` | `[2,"a"]`, `["a",2]`, `{"index":2,"value":"a"}`, `{"after":"b","value":"a"}`; an array or string may be several elements |
-| `push`, `append`, `unshift` | `"a"` |
-| `delete`, `remove` | `2`, `[2,3]`, `{"index":2,"count":3}`, `{"from":2,"to":5}`, `[2,"a"]`, `"a"`; the result may be what was removed |
-| `splice` | `[2,1,"a"]`, `{"index":2,"deleteCount":1,"text":"a"}` |
-| `set`, `pop`, `shift`, `move`, `clear` | `set` takes `[2,"a"]` |
-
-The position may also be the `key`, if reads have none, or a field `pos` of the event, next to `len`. In JSON Lines, a
-field `index` is also a position, unless every event has a distinct one. An `insert` without any position whose reads
-return arrays adds to a set.
-
-A list is refuted only in every reading that fits its edits. `[2,3]` may be a position and a count, an end, or an
-element. Positions in text may count code points, UTF-16 code units, UTF-8 bytes or grapheme clusters.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

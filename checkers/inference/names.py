@@ -1,25 +1,6 @@
 """The standard names of actions, and the names by which clients record them.
 
-| Object | Some recognized names |
-|---|---|
-| register or map | `get`, `load`, `hget`, `__getitem__`; `put`, `set`, `store`, `insert`; `delete`, `del`, `remove`, `erase` |
-| its conditions | `compareAndSet`, `CompareAndSwap`, `compare_exchange_strong`; `EXISTS`, `containsKey`; `SETNX`, `putIfAbsent` |
-| queue | `offer`, `add`, `put`, `send`; `poll`, `take`, `remove`, `recv`; `peek`, `element` |
-| deque | `addFirst`, `pollLast`, `peekFirst`; `appendleft`, `popleft`; `emplace_back`, `front`; `unshift`, `shift` |
-| Redis list | `LPUSH`, `RPUSH`, `LPOP`, `RPOP` |
-| set | `add`, `insert`, `SADD`; `remove`, `discard`, `SREM`; `contains`, `has`, `SISMEMBER`; `members`, `SMEMBERS` |
-| counter | `incr`, `INCRBY`, `getAndAdd`, `fetch_add`, `decrementAndGet`; `get`, `value` |
-| lock | `lock`, `tryLock`; `unlock` |
-
-Case, separators, a receiver and a trailing noun do not matter, so `cache.getValue` is `get`. Names that work at
-opposite ends select the FIFO queue: `LPUSH` with `RPOP`, `RPUSH` with `LPOP`, `push` with `shift`, and `append` with
-`popleft` and `peek`. Names that fit several objects apply only once the model is named: `push` and `pop` or `put` and
-`get` for a queue, `append` and `pop` for a stack, `POST` for a write, `heappush` and `heappop` for a priority queue,
-`wait` and `post` for a semaphore.
-
-A key-value store may also have `exists` and `put-if-absent`, which return a boolean, or 0 or 1. The latter is checked
-as a `cas` of an absent key. `--actions` also applies to a model of the user's. The coverage lists an action that it
-maps to `ignore` as accepted.
+See docs/reference/check-inference.md.
 """
 
 from __future__ import annotations

@@ -1,26 +1,6 @@
 """Comparison of the chosen reading of a history with others: a guess must not refute, and a weak one must hide nothing.
 
-A guess does not refute if the reads do not resemble the writes, or if another plausible reading allows the history, such
-as one in which a delete's `false` means that it was refused. A history without a write or an initial value, in which
-every read is null, empty or 0, is not refuted, even with a named model.
-Reads do not resemble the writes if they share no value with them and have other shapes or fields. A read that is empty
-or has some of the added elements can still show a loss.
-
-| Chosen reading | Stronger reading |
-|---|---|
-| unordered queue, whose dequeue may return nothing at any time | `--model bag`, `--model queue` |
-| drained queue, with duplicates allowed | no duplicates, and each client's order is kept |
-| grow-only set | `--model set` |
-| reentrant lock | `--model mutex` |
-| lock that anyone may release, if another client did | `--model owned-mutex` |
-| bank totals | a linearizable bank, tried if a read precedes all transfers; `--initial` selects it |
-| long forks | `--model multi-register` |
-| set of writes whose order is checked | `--actions write=add --model set` |
-
-A note gives the verdict of the stronger reading. If a result misses an acknowledged update and no later one shows it, a
-guessed reading gives no pass: the verdict is undecided, and names the options that select each reading.
-
-A counter is checked for its bounds and then for linearizability, so it has no weaker reading.
+See docs/reference/check-inference.md.
 """
 
 from __future__ import annotations

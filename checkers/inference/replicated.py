@@ -1,23 +1,6 @@
 """Interpretation of the histories of replicated objects, for the convergence checkers.
 
-Convergence is about the state that reads return. Operations without a key that only exchange state between replicas,
-such as `sync`, `merge` or `pull`, are ignored. So are results that describe one replica at the time of an update. A
-number such as `2.0` is 2.
-
-- Map: the updates are `put` or `set`, and `delete` or `del`, with the key in a field or in the argument. A read is of
-  one key, or has no key and returns `{"x":1}` or `[["x",1]]`.
-- Siblings: the updates are those of a map or register. A read returns `[1,2]`, `{"siblings":[1,2]}` or
-  `[{"value":1,"clock":...}]`, and a single value may be bare. So `put` or `write` with reads of arrays means siblings;
-  if the reads must list every written value, pass `--actions put=add`.
-- Counter: the updates are `add`, `inc`, `dec` and the like. A read returns an integer, or without a key `{"x":3}` for
-  all counters.
-- Set: the updates are `add` and `remove`, with the element as the argument or the key. A read returns an array, or is
-  `contains`.
-- List or text: `edit_forms` lists the updates. A read, such as `read`, `get`, `value`, `text`, `toString` or `toArray`,
-  returns an array or a string. Record a delete that removed nothing as a fail.
-
-Without `--consistency eventual`, lists, siblings and maps that are read as a whole are refuted if they do not converge,
-and otherwise undecided.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

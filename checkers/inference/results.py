@@ -1,21 +1,6 @@
 """Interpretation of the results of updates: acknowledgements, compare-and-sets, and results that report a change.
 
-| Part | Treatment |
-|---|---|
-| `"OK"`, `true`, a 2xx status, an echo of the request, or always the same 0 or 1 | ignored |
-| Fields that describe the message (`msg_id`, `trace_id`, `latency_ms`), are empty, repeat the request or agree with the outcome | ignored |
-| Any other field of a request or response, such as a lock's `mode`, or an argument of a read other than its key | unchecked |
-| A key in a response that is not the requested one | unchecked |
-| The length that `LPUSH` or `RPUSH` returns | checked by a quick search; unchecked if that does not decide, as with a long list |
-| The number that an append to a string returns | checked as its length in bytes; only `APPEND` refutes by it |
-| The 0, 1 or boolean that a delete returns | checked in a key-value store; otherwise unchecked |
-| Another count from a delete of one key | refutes for `DEL`, `UNLINK` and `HDEL`; otherwise unchecked, while the other counts are checked |
-| The value on a delete | ignored if the key can hold no other value then; otherwise unchecked, because it may be a condition |
-| A dequeue that returns nothing | ignored in a guessed unordered queue; checked by `bag` and `queue` |
-| Whether an add or a remove changed a set | checked |
-| Any other result of a write, such as a message ID or `false` | unchecked |
-
-`--accept` names such a part as the coverage does, as in `send.result`, `delete.argument` or `request.mode`.
+See docs/reference/check-inference.md.
 """
 
 from __future__ import annotations

@@ -1,25 +1,8 @@
 """Interpretation of values: unwrapping them from objects and arrays, and placeholders for an absent value.
 
-If reads name a key in their argument, keys are taken from all arguments: `"x"`, `["x",3]`, `{"key":"x","value":3}` or
-`{"x":3}`. Written values may be in the completions alone. A counter holds only numbers, so even with a named model its
-results `"2"` and `2.0` are 2, and a read of null is 0.
+With a named model, renaming values must not change the verdict, unless an unwritten result looks like a wrapped value.
 
-A result that is a written, expected or initial value, or has the shape of one, is never rewritten. Otherwise:
-
-- A read of `"nil"`, `"null"`, `"empty"` or `"not found"` means absent, unless the history stores that text. If the user
-  named the model, it is a value.
-- A read of `{"value":3}`, `[{"value":3}]` or `["x",3]` is a read of 3. If the user named the model, that holds only if
-  no read returns a written value as it is, and the verdict is undecided if some do.
-- A write of `{"value":3}` or `[3]` is a write of 3, unless the reads return these objects or arrays. If the user named
-  the model, that holds only if no read returns a written value or has this shape.
-
-The shape of an object is the names and kinds of its fields, and that of an array is the kinds of its elements. With a
-named model, values are thus only compared, and renaming them does not change the verdict. The exception is a result
-that was never written and looks like a wrapped value.
-
-If the model is not named and no read of a register or key returns null, a read of `""` makes that the initial value.
-
-If a request or a result is ambiguous, the verdict is undecided, and its reason gives the alternatives.
+See docs/reference/check-inference.md.
 """
 
 from __future__ import annotations

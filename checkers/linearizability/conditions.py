@@ -1,10 +1,6 @@
 """Variants of linearizability: strict, durable, local and set-linearizability.
 
-For `strict`, a crash is either the `info` event of an operation, or `{"process": "nemesis", "type": "info", "f":
-"crash"}` without a value, which interrupts all open operations that never complete.
-
-For `set`, a user's model, such as an exchanger, defines joint operations with `together`. That check is a search, and
-is practical only for a few clients.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

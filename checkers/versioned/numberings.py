@@ -1,13 +1,8 @@
 """Checking a recorded history under each plausible meaning of its version numbers.
 
-A field's name does not say how its numbers rise. The plausible meanings are a version per key that rises by one (the
-only one for the key-value server of MIT 6.5840) or by any amount, the store-wide revision of the key's last write (if
-writes return the number), and the version that a write requires. The last is tried for a table with one version column,
-in which a write has 0 or is refused. A field named `revision` or `rev` may also be the store's current revision, or any
-number that never falls and that a read may return ahead of the key's version.
+The strict meanings are tried first. The history is refuted only if the lenient ones are refuted too.
 
-The strict meanings are tried first. The history is refuted only if the lenient ones are refuted too. Without
-conditions, a `version` that hardly changes or holds text such as `3.5.1` is not taken for that of a key.
+See docs/reference/check-versioned.md.
 """
 
 from __future__ import annotations

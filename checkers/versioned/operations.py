@@ -189,7 +189,7 @@ class _UnknownFields:
         return MalformedHistory(
             f"{rule}, got {to_json(value)}",
             field="value",
-            hint="`python -m pydoc upheld.specs.objects.versioned_kv` lists the results of versioned-kv",
+            hint="docs/reference/check-versioned.md lists the results of versioned-kv",
             **self._history.where(operation.completion or operation.invocation),
         )
 

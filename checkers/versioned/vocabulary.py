@@ -2,32 +2,7 @@
 
 All names are in lowercase without separators: `If-Match`, `if_match` and `IfMatch` are all `ifmatch`.
 
-Tables, Porcupine files and JSON events need no special form if their operations are gets, puts and deletes of single
-keys, also under names such as `select`, `insert` and `update`. Map other names with `--actions`. They may have these
-fields:
-
-| Fields | Meaning |
-|---|---|
-| `version`, `generation`, `mod_revision`, `revision`, `rev` | The number that an operation returned. |
-| `etag`, `version_id` | An opaque tag. Quotes and `W/` are dropped. |
-| `cas`, `cas_unique` | memcached's token: the tag that `gets` returned, or that `cas` requires. |
-| `if_match`, `expected_version`, `if_revision`, a version in a request | The version that a write requires. |
-| `if_none_match` | A version that the key must not have. `*` means that it must be absent. |
-
-As a required version, `*` means any, 0 means an absent key, and a negative number means no condition.
-
-A failure with 412, `ErrVersion`, `EXISTS`, `NOT_STORED`, a row count of 0 or a failed precondition shows that the
-condition did not hold, and is checked. A 409 shows nothing, because a store may return it for a race with another
-write. `SETNX`, `putIfAbsent` and memcached's `add` are puts on the condition that the key is absent.
-
-`swap`, `getAndSet` and `exchange` return the previous value, or null for an absent key, and use `versioned-register`
-too. So do `put` and `remove` if most of their results are values that other operations wrote, as with Java's `Map`.
-They may be mixed with `putIfAbsent` and `cas`.
-
-A note names the meaning of the numbers that was upheld, and any stricter one that was refuted. To fix the meaning, pass
-`--model versioned-register` for a version per key that rises by one, or `--model versioned-kv` for a `revision` that
-does. For plain gets and puts, `--model kv` checks the values alone, under any consistency model, and reports the
-versions as unchecked.
+See docs/reference/check-versioned.md.
 """
 
 from __future__ import annotations

@@ -1,20 +1,8 @@
 """The suite for causal broadcast (Birman, Schiper and Stephenson, 1991).
 
-The paper assumes reliable channels and no crashes, so the default fault budget only delays messages and nodes. Features
-add loss and crashes: `persistence` adds the faults `crash`, `crash-loop` and `disk-slow`.
+The paper assumes reliable channels and no crashes, so the default fault budget only delays messages and nodes.
 
-With `permanent_crashes=True` in your own `budget`, the others must still deliver what a crashed minority acknowledged
-or delivered. The client repeats an unanswered read, and with `exactly-once` a broadcast, after `retry_ns` (default: 200
-ms), and gives up after `client_timeout_ns` (2 s). The final reads follow `recovery_ns` (2 s) after the faults. If one
-lacks a message, the run is repeated with a wait that is longer by 10 s plus 50 times `retransmit_ns`. Only a message
-that is still missing then refutes.
-
-For `causal_reads`, a message causes another if the sender of the second had acknowledged the first, or returned it in a
-read, before the second was requested. Concurrent messages may be delivered in any order. The notes also show the causes
-that no client saw. Their claims check each run up to its first crash, so a restarting node need not record anything. A
-noted clock may count only broadcasts, or also deliveries and other events. It may include the message itself, or only
-the messages before it. In a dict, a missing node counts as 0. Do not record `posted` for a retransmission. `delivered`
-is optional for a node's own messages.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

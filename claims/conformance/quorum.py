@@ -1,13 +1,6 @@
 """The suite for a leaderless store that writes to W and reads from R of N replicas.
 
-Without `write-back`, overlapping quorums guarantee only that no read returns an overwritten value. Concurrent writes
-may take effect in either order, and a write that was not acknowledged may become visible at any later time, or never. A
-read may return the value of a write that is in progress or has timed out, and a later read the older value. A counter
-that each coordinator keeps by itself does not give a later write a higher version. A wall clock does, unless your
-`budget` has clock faults.
-
-`reads_converge` and `replicas_converge` apply after the recovery time and one read through each node.
-`available_with_quorum` needs a quorum below N.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

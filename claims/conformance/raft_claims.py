@@ -2,11 +2,7 @@
 
 All claims share their runs, except those about partial partitions.
 
-`raft.elected_by_majority`, `raft.commits_in_own_term` and `raft.committed_on_majority` check a run up to its first
-membership change. `raft.commits_in_own_term` allows the commit of an earlier term's entry that every node has. With the
-note `acknowledged`, `raft.log_matching` also checks that a restored log continues its snapshot. With notes,
-`raft.snapshots` and `raft.membership` also check election safety and state machine safety. `raft.membership` requires
-each change to complete, unless the implementation has its own `operator`.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

@@ -1,20 +1,6 @@
 """Determinism check: run a plan repeatedly in this process and in a fresh one, and report the first difference.
 
-The repeats detect state that leaks between runs (through a module, a class or garbage, both before and after
-collection) and dependence on object identity or a clock. The fresh process has a different hash seed, user, home and
-time zone, which exposes iteration over sets of strings and dependence on the environment. This catches what the
-determinism guards miss. If the user pinned the hash seed, the fresh process and the workers keep it, also on Dask, and
-a replay with another one reports that the run differs.
-
-| Repetition | Detects |
-|---|---|
-| in the same process, before garbage collection | `id()`, object hashes, clocks in native code, mutable state in modules and classes |
-| in the same process, after garbage collection | dependence on `__del__` or weak references |
-| in a fresh process | set order, `hash()` of strings, user environment variables, local time, `os.getpid()` |
-
-A built-in system gets only the last of these repetitions, and in `verify` only for one plan of each variant. Neither
-guards nor repetitions detect a dependence on unchanging files, installed package versions or the current date. A replay
-on another machine can reveal those.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

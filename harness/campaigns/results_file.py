@@ -8,11 +8,7 @@ the finished one and can be resumed. A partial last line, left by a killed write
     {"seed":0,"runs":[{"digest":"1304...","operations":38,"judged":{"raft.linearizable":{"verdict":"upheld"},...},...}]}
     {"seed":1,"lost":"seed 1 needed more than 4,096 MB of memory"}
 
-The header and saved plans have a digest of the code, which does not depend on the project's location. It covers upheld,
-the user's modules that the system and its claims import, and the versions of the packages that those import, or their
-files if they were edited or installed from a folder or URL. A computed import adds all modules in and below the
-importer's folder. If a run imports any other file, the results end before that seed, with an error unless there is a
-failure to report.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

@@ -1,39 +1,9 @@
 """Determinism guards, which intercept nondeterministic calls from simulated code and report the calling line.
 
-The guards are active during a run, on the simulating thread only, in the factories and handlers of nodes and clients.
-They do not affect checkers, other threads or the simulator. There are two modes:
+`guarded` lists the calls. The guards cannot intercept native code, set iteration order, `id()` or module-level state;
+`campaigns/determinism.py` detects dependence on those.
 
-- *strict*: a call to anything that `guarded` lists ends the run with an error that names the call site.
-- *virtual*, for code that was not written for a simulator: clock functions return the node's simulated time, and random
-  functions use a stream derived from the plan's seed. Threads, processes, sockets and sleep remain forbidden.
-
-The guards cannot intercept native code, set iteration order, `id()` or module-level state. Running a plan twice detects
-dependence on those.
-
-These calls are blocked, and end the run even if the node catches the exception:
-
-- the clocks of `time` and `datetime`, including `gmtime`, `localtime`, `ctime`, `asctime` and `strftime` without a time
-  argument;
-- `random.*`, an unseeded `random.Random()`, `SystemRandom`, `secrets`, random and time-based UUIDs, `os.urandom` and
-  `os.getrandom`;
-- `time.sleep`, `os.timerfd_create`, threads, processes (also `subprocess`, `os.fork` and `os.system`), subinterpreters
-  and asyncio event loops;
-- sockets and host name lookups.
-
-The guards follow names that the node's module imported. They also find a clock that any module it uses has saved: in a
-collection of up to 10,000 elements, as a default argument, or as a dataclass's `default_factory`, but not as one of
-msgspec or pydantic. Add `"all_clocks": true` to a handwritten plan, or those clocks and `datetime` stay unguarded. Log
-records and code that runs at import time are not affected. A deadline that a module computes at import is therefore in
-real time, and may never expire. Create leases, caches and ID generators in the node's constructor.
-
-The plan records the mode, so a replay needs no option. In the virtual mode:
-
-- Clocks return the node's virtual time in UTC, including the effect of clock faults. The CPU clocks and `perf_counter`
-  equal the monotonic clock, because a handler takes no virtual time.
-- Each node has its own stream of random numbers, derived from the plan's seed and its name, which continues across
-  restarts. `random.seed` reseeds only that stream. The results of `random` can change between Python versions, unlike
-  those of `context.rng`.
-- `uuid1`, `uuid6` and `uuid7` remain blocked.
+See docs/reference/run.md.
 """
 
 from __future__ import annotations

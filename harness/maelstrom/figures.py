@@ -1,33 +1,6 @@
 """The performance figures of a run, as Maelstrom defines them: messages per operation and stable latencies.
 
-They describe the one run whose folder is printed, or the shrunk run if it is refuted. The output of `--json` has them
-and what was not tested:
-
-- `messages`, `server_messages`: all messages, and those that were neither sent by nor sent to a client. Lost messages
-  and those of services count.
-- `server_messages_per_operation`: the divisor is the number of invoked operations, including reads. It is null without
-  any.
-- `stable_latencies_ms`: for `broadcast` and `g-set`, the quantiles `"0"`, `"0.5"`, `"0.95"`, `"0.99"` and `"1"`, or
-  null if no element became stable.
-- `coverage.entries` with the kind `fault` and the reason `not tried`: the kinds of `--nemesis` that never began, and
-  `latency` if there was no `--latency`. A search lists the faults that were not requested.
-- `evidence.not_explored`: `races` between the threads of a node in virtual time, `data-races` and `request-races` in a
-  Go package, `unsynced-files`, which a kill keeps, `equal-clock-readings` for `unique-ids`, `refused-cas` for `lin-kv`
-  and `lost-commits` for `kafka`. Each also has a note.
-- `evidence.missing_from_final_polls`: for a `kafka` run that is not refuted, the number of acknowledged sends that no
-  final poll returned. A note names the first. They may be lost or only delayed. Each final poll asks for all logs, but
-  if one times out, the later ones ask for none; raise `--client-timeout`.
-
-An element's stable latency lasts from when it is first acknowledged or read until the invocation of the last read, at
-any node, that lacks it, rounded down to milliseconds. It is 0 if there is no such read, so a low `--rate` understates
-it. Elements that the last read lacks are left out, and quantile q of n latencies is the one at index floor(q * n), or
-the last.
-
-The Lamport diagram of `upheld report` has a lane for each client, service and node, and an arrow for each of up to
-2,000 messages. Click an arrow to see up to 1,000 characters of its body. The diagram omits `init` and `topology`, and
-starts no later than the anomaly; the page says which messages it has. A run saves its first 2,000 messages; a
-reproducible failure and a replay in virtual time save all, in `trace.jsonl`. The report has the last 100,000 bytes of
-each node's standard error, all of which is in `NODE.log` in the run's folder.
+See docs/reference/maelstrom.md.
 """
 
 from __future__ import annotations

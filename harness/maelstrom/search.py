@@ -5,12 +5,7 @@ are not visible, so `calibrate` measures that timeout from the messages that its
 
 Some bugs need a fault that outlasts many timeouts, such as a limit on retries. A few seeds therefore have Maelstrom's schedule.
 
-The timeout is the longest interval at which the nodes repeat a message, from 0.1 to 10 s. Faults last for 10 to 40
-timeouts in each run, and `--rate`, `--concurrency` and `--recovery` are lower bounds. One run in eight instead has about
-150 operations, and partitions, kills, pauses and wipes as long as `--nemesis-interval`. Some runs use a single key.
-
-`--faults` takes link, node and clock faults, `partition`, `wipe` and profiles. Only failures and the run that decides
-the verdict are saved; replay a run to record its messages. With `--keep-going`, only the first failure is shrunk.
+See docs/reference/maelstrom.md.
 """
 
 from __future__ import annotations

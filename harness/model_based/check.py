@@ -132,7 +132,7 @@ def check_implementation(
         timeout to exit; its process group is then killed. If it says that it ran out of memory, the test ends without a
         verdict.
 
-    `help("upheld.model_based")` describes the values and initial states that a driver gets from traces and graphs.
+    docs/reference/spec-test.md describes the values and initial states that a driver gets from traces and graphs.
     """
     folder = Path(folder).absolute()
     words = _words(command, folder)

@@ -3,31 +3,7 @@
 The kinds are a subset of `harness.faults`, plus those that only apply to real processes: `restart`, `reset`,
 `power-loss`, the file faults, and the user's own functions.
 
-A fault takes effect if a process stopped, the proxy or a packet counter saw traffic on a cut link, a server read its
-changed clock, or a file was changed. It missed in these cases:
-
-- A node answered a request that was sent after it was paused or killed.
-- Another process than the node's listens on its port, as happens if the start command only asks a container engine to
-  run the server.
-- A value was written on one node and read on another, although no path was left between them. This applies to
-  registers, maps, sets, queues, logs and transactions, whose reads return the written values.
-
-`truncate` removes the last `count` bytes of a file, and `bit-flip` flips `count` random bits. A drawn fault has up to
-4,096 bytes or 8 bits. Trailing zeros do not count, so the damage reaches the data of a preallocated log. The file is
-one that the server wrote in its directory, and that matches `--files`. Symbolic links, files with several hard links
-and other file systems are left alone. The verdict names the file and the change. No profile includes these two faults.
-
-Requirements and limits:
-
-- The proxy does not carry UDP, and the verdict says if it fell more than 0.25 s behind. On a shared `{address}`, it
-  asks the kernel which node opened a connection. One that is already closed is attributed to every node, so servers
-  with very short connections should use `{peers}`. For `loss`, data passes through a private network namespace, and the
-  machine's firewall is unchanged.
-- With namespaces or hosts, network faults are nftables rules that match the sender's address.
-- libfaketime does not affect static or Go programs or monotonic clocks, and some programs hang under it, such as those
-  with jemalloc. Set `UPHELD_LIBFAKETIME` if `libfaketimeMT.so.1` is not in a standard location. With version 0.9.10,
-  Python 3.11's `time.sleep` fails with `Invalid argument`.
-- lazyfs uses 256 MB of memory per node. Set `UPHELD_LAZYFS_CACHE=1gb` for more.
+See docs/reference/live.md.
 """
 
 from __future__ import annotations

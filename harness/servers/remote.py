@@ -3,28 +3,7 @@
 One shell per node stays open for the whole run, and executes `remote.sh`. It keeps track of what upheld has done on
 that host, and undoes it when upheld closes the shell, dies, or can no longer reach it.
 
-After 30 seconds without contact, or when upheld ends, the shell removes its nftables table, resumes paused processes,
-and stops the servers that it started. It leaves attached servers running, and starts those that a fault had killed. A
-server that upheld starts runs in a temporary directory that is removed afterwards. The clients and the history stay on
-your machine, and the server's output is saved there, in a file such as `n1.log`.
-
-For attached servers, the start command is used only after a kill; without one, only pauses and network faults are
-available. A server that answers while it should be down makes the verdict undecided. Delete the data of earlier runs in
-`setup`. If the first operations find values that no client wrote, the run ends with an error before any fault, unless
-you use `draw`.
-
-Requirements and limits:
-
-- A host needs Linux with `sh`, `awk`, `grep`, `setsid`, `timeout` and the usual file utilities. Keep a server in the
-  foreground: a daemon that leaves its session and overwrites its environment, as Redis does, cannot be found again.
-  Clock faults, `power-loss` and `--jobs` are not available.
-- Network faults need an address for each node that differs from the others and from your machine's. Traffic from other
-  addresses than the listed ones is not cut.
-- In a container, the server must not be process 1, which ignores signals from inside. Network faults need the
-  capability `NET_ADMIN`.
-
-Hosts are tested with real `sshd` processes in network namespaces on one machine, as root and with IPv4. The tests do
-not cover separate machines, `sudo`, systemd, IPv6 or containers.
+See docs/reference/live.md.
 """
 
 from __future__ import annotations

@@ -1,20 +1,6 @@
 """Abbreviated transaction histories, as Elle, elle-cli and adya accept them: without `f`, processes or invocations.
 
-They may be in EDN or JSON, and a field that is `nil` counts as missing. What is filled in adds no constraint, so it
-cannot cause a refutation, and `--details` lists it.
-
-An event without `f` whose value is a list of micro-operations is a `txn`. A transaction without a process is its own
-session, and if the start of any transaction is unknown, the history has no real-time order. New sessions are named
-`txn-1`, `txn-2` and so on. A completion without a process belongs to the open invocation with the same
-micro-operations, and its start is unknown if several match. If a process has only completions, each is a whole
-transaction, and they keep their order.
-
-A process may also continue its session after an `:info`, whose transaction may commit at any later time, or never. A
-file is refused as damaged if a process lacks only some of its invocations, or if an event without a process follows
-invocations that have one. A completed read without a value, such as `[:r :x]`, is a read of `nil`.
-
-Without real-time order, `serializable.strict` and `snapshot.strong` are undecided unless a weaker level is refuted;
-choose another level with `--consistency`.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

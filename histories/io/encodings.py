@@ -1,11 +1,6 @@
 """Conversion of input text to UTF-8 with LF line endings.
 
-A file in a legacy code page does not say which one it uses. Decoding it as Windows-1252 maps distinct bytes to distinct
-characters, so equal strings stay equal and verdicts are unaffected. The user must name the encoding only if it is
-multi-byte.
-
-A file that mixes UTF-16 with another encoding is refused. The user must also name the encoding of UTF-16 that has no
-byte order mark and does not begin with Latin text.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
 """Joins the files that the clients of one run wrote into one history, which is ordered by time.
 
-Every event needs a time. `--clock-error` gives the maximum skew if there were several clocks. A client or session that
-has the same name in several files is taken for several, named `FILE:NAME`.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

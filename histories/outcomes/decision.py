@@ -1,20 +1,6 @@
 """The outcome of an operation, decided from all of its status, error and flag fields.
 
-The user's meaning of a word comes first. Otherwise the most cautious field wins: a timeout beats a refusal, and a
-specific word (404) refines a general one (`error`, `success: false`). What is unknown or contradictory is indeterminate,
-which cannot cause a refutation, and is reported as unchecked, since it can hide one.
-
-- Case, separators and prefixes such as `Err` or `StatusCode.` are ignored.
-- A number is a gRPC status if the name of its field contains `grpc`.
-- A true `unknown` or `timeout` flag, or a false `ok` or `success`, means info. A false `found` or `exists` means absent.
-  `--outcomes` names a flag with its value, as in `Ok:false`.
-- A word such as `timeout` in the result column is an outcome, unless the history also writes it. So is an error or a
-  status inside a result, unless written values have that field. The result `{"Ok": 3}` is 3.
-- A `rowcount`, `rows_affected`, `modified_count`, `matched_count` or the like of 0 means that an update had no effect,
-  and that any condition failed. For a delete, the count is the result.
-- An event keeps its type (`ok`, `fail` or `info`), unless `--outcomes` names its error or status. A pass is undecided if
-  an `ok` event also reports a failure, or if a `fail` or `info` read reports "not found" after an acknowledged write that
-  nothing may have removed.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

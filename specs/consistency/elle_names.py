@@ -1,20 +1,6 @@
 """The names that Elle and Adya use for isolation levels and anomalies, and common abbreviations.
 
-| Elle | `isolation.` |
-|---|---|
-| `strict-serializable`, `strong-serializable` | `serializable.strict` |
-| `strong-session-serializable` | `serializable.strong-session` |
-| `snapshot-isolation` | `snapshot` |
-| `strong-session-snapshot-isolation` | `snapshot.strong-session` |
-| `strong-snapshot-isolation` | `snapshot.strong` |
-| `parallel-snapshot-isolation` | `snapshot.parallel` |
-| `causal-cerone` | `causal` |
-| `monotonic-atomic-view` | `read-committed.monotonic` |
-
-upheld lacks `monotonic-view`, `monotonic-snapshot-read`, `forward-consistent-view`, and the strong and strong-session
-forms of read committed and read uncommitted.
-
-Adya's names, such as `PL-2`, and abbreviations, such as `SI` and `RC`, are accepted too.
+See docs/reference/check-consistency.md.
 """
 
 from __future__ import annotations

@@ -35,58 +35,11 @@ FROM_THE_START: Final = "record every node from the first start of the cluster"
 class EtcdRaft(AliasedMapping):
     """A mapping of the events that etcd's Raft library traces when built with the tag `with_tla`.
 
+    See docs/reference/spec.md.
+
     Each line is one step of `EtcdCluster` (`specs/maps/etcd_cluster.py`), and every logged field is compared with its
     state. That protocol is used only for traces, but has the invariants of the model-checked `raft-members`: at most
     one leader in a term, agreement on committed entries, and a leader that has every committed entry.
-
-    What is supported and checked:
-        - Start, by `Bootstrap`, `StartNode`, a snapshot with a `ConfState`, or joining with empty storage. All founders
-          start with the same log. A later node may start with a snapshot of entries that the trace committed.
-        - Elections, with `PreVote`, `CheckQuorum`, leadership transfer and `ForgetLeader`. Only voters campaign. A node
-          grants one vote per term, to an up-to-date log. A majority elects.
-        - Replication, with batches, size limits, and lost, duplicated or reordered messages. Every received message was
-          sent. Every reply, rejection hint and commit index is exact, and no required reply is missing.
-        - Restarts, after a crash at any point, with lost or partial writes and `AsyncStorageWrites`. A node restarts
-          with what a `Ready` asked it to store, including every vote and entry whose acknowledgement was received,
-          unless it sends the same one before and after the crash. Its commit index may fall back.
-        - Compaction, and installed, stale and ignored snapshots. A snapshot covers only committed entries, and has the
-          voters of its index.
-        - Adding, removing, promoting and demoting one node, learners, and changes that the program cancels or skips. A
-          change is accepted only after the previous one is committed. All nodes apply the same changes in order.
-
-    Values that are choices:
-        Another value could be correct too. If one is wrong but possible, the trace is refuted at the first line that
-        contradicts it, or not at all if no line does.
-
-        - Any line: its name or node, if that event could happen too, and the change to `StatePreCandidate` from
-          follower or candidate.
-        - `Receive...`: which of the messages that were sent to the node arrives.
-        - `SendAppendEntriesRequest`: the recipient, the number of entries, the index if flow control allows several,
-          and the index of a snapshot.
-        - `SendRequestVoteResponse`: a refusal by a node that knows a leader.
-        - `BecomeFollower`: a later term that another node has reached.
-        - `ChangeConf`: the change.
-        - The first three lines of a start or restart: how much was synced and compacted, and which committed
-          configuration is loaded.
-        - The first lines of a cluster: the founders, or the index, term and members of the initial snapshot.
-
-    Reading a trace:
-        Set `TraceLogger` in the `raft.Config` of each node. Fields other than `event`, and lines without it, are
-        ignored, and the lines need no timestamps. The trace is held in memory. A refutation quotes the line, and then
-        the fields that differ or the condition that disables the step. There, `has_unfinished_handler` and `is_due`
-        mean that the node's previous input required another event next, such as a reply.
-
-    Limits:
-        - The library does not log the contents of entries, timers, learners, or the messages for pre-vote, `ReadIndex`,
-          leadership transfer and forwarded proposals. A program may use all of these, but a stale read, a wrongly
-          counted pre-vote or a message to a removed learner is not found.
-        - Some traces give status 2 and name the cause: joint consensus (a `ConfChangeV2` with several changes or a
-          joint transition), a trace that begins in a running cluster or lacks a node that sent messages, initial
-          snapshots with different voters or indexes, and a node that wins the same term twice, which
-          `AsyncStorageWrites` allows if it crashes before its first write in that term.
-        - Some uses break Raft's rules, and are refuted even if no harm came of them: different peers or orders of peers
-          in `Bootstrap`, a restart with erased or edited storage under the old ID, and overlapping membership changes
-          with `DisableConfChangeValidation`.
     """
 
     protocol = EtcdCluster()

@@ -1,66 +1,6 @@
 """The model of a key-value store with a store-wide revision, such as etcd. Its parts are in `versioned/`.
 
-The store starts empty. A request that changes it raises its revision by one, and all its writes share that revision.
-The first revision is inferred from the history; `--initial 1` fixes it.
-
-Each key has a `value`, a `mod_revision` (of its last put), a `create_revision` and a `version` (the number of puts
-since its creation). An absent key has a null value, and 0 for the others. Keys are strings or integers, in their usual
-order.
-
-| Action | Argument | Result |
-|---|---|---|
-| `get` | `revision` | `value`, `mod_revision`, `create_revision`, `version` |
-| `range` | `end` or `prefix`, `limit`, `revision` | `entries`, each with a `key` and the fields of a `get`; `count`, before the limit |
-| `put` | `value`, `lease`, `if` | `succeeded`, `previous` |
-| `delete` | `end` or `prefix`, `if` | `succeeded`, `deleted`, `previous` |
-| `txn` | `if`, `then`, `else` | `succeeded`; `results`, one for each step of the branch |
-| `grant`, `revoke` | `lease` | |
-| `compact` | `revision` | |
-| `watch` | `end` or `prefix`, `revision`, `stream` | `events`, `progress` |
-
-- Every result may have `revision`, the store's revision after the operation. A result may omit any field, and the
-  fields that it has are checked. A conditional `put` or `delete` succeeded unless its result says otherwise.
-- A range starts at the operation's key and stops before `end`. With `"prefix":true` it has the keys that begin with the
-  key. A `range` with neither goes to the last key.
-- `revision` in the argument of a read asks for the contents at that revision.
-- `if` is an object or a list of objects, such as `{"key":"x","mod_revision":2}`. All listed fields must be equal. The
-  key defaults to that of the operation.
-- `then` and `else` are lists of steps, such as `{"f":"put","key":"x","value":1}`. A step is a `get`, `range`, `put` or
-  `delete`, and sees the writes of earlier steps.
-- Revoking a lease deletes the keys whose last put named it. Leases do not expire by themselves: record a possible
-  expiry as a `revoke` with the outcome `info`.
-- A refusal is an `ok` result with the `error` `compacted`, `future-revision` or `lease-not-found`.
-- An argument that is not an object is the `value` of a `put`, the `lease` of a `grant` or `revoke`, or the `revision`
-  of a `compact`. A result of a `get` that is not an object is its `value`.
-
-Each response of a watch is one `watch` operation. Operations with the same `stream` continue one another, and
-`revision` is the first revision that the stream asked for. An event needs a `type` (`put` or `delete`), a `key` and a
-`revision`. It may have a `value`, a `version`, the flag `created`, and `previous`: the fields of the key before the
-event, or null if it was absent. `progress` promises that all events up to that revision have been delivered.
-
-| Guarantee | Anomaly |
-|---|---|
-| Events match the watched keys and the first revision. | `watch-filter` |
-| Events arrive in the order of their revisions. | `watch-order` |
-| No event arrives twice. | `watch-duplicate` |
-| The events of one revision arrive in one response. | `watch-split-revision` |
-| Progress never falls, and no event at or below it follows. | `watch-progress` |
-| No event is missing, from the first revision up to the last event or progress. | `watch-missing-event` |
-| Events agree with the writes, and none arrives before its write is invoked. | `watch-wrong-event`, or the anomaly of a wrong read |
-
-A stream may lag, and may end at any point, so a missing last event is no violation. A stream without a `revision`
-starts at its first event or after its first progress. The `revision` of a response may be ahead of its events, and
-promises nothing about completeness.
-
-`versioned-kv` does not model keys that existed before the history began. With `--initial unknown`, a result that such
-keys may explain makes the verdict undecided.
-
-Results with revisions fix the order of the operations, so the check takes about linear time. Each revision that no
-completed write returned must come from an indeterminate one, and watch events and later reads usually show which.
-Otherwise upheld searches, and the verdict is undecided if it reaches `--steps`; a watch of all keys avoids this. An
-upheld order is replayed through the model before it is reported.
-
-`upheld generate --model versioned-kv FILE` writes an example with all actions.
+See docs/reference/check-versioned.md.
 """
 
 # ruff: noqa: PLC0415  # every command imports the registry of models, but few need these parts
@@ -95,7 +35,7 @@ class VersionedKeyValue(BuiltinModel):
     """A key-value store with revisions, transactions, ranges, leases and watches.
 
     The whole store is one object. A request that changes it raises its revision by one. Arguments and results are
-    objects, and a result may omit any field; see the module's docstring.
+    objects, and a result may omit any field; see docs/reference/check-versioned.md.
 
     Args:
         initial: The revision of the empty store. Default: from the history's header, or 1.

@@ -1,16 +1,6 @@
 """The model of a key-value store in which each key has its own version or ETag, and writes may be conditional.
 
-Each key is independent. An integer version is 0 for an absent key and rises by one with each put. If any version in the
-history is not an integer, all are opaque tags, and each tag stands for one value.
-
-| Action | Argument | Result |
-|---|---|---|
-| `get` | conditions | `value`, `version`, `exists` |
-| `put` | `value`, conditions | `succeeded`, `version`, `previous` |
-| `delete` | conditions | `succeeded`, `deleted`, `previous` |
-
-The conditions are `if_version`, `unless_version`, `if_exists` and `if_value`. A result may omit any field. In Python,
-`VersionedRegister(numbering="increasing")` allows versions to rise by any amount.
+See docs/reference/check-versioned.md.
 """
 
 from __future__ import annotations
@@ -80,7 +70,7 @@ def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
 class VersionedRegister(BuiltinModel):
     """A key-value store with a version or ETag per key, and conditional writes.
 
-    Arguments and results are objects, and a result may omit any field; see the module's docstring.
+    Arguments and results are objects, and a result may omit any field; see docs/reference/check-versioned.md.
 
     Args:
         initial: The initial value of every key, whose version is then unknown. Default: absent.

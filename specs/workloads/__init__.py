@@ -3,39 +3,7 @@
 A model names its workload in the attribute `workload`: a key of `WORKLOADS`, or a subclass of `Workload`. One that names
 none gets a workload derived from its `call_mix`, or else from its `step`.
 
-A call of `multi-register` is a transaction such as `(("r", "x", None), ("w", "y", 7))`. One of `list-append` or
-`rw-register` has one to four steps on three integer keys, with unique integers, and a new key replaces a key after 16
-writes. The first turns of `lru-cache` test which key is evicted. The final reads of `blocking-queue` use `peek` and
-`dequeue`, so that they never wait.
-
-The results of writes are treated as follows, by `exercise` and on real servers:
-
-| Result of a write | Treatment |
-|---|---|
-| None, `True`, `"OK"`, a 2xx status, or an echo of the request | ignored |
-| None from `cas` | a match, if none returns True and mismatches return False or raise; otherwise unchecked |
-| Booleans, or 0 and 1, from a `delete` of `kv` or an `add` or `remove` of `set` | checked: whether anything changed |
-| Booleans that follow whether a value was there before | accepted |
-| `False`, an error message or an error status from some calls only | unchecked, because it may be a refusal |
-| Anything else, such as a constant, the previous or removed value, a length or a response object | accepted |
-
-An accepted result is listed in the notes and the coverage, and does not change the verdict. With a built-in model, a
-JSON value of up to 1,000 bytes is recorded, and `upheld check` on the saved history may ask for `--accept` for it.
-
-These entries of the coverage make the verdict of `exercise` undecided, unless `accept` names them:
-
-| Name | Meaning |
-|---|---|
-| `final-reads` | Acknowledged writes were not read back: the final reads failed, or `actions` has no suitable read. |
-| an action, or `put.result` and the like | It never succeeded (the first error is quoted), or its results may be refusals. |
-| `timeouts` | A call did not return, and its client was stopped. |
-| `capacity` | The size is above 1,024, so the object was not filled. |
-| `contention` | A lock or an isolation level was tested with one client. |
-| `commits` | No transaction that both reads and writes committed. |
-| `visibility` | No transaction read a write of another, as when the client forgets to commit. |
-
-A refutation stands despite these entries, unless its counterexample has a result that may be a refusal. In a run with
-an unchecked entry, no isolation level is upheld.
+See docs/reference/live.md.
 """
 
 from __future__ import annotations

@@ -147,6 +147,20 @@ def test_every_link_works_without_the_generated_pages(page: Path) -> None:
         assert not anchor or anchor in anchors(target), f"{path}#{anchor}"
 
 
+HELP_POINTER = re.compile(r"""(?:\bhelp\([\\"']*|\bpydoc )(upheld\.[\w.]*\w)""")
+
+
+def test_no_page_or_message_refers_to_the_help_of_a_module_or_an_internal_name() -> None:
+    """Rules for users belong in docs/reference/. Only a public class or function has its own help."""
+    public = set(re.findall(r"^([\w.]+)(?:\(| has )", (ROOT / "tests/promises/names.txt").read_text(), re.MULTILINE))
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
+    modules = [path for package in ROOT.glob("*/__init__.py") for path in package.parent.rglob("*.py")]
+    for path in (*pages, *ROOT.glob("*.py"), *modules):
+        text = path.read_text()
+        if "help(" in text or "pydoc" in text:  # much faster than the pattern
+            assert set(HELP_POINTER.findall(text)) - public == set(), path
+
+
 def test_the_table_of_the_readme_is_part_of_that_of_the_index() -> None:
     rows = re.findall(r"^\|.*", (ROOT / "README.md").read_text().replace("](docs/", "]("), re.MULTILINE)
     assert rows

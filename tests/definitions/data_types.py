@@ -1,6 +1,6 @@
 """Causal models and session guarantees of replicated data types, by trying every abstract execution.
 
-The definitions are those of docs/consistency.md, and of the docstring of `checkers/visibility/axioms.py` for the
+The definitions are those of docs/consistency.md, and of docs/reference/check-consistency.md for the
 readings. Nothing here is shared with the checkers: every visibility relation is tried, and for each of them every
 order, and every choice of what a delete removes.
 """

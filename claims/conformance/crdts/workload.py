@@ -3,32 +3,7 @@
 Each run draws its own mix (swarm testing). The edits of a round mostly affect the same key or position. The deliveries
 range from none, which is a partition, over single updates in any order, to a full exchange. A sync ends the run.
 
-Some runs make the edits of a round at the same instant, write an empty value, repeat values, or have more than ten keys
-and edits in a row. An edit that has seen another always reads a later time. With `sparse_ids`, some runs have replica ids
-such as 1, 9, 10 and 11, to find numbers that are treated as text. Lists and text get runs that are typed forward and
-backward, and insertions and deletions of ranges.
-
-In a run with equal values, `semantics` and `no_interleaving` are vacuous, and `exactly_once` checks only that each value
-has a write that may remain, and how often each element occurs.
-
-Two insertions form a backward run only if both were made directly after the same element, or both at the start.
-Otherwise keeping forward runs together can force a library to separate them, as in Fugue, and
-`no_interleaving = "both"` allows that.
-
-Python's clocks and random numbers are always simulated, as with `--determinism virtual`. The clocks of all replicas
-agree, and edits can be less than a millisecond apart, so a coarse timestamp loses some. The network loses, delays and
-duplicates updates and is partitioned, and replicas crash. Runs discard standard error in worker processes, and
-elsewhere after the first run that panics.
-
-All claims are black-box, because upheld records the notes itself. `merge_laws` needs `merge` or `export`, and compares
-the values of copies. `save_and_load` needs `restarts`, `save` or `merge`. For `semantics`, a write overwrites what its
-replica had seen, and all replicas resolve a conflict in one way. In a map, a delete may win or lose against a
-concurrent put. An update must be visible at the replica that made it, and at a replica that has received it and all
-that its origin had before. Until then the library may hold it back, show it, or apply a part of it.
-
-`upheld conform crdt-text --reference --mutant merge-revives` tests one of upheld's own data types with a planted bug.
-The package `crdts` is an example of an operation-based library whose objects can be deep-copied, so that its adapter
-needs no `save` or `load`.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

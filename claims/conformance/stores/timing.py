@@ -3,9 +3,7 @@
 Liveness needs partial synchrony: while no fault is active, a message must take much less than a timeout. Plans
 therefore limit the delays of links and disks, and leave longer delays to the faults.
 
-Without faults, a message takes from 0.5 to 10 ms. The upper limit is lowered to a fifth of the shortest timeout, but not
-below 1 ms. A sync takes at most a fifth of that limit. The phase with faults lasts 7 to 13 times the longest timeout.
-Delays that outlast the faults are added to `recovery_ns`.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

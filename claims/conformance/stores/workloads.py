@@ -1,18 +1,6 @@
 """The two kinds of run of a store suite: random faults followed by a recovery, and one lasting fault.
 
-Most claims share the runs with random faults. After the heal and the recovery time, clients read every key through every
-node, and then try each action three times at each node. A request that times out is repeated, and then may wait for
-`recovery_ns`. Some runs restart a node in the middle of a write, connect it to another majority, and send it a second
-write of that key. Some have 12 keys. With `repeated-values`, some write the same values repeatedly, and claims that
-identify a write by its value skip those writes.
-
-A run with a lasting fault has a single partition or crash, and a client beside each node. The membership is fixed in all
-runs.
-
-`valid_reads` requires that a value that is read was written to its key by a write that did not fail definitely.
-`durable` requires that the reads after the heal miss no acknowledged write. In `available-store` it requires only that
-a written key keeps a value that was not overwritten at the same replica. The claims about convergence apply after the
-recovery time, while there are no new writes.
+See docs/reference/conform.md.
 """
 
 from __future__ import annotations

@@ -1,19 +1,6 @@
 """Reading a file with a function of the user's, which converts each record to operations or events.
 
-The function gets a JSON object, an EDN map or a table row as a dict, and a nonblank line of any other file as a string.
-`--format json`, `edn`, `csv` or `text` overrides that choice. EDN keywords are strings without the colon. A cell that
-spells a JSON value is that value, and an empty cell is None. A file that is one JSON object is one record.
-
-It returns a dict, returns or yields several, or returns None to skip the record. A file has operations or events, not
-both:
-
-- An operation has `f` and `start`, and may have `process`, `key`, `value`, `result`, `end`, `status` and `error`. It is
-  read like a row of a table. Without an `end` it is pending, and without a `status` or an `error` it is ok.
-- An event has `process`, `type` and `f`, and may have `key`, `value`, `time` in nanoseconds, and `error`. It is read like
-  a line of upheld's own format.
-
-Any other field is treated as it would be in a file. The function may keep state, for example to pair a response with
-its request, but one function reads all files of a command, and `--follow` reads its file repeatedly from the start.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

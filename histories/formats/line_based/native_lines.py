@@ -1,7 +1,6 @@
 """The Rust fast path, which parses plain lines directly into columns and leaves the others to the format's reader.
 
-It reads JSON Lines, EDN with one event per line, and Jepsen's logs. The slower reader handles `--lenient`,
-`--outcomes`, and lines with a set, a fraction, an extra field or a map other than a flat JSON `value`.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

@@ -4,9 +4,7 @@ If clients only store and return values, every returned value appeared earlier i
 starts with 12 and is longer, the line is accepted: either it is complete, or it reports a value that was never written
 and is wrong in any case. A computed result, such as a count, can be anything, so it is never accepted.
 
-A lenient reader completes 12 to 123 if that is the only value starting with 12, since no other completion could be
-correct.
-Otherwise it skips the line.
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

@@ -1,10 +1,8 @@
 """Finding the writes and reads whose values a table does not have. They must not be mistaken for null.
 
-A table may have statuses and ETags but no values. A `HEAD` never has one, nor does any action that only ever reports a
-hit and a version. Such a read shows that the key is present if it has the status 200, a true `found` flag or a version,
-and that it is absent if it has a status such as 404. upheld checks presence and versions, and shows the value of such a
-put as `"(not logged)"`. If nothing tells the two cases apart, the verdict is undecided. The events carry the extra
-field `unlogged_value`, which other models report as unchecked.
+Their events carry the extra field `unlogged_value`.
+
+See docs/reference/check-files.md.
 """
 
 from __future__ import annotations

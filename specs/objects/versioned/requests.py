@@ -199,5 +199,5 @@ def _invalid(rule: str, value: Value) -> MalformedHistory:
     return MalformedHistory(
         f"{rule}, got {to_json(value)}",
         field="value",
-        hint="`python -m pydoc upheld.specs.objects.versioned_kv` lists the requests of versioned-kv",
+        hint="docs/reference/check-versioned.md lists the requests of versioned-kv",
     )
