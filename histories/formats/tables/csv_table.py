@@ -4,9 +4,7 @@
     A;put;x;1;;2026-03-01 10:00:00.100;2026-03-01 10:00:00.200
     B;get;x;;7;2026-03-01 10:00:00.300;2026-03-01 10:00:00.400
 
-A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info). Lines above the
-header row, such as a title, are ignored. Without a header row, columns are given by number: `--columns
-process=1,action=2`.
+A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info).
 """
 
 from __future__ import annotations

@@ -3,8 +3,7 @@
     {"client": 0, "op": "put", "key": "x", "value": 1, "start": 100, "end": 200}
     {"client": 1, "op": "get", "key": "x", "result": 7, "start": 300, "end": 400}
 
-A nested field is named by its path: `--columns key=request.key`. The table may also be one object, such as a pandas
-frame (see `documents`).
+The table may also be one object, such as a pandas frame (see `documents`).
 """
 
 from __future__ import annotations
