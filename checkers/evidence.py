@@ -5,7 +5,8 @@ the update wrote. Without real-time order, operations of different sessions over
 updates needs only some result. `effects.py` says which operations update and which observe.
 
 Cost: O(n log n) for n operations. A long history is examined in growing samples, and usually the first one suffices.
-A sample can only confirm a pass; an undecided verdict comes from a count of the whole history.
+A sample can only confirm a pass; an undecided verdict comes from a count of the whole history. That count stops
+once so many updates could have been seen that the remaining operations cannot change the verdict or its notes.
 """
 
 from __future__ import annotations
@@ -36,6 +37,8 @@ SAMPLE_BLOCKS: Final = 8
 SAMPLE_SEEN_MIN: Final = 16
 """The number of updates that could have been seen in a sample that confirms a pass."""
 
+STOP_CHECKS: Final = 10
+"""About how often a count of the whole history tests whether it can stop."""
 
 _REMEDY: Final = "read each key after updating it"
 
@@ -138,7 +141,15 @@ def count_evidence(history: History, effects: Effects) -> EvidenceResult:
             if result.seen >= SAMPLE_SEEN_MIN:
                 return result._replace(is_sample=True)
     completed = _completed(history.operations, history)
-    count = _count_by_time(completed, effects)
+    count, has_transactions = EvidenceCount(), "txn" in history.columns.actions
+    interval = max(STOP_CHECKS, len(completed) // STOP_CHECKS)
+    for number, operation in enumerate(completed):
+        if number % interval == 0 and not has_transactions:  # any other operation has at most one update
+            result = count.result()
+            if result.seen >= FEW_SEEN_SHARE * (result.updates + len(completed) - number):
+                return result._replace(is_sample=True)
+        assert operation.ended is not None
+        count.add(effects.of(operation), operation.began, operation.ended, number)
     if count.result().has_few_seen:
         _credit_earlier_results(count, completed, effects, has_real_time=history.header.has_real_time)
     return count.result()

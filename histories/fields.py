@@ -20,7 +20,7 @@ import numpy as np
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from .columnar.columns import ABSENT, CODES
+from .columnar.columns import ABSENT, CODES, is_among
 from .coverage import CoverageEntry, Treatment
 from .event import Kind
 from .field_names import (
@@ -121,13 +121,20 @@ def account_for_fields(history: History, *, checks_failures: bool = False) -> li
     columns = history.columns
     if not columns.extras and not columns.errors:
         return []
-    from .outcomes.actions import classify_action  # noqa: PLC0415  # most small files need neither
-    from .outcomes.events import account_for_outcomes  # noqa: PLC0415
+    from .outcomes.events import account_for_outcomes  # noqa: PLC0415  # most small files do not need it
 
+    entries = _account_for_extras(history, checks_failures=checks_failures) if columns.extras else []
+    return [*entries, *account_for_outcomes(columns, history.pairing, history.lines)]
+
+
+def _account_for_extras(history: History, *, checks_failures: bool) -> list[CoverageEntry]:
+    from .outcomes.actions import classify_action  # noqa: PLC0415  # most small files do not need it
+
+    columns = history.columns
     tally, ambiguous = Tally(), defaultdict[str, list[int]](list)
     failed = set[int]() if checks_failures else _events_of_failures(history)
     levels = defaultdict[str, dict[int, Value]](dict)
-    rows = np.flatnonzero(columns.is_client() & np.isin(columns.index, [*columns.extras]))
+    rows = np.flatnonzero(columns.is_client() & is_among(columns.index, columns.extras))
     classes = [classify_action(action) for action in columns.actions]
     fields = (columns.index, columns.kind, columns.action, columns.key)
     events = zip(*(each[rows].tolist() for each in fields), strict=True)
@@ -170,7 +177,7 @@ def account_for_fields(history: History, *, checks_failures: bool = False) -> li
         entries.append(replace(shown, ambiguous_events=tuple(ambiguous[entry.name]) if may_excuse else ()))
     entries += [_scope_entry(name, occurrences, history) for name, occurrences in scopes.items()]
     entries += [_transaction_entry(name, ids, history) for name, ids in transactions.items()]
-    return [*entries, *account_for_outcomes(columns, history.pairing, lines)]
+    return entries
 
 
 def _events_of_failures(history: History) -> set[int]:

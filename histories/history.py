@@ -167,7 +167,7 @@ class History(Sequence[Event]):
 
     @cached_property
     def _events(self) -> list[Event]:
-        return [self.columns.event(row) for row in range(len(self))]
+        return self.columns.events()
 
     def __eq__(self, other: object) -> bool:
         return (

@@ -27,8 +27,10 @@ func main() {
 		fmt.Fprintln(os.Stderr, "porcupine:", err)
 		os.Exit(2)
 	}
+	loaded := processorSeconds()
 	verdict := porcupine.CheckEventsTimeout(history.model, history.events, 0)
-	json.NewEncoder(os.Stdout).Encode(map[string]any{"verdict": verdicts[verdict], "cpu_s": processorSeconds() - began})
+	ended := processorSeconds()
+	json.NewEncoder(os.Stdout).Encode(map[string]any{"verdict": verdicts[verdict], "cpu_s": ended - began, "check_s": ended - loaded})
 }
 
 func processorSeconds() float64 {

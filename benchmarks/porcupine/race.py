@@ -1,7 +1,7 @@
 """Compare `upheld check` with Porcupine as whole commands, on the same history files.
 
     python benchmarks/porcupine/race.py [FOLDER] [--models register queue] [--operations 1000 100000] [--clients 4 64]
-                                        [--pending 0 0.05] [--sample 4] [--timeout 10] [--recordings]
+                                        [--pending 0 0.05] [--sample 4] [--timeout 10] [--recordings] [--in-process]
 
 Each checker runs as a new process. Its wall-clock time includes start-up, reading and checking, and for upheld also the
 explanation of a refutation. The ratio is Porcupine's time divided by upheld's, so upheld is faster if it is above 1.
@@ -86,20 +86,24 @@ def main() -> int:
     parser.add_argument("--sample", type=int, help="use only this many random histories of each model")
     parser.add_argument("--timeout", type=float, default=10, help="seconds after which a command is stopped")
     parser.add_argument("--recordings", action="store_true", help="also use the histories in Porcupine's test suite")
+    parser.add_argument("--in-process", action="store_true", help="only time the verdicts on its etcd histories")
     options = parser.parse_args()
     with TemporaryDirectory() as temporary:
         folder = (options.folder or Path(temporary)).resolve()
         folder.mkdir(parents=True, exist_ok=True)
         porcupine = folder / "porcupine"
         subprocess.run(["go", "build", "-o", porcupine, "."], cwd=HERE, check=True)
-        recorded = list(recorded_cases(folder)) if options.recordings else []
+        recorded = list(recorded_cases(folder)) if options.recordings or options.in_process else []
+        etcd = [case for case in recorded if case.path.stem.startswith("etcd")]
+        if options.in_process:
+            print_in_process(etcd, porcupine)
+            return 0
         columns = f"{'s':>8}"
         print(f"{'':36}{'upheld':>10}{columns}{'Porcupine':>11}{columns}{'ratio':>9}", flush=True)
         results = [race(case, porcupine, options.timeout) for case in (*generated_cases(folder, options), *recorded)]
         print_summary(results)
         if recorded:
-            wins = sum(porcupine_wins_without_start_up(case, porcupine) for case in recorded)
-            print(f"Without start-up and explanations, Porcupine is faster on {wins} of {len(recorded)} recordings.")
+            print_in_process(etcd, porcupine)
     wrong = [result.case.path.stem for result in results if result.is_wrong]
     print(f"Wrong verdicts or disagreements: {len(wrong)}", *wrong)
     return int(bool(wrong))
@@ -167,12 +171,21 @@ def measure(command: Sequence[str | Path], timeout: float, read_verdict: Callabl
     return Measurement(verdict, seconds)
 
 
-def porcupine_wins_without_start_up(case: Case, porcupine: Path) -> bool:
-    """Compare the CPU time of reading and checking alone: a call in this process against Porcupine's own figure."""
-    output = subprocess.run([porcupine, case.model, case.path], capture_output=True, check=True).stdout
-    start = process_time()
-    Linearizable(case.model, explains=False).check(read_history(case.path))
-    return json.loads(output)["cpu_s"] < process_time() - start
+def print_in_process(cases: Sequence[Case], porcupine: Path) -> None:
+    """Print the CPU time of the verdict alone: a call on a freshly read history against Porcupine's own figure."""
+    ours, theirs = [], []
+    for case in cases:
+        history = read_history(case.path)
+        start = process_time()
+        Linearizable(case.model, explains=False).check(history)
+        ours.append(process_time() - start)
+    for case in cases:
+        output = subprocess.run([porcupine, case.model, case.path], capture_output=True, check=True).stdout
+        theirs.append(json.loads(output)["check_s"])
+    print(f"\nVerdicts on {len(cases)} etcd histories, without start-up, reading and explanations:")
+    for name, times, others in (("upheld", ours, theirs), ("Porcupine", theirs, ours)):
+        wins = sum(own < other for own, other in zip(times, others, strict=True))
+        print(f"{name:10} median {1000 * median(times):.2f} ms, total {sum(times):.2f} s, faster on {wins}")
 
 
 def print_summary(results: Sequence[Result]) -> None:

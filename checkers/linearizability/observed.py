@@ -13,6 +13,7 @@ from typing import Any, Final
 
 import numpy as np
 
+from ...histories.columnar.columns import SHORT_COLUMN_MAX
 from ...histories.columnar.pairing import operations
 from ...histories.event import MISSING, Missing, Operation
 from ...histories.history import History
@@ -46,6 +47,8 @@ SAMPLE_CALLS_MAX: Final = 30
 
 def count_informative_results(case: Prepared) -> list[int]:
     """Return, for each subhistory, the number of results that would have been different in some other state."""
+    if not case.subhistories:
+        return []
     effects = ModelEffects(case.model, islice(case.signatures, SAMPLE_CALLS_MAX))
     acks = acknowledgements(case.model)
 
@@ -83,8 +86,11 @@ def effects_of(model: Model[Any] | None, history: History, *, is_set_up: bool = 
     if {*model.actions} <= {*observing_actions(model)}:
         return None
     total = len(history.pairing)
-    rows = np.arange(0, total, total // SAMPLE_CALLS_MAX + 1)
-    sample = operations(history.columns, history.pairing.take(rows))
+    step = total // SAMPLE_CALLS_MAX + 1
+    if total <= SHORT_COLUMN_MAX:  # the count of the evidence needs all of them anyway
+        sample = history.operations[::step]
+    else:
+        sample = operations(history.columns, history.pairing.take(np.arange(0, total, step)))
     model = model if is_set_up else with_initial_state(model, history)
     return ModelEffects(model, (OpSignature(call_of(model, each), each.result) for each in sample))
 
@@ -95,7 +101,7 @@ class ModelEffects:
     def __init__(self, model: Model[Any], sample: Iterable[OpSignature]) -> None:
         self._model, self._sample = model, [*dict.fromkeys(sample)]
         self._step = lru_cache(typed=True)(lambda state, call: [*model.step(state, call)])
-        self._touches = get_touches(model)
+        self._touches, self._acks = get_touches(model), acknowledgements(model)
         self._is_cache = bool(cells_capacity(model))
         self._constants: dict[tuple[str, bool], Value | Missing] = {}
         self._changing: dict[tuple[str, Value | Missing], bool] = {}
@@ -133,8 +139,8 @@ class ModelEffects:
         return key
 
     def _result(self, operation: Operation) -> Value:
-        if implies_acknowledgement(self._model, operation):
-            return acknowledgements(self._model)[operation.action]
+        if operation.action in self._acks and implies_acknowledgement(self._model, operation):
+            return self._acks[operation.action]
         return None if isinstance(operation.result, Missing) else operation.result
 
     def _is_constant(self, call: Call, result: Value) -> bool:

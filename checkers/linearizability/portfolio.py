@@ -194,6 +194,8 @@ def _repair_long(run: Run) -> None:
 
 def _short_search(run: Run) -> None:
     _search(run.backend, [(each, each.short_steps) for each in run.undecided])
+    if run.is_complete and not run.options.explains:  # the other strategies would only narrow a refutation down
+        run.is_finished = any(each.refuted for each in run.results)
 
 
 def _repair_short(run: Run) -> None:
@@ -260,6 +262,8 @@ def _search(backend: Backend, jobs: Sequence[tuple[Progress, int]]) -> None:
 
 
 def _repair(objects: Sequence[Progress], outside: Outside = "nothing") -> None:
+    if not objects:
+        return
     from .progress import encode_facts
 
     if (encoded := encode_facts(objects, outside)) is None:
@@ -395,7 +399,7 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
 
 
 def _is_refuted_alone(part: History, run: Run) -> bool:
-    rerun = Run(part, run.model, run.options._replace(memory_max=None), run.options.steps_max)
+    rerun = Run(part, run.model, run.options._replace(memory_max=None, explains=False), run.options.steps_max)
     return any(each.refuted for each in _apply_assumptions(rerun.execute(SEARCH_STRATEGIES))[0])
 
 

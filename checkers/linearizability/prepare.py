@@ -11,7 +11,7 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from ...histories.columnar.columns import ABSENT, CODES, Table, renumber_codes, stable_argsort
+from ...histories.columnar.columns import ABSENT, CODES, SHORT_COLUMN_MAX, number_items, renumber_codes, stable_argsort
 from ...histories.columnar.pairing import Pairing
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Missing, Operation
@@ -182,9 +182,9 @@ def prepare(history: History, model: Model[Any]) -> Prepared:
         UsageError: The model lacks an action of the history.
         MalformedHistory: The history is invalid, an argument does not fit its action, or a required result is missing.
     """
-    columns, pairing = history.columns, history.pairing
-    if not len(pairing):
+    if not len(history) or not len(history.pairing):  # a monitor usually leaves no events, which need no pairing
         return Prepared(model, SignatureTable(model), (), 0)
+    columns, pairing = history.columns, history.pairing
     kind = np.where(pairing.completion == ABSENT, CODES[Kind.INFO], columns.kind[pairing.completion])
     try:
         signatures, signature = _signatures_of(history, model, kind)
@@ -211,36 +211,38 @@ def _signatures_of(history: History, model: Model[Any], kind: Integers) -> tuple
     )
     used, codes = renumber_codes(value_codes)  # a part of a history shares the value table of the whole
     values = [MISSING, *map(columns.values.__getitem__, used[1:].tolist()), None, *acks.values()]
-    key, argument, result = np.split(codes[1:], 3)
+    key, argument, result = codes[1:].reshape(3, -1)
     key[key == 0] = argument[argument == 0] = index_of(None, values)
     is_implicit_ack = is_ok & ((result == 0) | (result == argument))
     for code, name in enumerate(columns.actions):
         if name in acks:
             rows = is_implicit_ack & (action == code)
             if returns_flag(model, name):
-                rows &= ~np.isin(result, [at for at, value in enumerate(values) if isinstance(value, bool)])
+                rows &= np.array([not isinstance(value, bool) for value in values])[result]
             result[rows] = index_of(acks[name], values)
     is_interrupted, by_process = (kind == CODES[Kind.INFO]) & (pairing.ended != ABSENT), is_by_process(model)
-    process = columns.process[pairing.invocation] if by_process else np.zeros_like(kind)
-    first, signature_codes = _distinct((action, key, argument, result, is_interrupted, process))
+    process = columns.process[pairing.invocation] if by_process else np.zeros(len(kind), dtype=np.int8)
+    distinct, signature_codes = _distinct((action, key, argument, result, is_interrupted, process))
+    actions, keys, arguments, results, optional, callers = distinct
 
-    def of(table: Sequence[Any], codes: Any) -> Iterator[Any]:
-        return map(table.__getitem__, codes[first].tolist())
+    def of(table: Sequence[Any], codes: Iterable[int]) -> Iterator[Any]:
+        return map(table.__getitem__, codes)
 
-    if np.any(is_ok & (result == 0)) or {*of(columns.actions, action)}.difference(model.actions):
+    if not result[is_ok].all() or {*of(columns.actions, actions)}.difference(model.actions):
         raise MalformedHistory("an operation does not fit the model")
-    processes = of(columns.processes if by_process else [None], process)
-    calls = [*map(Call, of(columns.actions, action), of(values, key), of(values, argument), processes)]
+    processes = of(columns.processes if by_process else [None], callers)
+    calls = [*map(Call, of(columns.actions, actions), of(values, keys), of(values, arguments), processes)]
     if (validate := get_validate(model)) is not None:
         for call in calls:
             validate(call)
-    return SignatureTable(
-        model, map(OpSignature, calls, of(values, result), is_interrupted[first].tolist())
-    ), signature_codes
+    return SignatureTable(model, map(OpSignature, calls, of(values, results), optional)), signature_codes
 
 
-def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
-    """Return the first index of each distinct row in ascending order, and for each row the number of its distinct row."""
+def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Iterable[Iterable[Any]], Integers]:
+    """Return the columns of the distinct rows in order of first appearance, and each row's position among them."""
+    if len(columns[0]) <= SHORT_COLUMN_MAX:
+        distinct, positions = number_items([*zip(*(column.tolist() for column in columns), strict=True)])
+        return zip(*distinct, strict=True), positions
     rows = np.zeros(len(columns[0]), dtype=np.int64)
     for column in columns:
         size = int(column.max()) + 1
@@ -249,7 +251,7 @@ def _distinct(columns: Sequence[npt.NDArray[Any]]) -> tuple[Integers, Integers]:
         rows = rows * size + column
     _, first, row_codes = np.unique(rows, return_index=True, return_inverse=True)
     in_order, row_codes = renumber_codes(row_codes)
-    return first[in_order], row_codes
+    return [column[first[in_order]].tolist() for column in columns], row_codes
 
 
 def _split(
@@ -257,11 +259,13 @@ def _split(
 ) -> Iterator[Subhistory]:
     """Yield the selected operations grouped by object, in order of each object's first operation."""
     object_by_signature = [shard_of(signatures.model, each.call) for each in signatures]
-    first, object_codes = renumber_codes(Table().codes(object_by_signature)[signature[selected]])
-    rows = selected[stable_argsort(object_codes)]
+    objects, codes = number_items(identities(tuple(object_by_signature)))
+    groups = [selected]
+    if len(objects) > 1:
+        _, object_codes = renumber_codes(codes[signature[selected]])
+        groups = np.split(selected[stable_argsort(object_codes)], np.bincount(object_codes).cumsum()[:-1])
     ends = np.where(pairing.ended == ABSENT, NEVER, pairing.ended)
-    bounds = np.cumsum(np.bincount(object_codes, minlength=len(first)))[:-1]
-    for object_rows in np.split(rows, bounds) if len(rows) else ():
+    for object_rows in groups if len(selected) else ():
         yield Subhistory(
             object_by_signature[signature[object_rows[0]]],
             signature=signature[object_rows],

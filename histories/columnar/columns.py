@@ -24,6 +24,9 @@ NO_TIME: Final = -(2**63)
 ABSENT: Final = -1
 """The code for a MISSING value, and for a key, session or node of None."""
 
+SHORT_COLUMN_MAX: Final = 400
+"""The length up to which hashing each element of a column costs less than the overhead of a dozen NumPy calls."""
+
 ARRAYS: Final = ("index", "process", "kind", "action", "key", "value", "time", "session", "node")
 """The fields of `Columns` that have one element per event."""
 
@@ -71,14 +74,19 @@ class Columns(msgspec.Struct, frozen=True, kw_only=True):
 
     def event(self, row: int) -> Event:
         """Return the event in `row`."""
-        index = int(self.index[row])
-        value, key, time = int(self.value[row]), int(self.key[row]), int(self.time[row])
-        session, node = int(self.session[row]), int(self.node[row])
+        return self._decode([getattr(self, name).item(row) for name in ARRAYS])
+
+    def events(self) -> list[Event]:
+        """Return all events, several times faster than row by row."""
+        return [*map(self._decode, zip(*(getattr(self, name).tolist() for name in ARRAYS), strict=True))]
+
+    def _decode(self, codes: Sequence[int]) -> Event:
+        index, process, kind, action, key, value, time, session, node = codes
         return Event(
             index=index,
-            process=self.processes[self.process[row]],
-            kind=KINDS[self.kind[row]],
-            action=self.actions[self.action[row]],
+            process=self.processes[process],
+            kind=KINDS[kind],
+            action=self.actions[action],
             key=None if key == ABSENT else self.values[key],
             value=MISSING if value == ABSENT else self.values[value],
             time=None if time == NO_TIME else time,
@@ -200,8 +208,26 @@ def common_numbers(first: npt.NDArray[Any], second: npt.NDArray[Any]) -> npt.NDA
     return np.intersect1d(distinct_numbers(first), distinct_numbers(second), assume_unique=True)
 
 
+def number_items(items: Sequence[Any]) -> tuple[list[Any], npt.NDArray[np.int64]]:
+    """Return the distinct items in order of first appearance, and each item's position among them."""
+    numbers = dict(zip(dict.fromkeys(items), count()))
+    return [*numbers], np.fromiter(map(numbers.__getitem__, items), dtype=np.int64, count=len(items))
+
+
+def is_among(numbers: Codes, wanted: Collection[int]) -> npt.NDArray[np.bool_]:
+    """Return a mask of the numbers that are in `wanted`, a set or a dict."""
+    if not wanted:
+        return np.zeros(len(numbers), dtype=np.bool_)
+    if len(numbers) <= SHORT_COLUMN_MAX:
+        return np.fromiter(map(wanted.__contains__, numbers.tolist()), dtype=np.bool_, count=len(numbers))
+    return np.isin(numbers, [*wanted])
+
+
 def renumber_codes(codes: Codes) -> tuple[npt.NDArray[np.int64], npt.NDArray[np.int64]]:
     """Return the distinct codes in order of first appearance, and each code's position among them. O(n + codes)."""
+    if len(codes) <= SHORT_COLUMN_MAX:
+        items, positions = number_items(codes.tolist())
+        return np.array(items, dtype=np.int64), positions
     minimum = int(codes.min(initial=0))
     offsets = codes - minimum
     first = np.full(int(codes.max(initial=0)) - minimum + 1, len(codes))

@@ -7,7 +7,7 @@ import numpy as np
 import numpy.typing as npt
 
 from ..event import MISSING, Kind, Operation
-from .columns import ABSENT, CODES, KINDS, NO_TIME, Columns
+from .columns import ABSENT, CODES, KINDS, NO_TIME, Columns, is_among
 from .matching import Matcher, Rows, Where, is_ok_read
 
 _INVOKE, _OK, _FAIL, _INFO = (CODES[kind] for kind in (Kind.INVOKE, Kind.OK, Kind.FAIL, Kind.INFO))
@@ -59,9 +59,9 @@ def pair(columns: Columns, *, positions: Rows, where: Where) -> Pairing:
 
 def nil_reads(columns: Columns, pairing: Pairing) -> npt.NDArray[np.bool_]:
     """Return a mask of the operations that are ok reads of null."""
-    null = [code for code, value in enumerate(columns.values) if value is None]
+    null = {code for code, value in enumerate(columns.values) if value is None}
     ends = pairing.completion
-    mask: npt.NDArray[np.bool_] = (ends != ABSENT) & is_ok_read(columns, ends) & np.isin(columns.value[ends], null)
+    mask: npt.NDArray[np.bool_] = (ends != ABSENT) & is_ok_read(columns, ends) & is_among(columns.value[ends], null)
     return mask
 
 
@@ -71,7 +71,6 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
     ends = np.where(has_end, pairing.completion, begins)
     kind = np.where(has_end, columns.kind[ends], _INFO)
     values, nodes = columns.values, columns.nodes
-    spellings = [*map(columns.spellings.get, columns.actions)]
     rows = zip(
         columns.process[begins].tolist(),
         columns.action[begins].tolist(),
@@ -90,7 +89,7 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
         np.where(has_end, columns.time[ends], NO_TIME).tolist(),
         strict=True,
     )
-    return tuple(
+    decoded = (
         Operation(
             process=columns.processes[process],
             action=columns.actions[action],
@@ -107,16 +106,18 @@ def operations(columns: Columns, pairing: Pairing) -> tuple[Operation, ...]:
             invoked_ns=None if invoked == NO_TIME else invoked,
             completed_ns=None if completed == NO_TIME else completed,
             error=columns.errors.get(completion),
-            spelling=spellings[action],
         )
         for (
             process, action, key, argument, result, outcome, invocation, completion, began, ended, session, receiver,
             responder, invoked, completed,
         ) in rows
     )  # fmt: skip
+    if spellings := columns.spellings:  # with a 16th keyword above, CPython would build a dict for each call
+        return tuple(msgspec.structs.replace(each, spelling=spellings.get(each.action)) for each in decoded)
+    return tuple(decoded)
 
 
 def times_go_back(times: Rows) -> bool:
     """Return whether any timestamp is smaller than one on an earlier line."""
-    known = times if np.all(is_known := times != NO_TIME) else times[is_known]
-    return bool(np.any(known[1:] < known[:-1]))
+    known = times if (is_known := times != NO_TIME).all() else times[is_known]
+    return bool((known[1:] < known[:-1]).any())

@@ -16,7 +16,7 @@ from math import inf
 import msgspec
 import numpy as np
 
-from ..columnar.columns import ABSENT, CODES, KINDS, Columns
+from ..columnar.columns import ABSENT, CODES, KINDS, Columns, is_among
 from ..columnar.pairing import Pairing
 from ..coverage import CoverageEntry
 from ..event import MISSING, NOTHING, Kind, Missing, Process, may_be_client
@@ -75,9 +75,9 @@ def account_for_outcomes(columns: Columns, pairing: Pairing, lines: Sequence[int
     operations = np.flatnonzero(pairing.completion != ABSENT)
     rows = pairing.completion[operations]
     reads = columns.has_action([action for action in columns.actions if classify_action(action) == "read"])
-    reporting = [index for index, extra in columns.extras.items() if any(map(signal_role, extra))]
-    has_error = np.isin(columns.index[rows], [*columns.errors]) & ((columns.kind[rows] == CODES[Kind.OK]) | reads[rows])
-    selected = has_error | np.isin(columns.index[rows], reporting)
+    reporting = {index for index, extra in columns.extras.items() if any(map(signal_role, extra))}
+    has_error = is_among(columns.index[rows], columns.errors) & ((columns.kind[rows] == CODES[Kind.OK]) | reads[rows])
+    selected = has_error | is_among(columns.index[rows], reporting)
     tally, not_found = Tally(), list[tuple[int, str, int | None]]()
     for operation, row in zip(operations[selected].tolist(), rows[selected].tolist(), strict=True):
         index, kind, code = int(columns.index[row]), KINDS[columns.kind[row]], int(columns.value[row])

@@ -62,7 +62,7 @@ class _Encoder:
         begins, ends = self.pairing.invocation, self.pairing.completion
         self.outcome = np.where(ends == ABSENT, CODES[Kind.INFO], self.events.kind[ends])
         self.is_ok = self.outcome == CODES[Kind.OK]
-        if np.any((self.outcome == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)):
+        if ((self.outcome == CODES[Kind.INFO]) & (self.pairing.ended != ABSENT)).any():
             raise NotEncodable  # a crash bounds when this operation can take effect
         self.action = self.events.action[begins]
         self.argument = self.events.value[begins].astype(np.int32, copy=False)
@@ -85,7 +85,7 @@ class _Encoder:
         for action, kind in sorted(
             self.kinds.items(), key=lambda each: each[1].result in {Encoding.LIST, Encoding.TEXT}
         ):
-            rows = np.flatnonzero(self.action == action)
+            (rows,) = (self.action == action).nonzero()
             number[rows] = kind.number
             self._encode_arguments(kind, rows, first, second)
             ok = rows[self.is_ok[rows]]
@@ -143,7 +143,7 @@ class _Encoder:
 
 def _objects(key: Codes, has_failed: npt.NDArray[np.bool_]) -> tuple[Integers, Narrow]:
     """Return the code of each object's key, and the object index of each operation."""
-    if np.all(key == key[:1]):
+    if (key == key[:1]).all():
         return key[:1].astype(np.int64), np.zeros(len(key), dtype=np.int32)
     by_outcome = np.argsort(has_failed, kind="stable")
     keys, numbers = renumber_codes(key[by_outcome])

@@ -32,8 +32,10 @@ class Lists(NamedTuple):
 
 
 def concatenate_lists(parts: Sequence[Lists]) -> Lists:
+    if not parts:
+        return Lists(np.zeros(0, dtype=np.int32), np.zeros(1, dtype=np.int64))
     if len(parts) == 1:
         return parts[0]
     sizes = [np.diff(each.starts) for each in parts]
     starts = np.cumsum(np.concatenate([np.zeros(1, dtype=np.int64), *sizes]))
-    return Lists(np.concatenate([np.zeros(0, dtype=np.int32), *(each.elements for each in parts)]), starts)
+    return Lists(np.concatenate([each.elements for each in parts]), starts)

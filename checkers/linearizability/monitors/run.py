@@ -85,7 +85,10 @@ class MonitorRun:
     @property
     def remaining_history(self) -> History:
         """The part of the history that other strategies must decide."""
-        return self.history if not self.is_upheld.any() else self._only(~self.is_upheld)
+        remaining = sum(order is None for order in self.orders)
+        if remaining == len(self.orders):
+            return self.history
+        return self._only(~self.is_upheld) if remaining else self.history[:0]
 
     @property
     def named_orders(self) -> Iterator[tuple[Value, Integers | None]]:

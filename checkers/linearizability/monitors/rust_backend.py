@@ -23,11 +23,12 @@ def decide(columns: EncodedHistory, algorithm: str) -> list[MonitorResult]:
     Raises:
         Contradiction: The monitor produced an order that failed validation.
     """
-    count = min(len(columns.kind) // OPERATIONS_PER_THREAD_MIN, len(columns.keys), os.cpu_count() or 1)
+    count = min(len(columns.kind) // OPERATIONS_PER_THREAD_MIN, len(columns.keys))
     if not count:
         return _decide_share(columns, algorithm, 1, 0)
     from multiprocessing.pool import ThreadPool  # noqa: PLC0415  # slow to import; its threads do not block exit
 
+    count = min(count, os.cpu_count() or 1)
     with ThreadPool(count) as pool:
         shares = pool.map(partial(_decide_share, columns, algorithm, count), range(count))
     return [shares[number % count][number // count] for number in range(len(columns.keys))]

@@ -84,11 +84,12 @@ class ValueCodes:
         Raises:
             NotEncodable: A value is not a pair.
         """
-        distinct, inverse = np.unique(codes, return_inverse=True)
+        distinct = self._distinct(codes)
         pairs: Any = self._decode(distinct)
         if not all(isinstance(pair, tuple) and len(pair) == 2 for pair in pairs):
             raise NotEncodable
-        first, second = (self._encode_values(self._codes([pair[at] for pair in pairs])) for at in range(2))
+        first, second = self._encode_values(self._codes([pair[at] for at in range(2) for pair in pairs])).reshape(2, -1)
+        inverse = distinct.searchsorted(codes)
         return first[inverse], second[inverse]
 
     def ranks(self, codes: Narrow) -> Narrow:
@@ -179,10 +180,13 @@ class ValueCodes:
             self._start_code = self._table.code(self._start)
         return self._table.codes(values).astype(np.int32)
 
+    def _distinct(self, codes: Narrow) -> Integers:
+        """Return the distinct codes in ascending order, which begins with ABSENT if it occurs."""
+        return self._mask_of(codes - ABSENT).nonzero()[0] + ABSENT
+
     def _map_distinct(self, codes: Narrow, convert: Callable[[Integers], Integers]) -> Narrow:
         """Map `codes` through `convert`, which receives each distinct code once."""
-        occurs = self._mask_of(codes)
-        converted, distinct = np.zeros(len(occurs), dtype=np.int32), np.flatnonzero(np.roll(occurs, 1)) - 1
+        converted, distinct = np.zeros(len(self._values) + 1, dtype=np.int32), self._distinct(codes)
         converted[distinct] = convert(distinct)
         return converted[codes]
 

@@ -52,7 +52,7 @@ class Cells:
 
     def texts(self) -> list[str | None]:
         """Return the text of each value (None if it is not a string), or an empty list if nothing is appended."""
-        if APPEND not in (kind for kind, *_ in self._encoded):
+        if APPEND not in [each[0] for each in self._encoded]:
             return []
         return [value if isinstance(value, str) else None for value in self._values]
 
@@ -60,8 +60,10 @@ class Cells:
         result = ANY if isinstance(signature.result, Missing) else self._number(signature.result)
         call = signature.call
         kind = IMPOSSIBLE if signature is BARRIER else self._op_kinds[call.action]
-        first, second = old_and_new(call) if kind == CAS else (call.argument if kind in {WRITE, APPEND} else None, None)
-        return kind, self._number(first), self._number(second), result, signature.optional
+        if kind == CAS:
+            old, new = old_and_new(call)
+            return kind, self._number(old), self._number(new), result, signature.optional
+        return kind, self._number(call.argument) if kind in {WRITE, APPEND} else 0, 0, result, signature.optional
 
     def _number(self, value: Value) -> int:
         number = self._numbers.setdefault(identity(value), len(self._values))
