@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, RunCount
+from ..harness.faults import without_passive
 from ..harness.modules import names_service, names_suite
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
@@ -179,7 +180,7 @@ class RunAccount:
 
     def _fault_entries(self) -> Iterator[CoverageEntry]:
         campaign = self.campaign
-        for kind in campaign.group.kinds:
+        for kind in without_passive(campaign.group.kinds):
             if not campaign.fired[kind]:
                 treatment = self._treatment(kind, is_required=kind in campaign.unfired_kinds)
                 remedy = f"raise --runs, or pass {_fired_faults_option(campaign)}"

@@ -17,9 +17,10 @@ from msgspec.structs import replace
 
 from ..histories.errors import UsageError, no_such
 from ..impl.node import MS, SECOND
-from .faults import kinds_of
+from .faults import kinds_of, without_passive
 from .faults.drawing import draw_faults
-from .faults.generator import Bounds, FaultGenerator
+from .faults.generator import STOPPING, Bounds, FaultGenerator
+from .faults.stragglers import with_stragglers
 from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
@@ -127,9 +128,10 @@ def generate_plan(
     )
     if outline:
         stage = _small_stage(stage, outline, rng)
+    kinds = kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget)
     generator = FaultGenerator(
         SeededRng(stream(seed, "swarm", "faults")),
-        kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget),
+        without_passive(kinds),
         _bounds(system.budget, implementation, size, beyond_budget=beyond_budget),
         names=node_names,
         clients=tuple(f"c{number}" for number in range(stage.clients)),
@@ -165,6 +167,8 @@ def generate_plan(
     )
     if isinstance(chosen, PlanningWorkload):  # it may derive timeouts from the links, or replace them
         plan = chosen.adjust(with_ordered_links(plan) if implementation.ordered_links else plan, generator.kinds)
+    if not outline:  # a style has yet to add its restarts
+        plan = with_stragglers(plan, kinds)
     return with_ordered_links(plan) if implementation.ordered_links else plan
 
 
@@ -173,9 +177,10 @@ def with_other_faults(
 ) -> Plan:
     """Return a generated plan with other faults. The workload does not adjust it again, so all times stay the same."""
     variant = system.variant(plan.variant)
+    kinds = kinds_within(system.budget, variant, plan.profile, beyond_budget=beyond_budget)
     generator = FaultGenerator(
         SeededRng(stream(plan.seed, "swarm", "faults")),
-        kinds_within(system.budget, variant, plan.profile, beyond_budget=beyond_budget),
+        without_passive(kinds),
         _bounds(system.budget, variant, plan.nodes, beyond_budget=beyond_budget),
         names=plan.node_ids,
         clients=tuple(f"c{number}" for number in sorted({operation.client for operation in plan.operations})),
@@ -187,7 +192,7 @@ def with_other_faults(
     if plan.forsaken and generator.removed:
         permanent_crashes = generator.draw_permanent_crashes()
     operations = _avoid_removed_nodes(generator.removed, plan.operations, plan.phases, pinned=system.clients_pinned)
-    return replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations)
+    return with_stragglers(replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations), kinds)
 
 
 # --- the cluster
@@ -314,14 +319,16 @@ def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budge
     """Return the fault kinds of a profile that the budget allows, and that the variant supports.
 
     `join` and `leave` need `Variant.operator`, the simulated administrator that requests membership changes.
+    `straggler` needs a kind that restarts nodes.
     """
     unsupported = {"join", "leave"} if variant.operator is None else set()
     unsupported |= DISORDERING_FAULTS if variant.ordered_links else set()
-    return tuple(
+    kinds = tuple(
         kind
         for kind in (variant.fault_kinds or kinds_of)(profile)
         if kind not in unsupported and (beyond_budget or _is_allowed(budget, kind))
     )
+    return without_passive(kinds) if STOPPING.isdisjoint(kinds) else kinds
 
 
 def _bounds(budget: Budget, variant: Variant, size: int, *, beyond_budget: bool) -> Bounds:

@@ -86,7 +86,7 @@ class Script:
     def campaign(self, *candidates: str, spare: str = "") -> None:
         """Advance to the moment at which the candidates, and only they, start an election.
 
-        All nodes restart, except `spare`. A restarted node does not get the messages that were sent to it before.
+        All nodes restart, except `spare`. They are down for long enough to lose the messages that are in flight.
         """
         others = self.stop("crash", (node for node in self.nodes if node not in {*candidates, spare}))
         down = [self.stop("crash", [node]) for node in candidates if node != spare]

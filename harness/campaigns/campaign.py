@@ -21,6 +21,7 @@ import msgspec
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.node_error import NodeError
+from ..faults import without_passive
 from ..plan import Plan
 from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job, SeedResult
@@ -264,7 +265,7 @@ class Campaign:
         self._runs_all_seeds = until in {"failed", "end"}
         self._fault_wait = FAULT_WAIT_FACTOR * needed * (2 if group.variant == "reference" else 1)
         self._fault_wait_min = fault_wait_min
-        self._kinds = () if until == "failed" else group.kinds
+        self._kinds = () if until == "failed" else without_passive(group.kinds)
         self._sometimes = {each.claim for each in group.properties if each.is_sometimes}
         self._properties = {each.claim: each for each in group.properties}
         self._unnoted = [claim for claim in claims if self._properties[claim].notes]  # whose notes are awaited

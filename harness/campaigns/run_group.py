@@ -30,6 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
 from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
+from ..faults.stragglers import STRAGGLER
 from ..guards.garbage import collector_paused
 from ..modules import names_built_in, names_suite, split_origin
 from ..plan import Fences, Plan, write_plan
@@ -271,9 +272,15 @@ class RunGroup:
         return replace(plan, fences=self.fences)
 
     def digest_drawn(self, seed: int, profile: str, nodes: int | None) -> str:
-        """Return a digest of the fault budget and of what a seed generates with these options, without calibration."""
-        group = dataclasses.replace(self, profile=profile, nodes=nodes, fences="strict", calibration_loss="")
-        budget = self.system.budget
+        """Return a digest of the fault budget and of what a seed generates with these options, without calibration.
+
+        It ignores stragglers, so that a saved failure stays valid when a budget gains them.
+        """
+        budget = dataclasses.replace(self.system.budget, faults=frozenset(self.system.budget.faults) - {STRAGGLER})
+        system = dataclasses.replace(self.system, budget=budget)
+        group = dataclasses.replace(
+            self, system=system, profile=profile, nodes=nodes, fences="strict", calibration_loss=""
+        )
         limits = budget.crashed_max, budget.permanent_crashes, self.beyond_budget, group.kinds
         plan = group.plan(seed, calibration=Calibration())
         return blake2b(write_plan(plan) + repr(limits).encode(), digest_size=8).hexdigest()

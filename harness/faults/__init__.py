@@ -7,15 +7,15 @@ in each runtime's table.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from ...histories.errors import no_such
 from ..fault_names import split_faults
-from . import clocks, disks, links, membership, nodes, partitions
+from . import clocks, disks, links, membership, nodes, partitions, stragglers
 from .kind import FaultKind
 
-__all__ = ["FAULTS", "PROFILES", "FaultKind", "kinds_of"]
+__all__ = ["FAULTS", "PROFILES", "FaultKind", "kinds_of", "without_passive"]
 
 FAULTS: Final[Mapping[str, FaultKind]] = {
     kind.name: kind
@@ -23,6 +23,7 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
         *links.KINDS,
         *partitions.KINDS,
         *nodes.KINDS,
+        *stragglers.KINDS,
         *membership.KINDS,
         *disks.KINDS,
         *clocks.KINDS,
@@ -47,6 +48,11 @@ PROFILES: Final[Mapping[str, tuple[str, ...]]] = {
     "storm": tuple(FAULTS),
 }
 """Named sets of fault kinds. A system gets the kinds that its fault budget allows."""
+
+
+def without_passive(kinds: Iterable[str]) -> tuple[str, ...]:
+    """Return the kinds that have an effect by themselves."""
+    return tuple(kind for kind in kinds if not FAULTS[kind].is_passive)
 
 
 def kinds_of(profile: str) -> tuple[str, ...]:

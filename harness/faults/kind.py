@@ -36,6 +36,8 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
         problem: Validates a fault. Returns an error message, to be printed after the fault's name, or "".
         draws_max: The maximum number of draws per plan.
         weight: The relative probability that a plan includes this kind.
+        is_passive: Whether it only changes what other faults do. Such a kind is drawn after them, and need not fire.
+            An operation that overlaps no other fault does not count as one under faults.
     """
 
     name: str
@@ -46,3 +48,4 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     problem: Callable[[Fault], str] = _always_valid
     draws_max: int = 4
     weight: int = 1
+    is_passive: bool = False

@@ -12,6 +12,7 @@ from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
 from ..system import Budget, System
+from .routes import CLIENT_ADDRESS
 from .triggers import EFFECTS, INPUTS
 
 NODE: Final = re.compile(r"n[1-9]\d*")
@@ -19,8 +20,6 @@ SIGNED_AMOUNT_FAULTS: Final = ("clock-offset", "clock-step", "clock-strobe")
 """Faults whose `amount_ns` may be negative."""
 CLIENT: Final = re.compile(r"c\d+")
 """A client on one side of a partition. It need not have operations in the plan."""
-CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
-"""The address of an incarnation of a client, the shared client object (`front`) or the operator."""
 MESSAGE: Final = re.compile(r"([^>#]+)>([^>#]+)#[1-9]\d*")
 OPERATION_FIELDS: Final = (("client", int), ("at_ns", int), ("action", str), ("node", str))
 """The fields of a planned operation that have a fixed type."""

@@ -1,8 +1,9 @@
 """One incarnation of a node or client: its code, and the outbox that its handlers write to.
 
 An incarnation ends with a crash, or when a client is abandoned. After that it is inert: the remaining effects of a
-running handler are ignored, and incoming messages are dropped. The fast paths test only the flag `busy`. It is set if
-the incarnation has ended, or if a node is waiting for its disk, for the end of a pause, or for a slow machine.
+running handler are ignored, and incoming messages are dropped unless they are stragglers. The fast paths test only the
+flag `busy`. It is set if the incarnation has ended, or if a node is waiting for its disk, for the end of a pause, or
+for a slow machine.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from .messages import CHECKED, require_immutable
 from .network import Network
 from .node_errors import describe_input
 from .notes import freeze_note
-from .routes import DELAY_BITS, Endpoint, Route
+from .routes import CLIENT_ADDRESS, DELAY_BITS, Endpoint, Receiver, Route
 
 NEVER: Final = -1
 
@@ -50,6 +51,7 @@ class Incarnation:
     Attributes:
         code: The user's node or client object.
         alive: False once the incarnation has ended.
+        has_started: Whether `on_start` has run, or waits ahead of all other inputs.
         busy: Whether effects and inputs are deferred or dropped.
         failed: Called with an exception from a handler. It ends the incarnation.
         timer_filter: None, or a function that gets the name of each timer that expires. If it returns a delay, the timer
@@ -66,6 +68,7 @@ class Incarnation:
     ) -> None:
         self.kernel, self.address, self.clock, self.failed = network.kernel, address, clock, failed
         self.alive, self.busy = True, False
+        self.has_started = False
         self.code: Any = None
         self.timer_filter: Callable[[str], int | None] | None = None
         self._network, self.endpoint = network, endpoint
@@ -137,6 +140,7 @@ class Incarnation:
 
     def start(self, _: None = None, __: None = None) -> None:
         """Run `on_start`."""
+        self.has_started = True
         if self.busy:
             self.wait(self.start)
             return
@@ -153,6 +157,14 @@ class Incarnation:
             self.code.on_message(sender, message, self)
         except BaseException as error:  # noqa: BLE001  # any exception in a handler is a finding
             self.handle_exception(error, "on_message", sender, message)
+
+    def find_recipient(self, sender: NodeId, /) -> Receiver | None:
+        """See `routes.Receiver`. The request of a client is never a straggler, because its connection has ended."""
+        if self.alive:
+            return self
+        current = self.endpoint.incarnation
+        is_listening = current.alive and current.has_started
+        return current if self.endpoint.stragglers and is_listening and not CLIENT_ADDRESS.fullmatch(sender) else None
 
     def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""

@@ -184,6 +184,13 @@ class Machine(Endpoint):
         self.torn += 1
         return lambda: setattr(self, "torn", self.torn - 1)
 
+    def admit_stragglers(self) -> Undo:
+        """Deliver the messages for earlier incarnations to the current one, unless the links are ordered."""
+        if self.kernel.variant.ordered_links:
+            return lambda: None
+        self.stragglers += 1
+        return lambda: setattr(self, "stragglers", self.stragglers - 1)
+
     def slow_down(self, by_ns: int) -> Undo:
         """Add `by_ns` to the processing time of each input."""
         self.work_ns += by_ns

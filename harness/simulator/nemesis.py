@@ -60,8 +60,9 @@ class Nemesis:
             return
         self.began_ns[number] = self._kernel.now
         self._record(resolved.fault, fault_targets(resolved), resolved.messages)
-        self._kernel.active_faults += 1
-        self._kernel.instant_faults += resolved.undo_after_ns == 0
+        if not FAULTS[resolved.fault].is_passive:
+            self._kernel.active_faults += 1
+            self._kernel.instant_faults += resolved.undo_after_ns == 0
         self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
         if resolved.undo_after_ns is not None:
             self._kernel.at(self._kernel.now + resolved.undo_after_ns, self._end, number)
@@ -71,7 +72,8 @@ class Nemesis:
         if entry is None:
             return
         fault, undo = entry
-        self._kernel.active_faults -= 1
+        if not FAULTS[fault.fault].is_passive:
+            self._kernel.active_faults -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
             self._record(f"undo-{fault.fault}", fault_targets(fault), fault.messages)
         undo()

@@ -13,6 +13,7 @@ ordered with other messages, even on a FIFO link.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from heapq import heappush
 from operator import attrgetter
 
@@ -233,11 +234,11 @@ class Network:
         return self.kernel.full or flight.message_id <= self._traced_max
 
     def _note_arrival(self, flight: InFlight) -> None:
-        if flight.receiver.alive:
+        if recipient := flight.receiver.find_recipient(flight.route.sender.address):
             route, kind = flight.route, flight.message.__struct_config__.tag
             self.kernel.transport(route.receiver.address, "deliver", flight.message_id, route.sender.address, kind)
             if self.kernel.probe:
-                self.kernel.probe.arrived(flight)
+                self.kernel.probe.arrived(replace(flight, receiver=recipient))
         else:
             self._note_drop(flight, "its receiver is dead")
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from ...histories.values import Value
 from ...impl.node import Key, Message, NodeId
+from ..faults.stragglers import STRAGGLER
 from .clock import NodeClock
 from .disk import DiskView
 from .incarnation import NEVER, Incarnation
@@ -97,9 +98,12 @@ class NodeIncarnation(Incarnation):
                 self.handle_exception(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Defer an input, after those already deferred."""
+        """Defer an input, after those already deferred. After a crash, pass a straggler on."""
         if self.alive:
             self._inputs.append((step, arguments))
+        elif step == self.receive and (successor := self.find_recipient(arguments[0])):
+            self.kernel.fire(STRAGGLER)
+            successor.receive(*arguments)
 
     def wait_first(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input that was already due, ahead of the others."""

@@ -17,8 +17,8 @@ from ..plan import Plan
 from ..programs.bridge.arguments import Parameters
 from ..programs.bridge.connection import Connection, ProgramError, show_json
 from ..programs.bridge.packets import Packet, StoredJson, packet_class
-from .checks import CLIENT_ADDRESS
 from .node_errors import MESSAGE_MAX, ReportedError
+from .routes import CLIENT_ADDRESS
 
 SEEDS: Final = 2**31
 

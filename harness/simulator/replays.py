@@ -2,7 +2,8 @@
 
 A duplicate with a random delay rarely arrives just when its receiver is waiting for that kind of message again. So the
 network keeps the messages between nodes, and a `duplication` with the mode `replay` delivers them once more. The copies
-count as having been in flight all along: a later partition does not stop them, and a restart of the receiver does.
+count as having been in flight all along: a later partition does not stop them, and a restart of the receiver does,
+unless the fault `straggler` is active.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from ...impl.node import Message
 from ..plan import Fault
 from ..randomness import SeededRng, stream
 from .network import Network
-from .routes import InFlight, Receiver, Route, Rule, Stage
+from .routes import Endpoint, InFlight, Route, Rule, Stage
 from .rules import ALWAYS
 
 
@@ -26,7 +27,7 @@ class MessageArchive(Rule):
 
     def __init__(self, network: Network, nodes: Container[str]) -> None:
         self._network, self._kernel, self._nodes = network, network.kernel, nodes
-        self._kept: defaultdict[Receiver, list[tuple[int, InFlight]]] = defaultdict(list)
+        self._kept: defaultdict[Endpoint, list[tuple[int, InFlight]]] = defaultdict(list)
         plan = self._kernel.plan
         self._rng = SeededRng(stream(plan.seed, "replay"))
         if any(fault.mode == "replay" for fault in plan.faults) and not self._kernel.variant.ordered_links:
@@ -38,10 +39,10 @@ class MessageArchive(Rule):
 
     def change(self, flight: InFlight) -> bool:
         if not flight.route.fifo:
-            self._kept[flight.receiver].append((self._kernel.now, flight))
+            self._kept[flight.route.receiver].append((self._kernel.now, flight))
         return False
 
-    def replay(self, receiver: Receiver, fault: Fault) -> None:
+    def replay(self, receiver: Endpoint, fault: Fault) -> None:
         """Deliver a share `rate` of the messages of the last `amount_ns` again, each after a new delay of its link.
 
         Equal messages from one sender, such as heartbeats, count as one.
@@ -54,11 +55,11 @@ class MessageArchive(Rule):
                 self._network.schedule_arrival(flight, arrival)
                 self._kernel.fire(self.kind)
 
-    def _distinct_messages(self, receiver: Receiver, *, since_ns: int) -> Iterator[tuple[int, InFlight]]:
+    def _distinct_messages(self, receiver: Endpoint, *, since_ns: int) -> Iterator[tuple[int, InFlight]]:
         """Yield the first of each group of equal messages from one sender, with the time at which it was sent."""
         seen: defaultdict[tuple[Route, int], list[Message]] = defaultdict(list)
         for sent_ns, flight in self._kept[receiver]:
-            if sent_ns >= since_ns:
+            if sent_ns >= since_ns and (receiver.stragglers or flight.receiver is receiver.incarnation):
                 similar = seen[flight.route, _hash_message(flight.message)]
                 if flight.message not in similar:
                     similar.append(flight.message)

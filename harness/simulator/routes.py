@@ -6,6 +6,7 @@ nor delayed. Each message has 64 random bits, divided among the rules so that on
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import IntEnum
@@ -15,6 +16,9 @@ from ...impl.node import Message
 from ..plan import Delivery
 from ..randomness import QUANTILES
 
+CLIENT_ADDRESS: Final = re.compile(r"(c\d+|front|operator)(\.[1-9]\d*)?")
+"""The address of an incarnation of a client, the shared client object (`front`) or the operator."""
+
 DELAY_BITS: Final = QUANTILES - 1
 """The mask for the low random bits of a message, which select the quantile of its delay."""
 
@@ -23,9 +27,14 @@ class Receiver(Protocol):
     """An incarnation of a node or client."""
 
     alive: bool
+    has_started: bool
 
     def receive(self, sender: str, message: Message) -> None:
         """Handle an incoming message."""
+        ...
+
+    def find_recipient(self, sender: str, /) -> Receiver | None:
+        """Return the incarnation that gets a message for this one if it arrives now, or None if it is lost."""
         ...
 
 
@@ -37,12 +46,14 @@ class Endpoint:
         name: The name in plans. A client has one name for all its addresses.
         incarnation: The incarnation that receives messages.
         receive: That incarnation's bound `receive` method.
+        stragglers: The number of active faults that pass messages for earlier incarnations to the current one.
     """
 
     address: str
     name: str
     incarnation: Receiver
     receive: Callable[[str, Message], None]
+    stragglers: int = 0
 
 
 class Stage(IntEnum):

@@ -40,6 +40,7 @@ from . import schedules
 from .background import QUIET_STYLES, draw_background
 from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
+from .stragglers import add_stragglers
 
 __all__ = ["ROTATION", "STYLES", "draw_plan", "style_of"]
 
@@ -104,7 +105,9 @@ def draw_plan(
     if not style or {"partition", "crash"}.isdisjoint(kinds):
         return generate(seed=seed, mutants=mutants)
 
-    def styled(style: str, seed: int, calibration: Calibration, mutants: Sequence[str] = ()) -> Plan | None:
+    def styled(
+        style: str, seed: int, calibration: Calibration, mutants: Sequence[str] = (), *, has_stragglers: bool = True
+    ) -> Plan | None:
         rng = SeededRng(stream(seed, "style"))
         reorders = style in REORDERING_STYLES or (style == "between-syncs" and "crash" not in kinds)
         outline = Outline(style=style, unit_ns=calibration.unit_ns, units=rng.between(*UNITS), reorders=reorders)
@@ -114,11 +117,17 @@ def draw_plan(
             return None
         draft = Draft(plan, system, kinds, outline, calibration, rng, beyond_budget=beyond_budget)
         STYLES[style](draft)
+        if has_stragglers:
+            add_stragglers(draft)
         return draft.finish()
 
     key = repr((variant, beyond_budget, options))
     calibration = calibration or calibrate(
-        system, key, default=lambda: generate(seed=0), dense=partial(styled, "dense"), on_run=on_run
+        system,
+        key,
+        default=lambda: generate(seed=0),
+        dense=partial(styled, "dense", has_stragglers=False),
+        on_run=on_run,
     )
     return styled(style, seed, calibration, mutants) or generate(seed=seed, mutants=mutants)
 

@@ -25,7 +25,7 @@ from host import serve
 
 from upheld.claims.conformance.catalog import all_suites
 from upheld.harness.randomness import SeededRng
-from upheld.harness.simulator.checks import CLIENT_ADDRESS
+from upheld.harness.simulator.routes import CLIENT_ADDRESS
 from upheld.histories.values import freeze
 from upheld.impl.node import Context, Message, Request
 from upheld.usercode.loading import load_object

@@ -24,7 +24,9 @@ from .reads import check_durable_writes, check_valid_reads
 from .versions import OneValuePerVersion, VersionsFollowRealTime
 
 BUDGET: Final = Budget(
-    faults=frozenset({"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause"})
+    faults=frozenset(
+        {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "straggler"}
+    )
 )
 MINORITY_BUDGET: Final = replace(BUDGET, permanent_crashes=True)
 """The default budget of a store that works while a minority of the nodes is down."""

@@ -25,7 +25,7 @@ from ..traffic import Bandwidth, QueueLimit, Reordering
 def _begin(cluster: Cluster, fault: Fault) -> Undo:
     if fault.mode == "replay":
         for machine in cluster.targets_of(fault):
-            cluster.archive.replay(machine.incarnation, fault)
+            cluster.archive.replay(machine, fault)
         return lambda: None
     return cluster.network.activate(RULES[fault.fault](cluster, fault))
 
