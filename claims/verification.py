@@ -19,8 +19,8 @@ from ..harness.campaigns.results_file import open_results_file
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.runner import Runner, running
 from ..harness.faults import kinds_of
+from ..harness.faults.after_restart import AFTER_RESTART
 from ..harness.faults.generator import STOPPING
-from ..harness.faults.stragglers import STRAGGLER
 from ..harness.modules import names_built_in, names_service, names_suite
 from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.swarm import kinds_within
@@ -285,9 +285,9 @@ def check_fault_budget(system: System, options: Options) -> None:
             f"{system.name} has ordered links, which rule out {' and '.join(requested)}; "
             "choose other faults, or remove `ordered_links`"
         )
-    if STRAGGLER in requested and STOPPING.isdisjoint(requested):
+    if AFTER_RESTART in requested and STOPPING.isdisjoint(requested):
         raise UsageError(
-            f"fault {STRAGGLER!r} has no effect unless nodes restart; pass --faults crash,{options.faults}"
+            f"fault {AFTER_RESTART!r} has no effect unless nodes restart; pass --faults crash,{options.faults}"
         )
     if (
         requested

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from .plan import Link, Plan
 
-DISORDERING_FAULTS: Final = frozenset({"duplication", "reordering", "straggler"})
+DISORDERING_FAULTS: Final = frozenset({"duplication", "reordering", "delivery-after-restart"})
 """The kinds of fault that have no effect on ordered links."""
 
 

@@ -18,9 +18,9 @@ from msgspec.structs import replace
 from ..histories.errors import UsageError, no_such
 from ..impl.node import MS, SECOND
 from .faults import kinds_of, without_passive
+from .faults.after_restart import with_delivery_after_restart
 from .faults.drawing import draw_faults
 from .faults.generator import STOPPING, Bounds, FaultGenerator
-from .faults.stragglers import with_stragglers
 from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
@@ -168,7 +168,7 @@ def generate_plan(
     if isinstance(chosen, PlanningWorkload):  # it may derive timeouts from the links, or replace them
         plan = chosen.adjust(with_ordered_links(plan) if implementation.ordered_links else plan, generator.kinds)
     if not outline:  # a style has yet to add its restarts
-        plan = with_stragglers(plan, kinds)
+        plan = with_delivery_after_restart(plan, kinds)
     return with_ordered_links(plan) if implementation.ordered_links else plan
 
 
@@ -192,7 +192,9 @@ def with_other_faults(
     if plan.forsaken and generator.removed:
         permanent_crashes = generator.draw_permanent_crashes()
     operations = _avoid_removed_nodes(generator.removed, plan.operations, plan.phases, pinned=system.clients_pinned)
-    return with_stragglers(replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations), kinds)
+    return with_delivery_after_restart(
+        replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations), kinds
+    )
 
 
 # --- the cluster
@@ -319,7 +321,7 @@ def kinds_within(budget: Budget, variant: Variant, profile: str, *, beyond_budge
     """Return the fault kinds of a profile that the budget allows, and that the variant supports.
 
     `join` and `leave` need `Variant.operator`, the simulated administrator that requests membership changes.
-    `straggler` needs a kind that restarts nodes.
+    `delivery-after-restart` needs a kind that restarts nodes.
     """
     unsupported = {"join", "leave"} if variant.operator is None else set()
     unsupported |= DISORDERING_FAULTS if variant.ordered_links else set()

@@ -22,7 +22,7 @@ PAXOS_MADE_SIMPLE: Final = "Lamport, Paxos Made Simple"
 FAULTS: Final = frozenset(
     {
         *("loss", "duplication", "delay", "reordering", "heavy-tail", "bandwidth", "queue", "partition"),
-        *("crash", "crash-loop", "pause", "slow-node", "straggler"),
+        *("crash", "crash-loop", "pause", "slow-node", "delivery-after-restart"),
         *("fsync-error", "disk-full", "disk-slow", "read-error"),
         "clock-drift",
     }
@@ -35,7 +35,7 @@ BUDGET: Final = Budget(
     faults=frozenset(
         {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "disk-slow"}
     )
-    | {"straggler"},
+    | {"delivery-after-restart"},
     permanent_crashes=True,
 )
 """The default budget. It has few kinds of fault, so that each one has an effect even in a few runs."""

@@ -42,7 +42,7 @@ FEATURES: Final = {
 DEFAULT_FAULTS: Final = frozenset({"delay", "reordering", "pause"})
 FEATURE_FAULTS: Final = {
     "retransmission": frozenset({"loss", "duplication", "partition"}),
-    "persistence": frozenset({"crash", "crash-loop", "straggler", "disk-slow"}),
+    "persistence": frozenset({"crash", "crash-loop", "delivery-after-restart", "disk-slow"}),
 }
 """The faults that each feature adds. A default budget has only faults that affect every correct implementation."""
 

@@ -39,7 +39,7 @@ SETTINGS: Final = {"election_min_ns": 150 * MS, "election_max_ns": 300 * MS, "he
 
 TOLERATED_FAULTS: Final = frozenset(
     {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "disk-slow"}
-) | {"straggler"}
+) | {"delivery-after-restart"}
 """The faults that Raft tolerates as the paper describes it: without checksums, and possibly with leases."""
 
 NEEDED_FAULTS: Final = {

@@ -134,7 +134,9 @@ def _budget(service: Service, default: Budget) -> Budget:
     """Return the suite's budget, with the service's faults if it has chosen any."""
     has_chosen = set(service.faults) != set(DEFAULT_FAULTS)
     kinds = frozenset(fault_kinds(service, ",".join(service.faults) or "calm")) if has_chosen else default.faults
-    return replace(default, faults=kinds - {"straggler"}, torn="torn" in kinds, crashed_max=service.crashed_max)
+    return replace(
+        default, faults=kinds - {"delivery-after-restart"}, torn="torn" in kinds, crashed_max=service.crashed_max
+    )
 
 
 def _for_service(claim: SuiteClaim) -> SuiteClaim:

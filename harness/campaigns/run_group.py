@@ -30,7 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
 from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
-from ..faults.stragglers import STRAGGLER
+from ..faults.after_restart import AFTER_RESTART
 from ..guards.garbage import collector_paused
 from ..modules import names_built_in, names_suite, split_origin
 from ..plan import Fences, Plan, write_plan
@@ -274,9 +274,9 @@ class RunGroup:
     def digest_drawn(self, seed: int, profile: str, nodes: int | None) -> str:
         """Return a digest of the fault budget and of what a seed generates with these options, without calibration.
 
-        It ignores stragglers, so that a saved failure stays valid when a budget gains them.
+        It ignores `delivery-after-restart`, so that a saved failure stays valid when a budget gains that kind.
         """
-        budget = dataclasses.replace(self.system.budget, faults=frozenset(self.system.budget.faults) - {STRAGGLER})
+        budget = dataclasses.replace(self.system.budget, faults=frozenset(self.system.budget.faults) - {AFTER_RESTART})
         system = dataclasses.replace(self.system, budget=budget)
         group = dataclasses.replace(
             self, system=system, profile=profile, nodes=nodes, fences="strict", calibration_loss=""

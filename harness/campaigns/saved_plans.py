@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ...checkers.verdict import Refuted
 from ...histories.errors import UsageError
-from ..faults.stragglers import STRAGGLER
+from ..faults.after_restart import AFTER_RESTART
 from ..modules import origin_of_file
 from ..plan import Plan, read_plan
 from ..swarm import kinds_within
@@ -45,7 +45,7 @@ def _allows(group: RunGroup, plan: Plan) -> bool:
     kinds = {each.fault for each in plan.faults} | ({"crash"} if plan.forsaken else set())
     variant = group.system.variant(group.variant)
     drawn_kinds = set(kinds_within(group.system.budget, variant, plan.profile, beyond_budget=group.beyond_budget))
-    drawn_kinds |= kinds & {STRAGGLER}  # `is_still_drawn` does not notice if the budget has lost this kind
+    drawn_kinds |= kinds & {AFTER_RESTART}  # `is_still_drawn` does not notice if the budget has lost this kind
     has_faults = drawn_kinds <= {*group.kinds} or (kinds <= {*group.kinds} and not plan.deliveries)
     has_size = group.nodes in {plan.nodes, found.nodes} if group.nodes else plan.nodes in group.system.sizes
     return has_faults and has_size and not plan.expect.anomaly.keys().isdisjoint(group.claims)

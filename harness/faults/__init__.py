@@ -12,7 +12,7 @@ from typing import Final
 
 from ...histories.errors import no_such
 from ..fault_names import split_faults
-from . import clocks, disks, links, membership, nodes, partitions, stragglers
+from . import after_restart, clocks, disks, links, membership, nodes, partitions
 from .kind import FaultKind
 
 __all__ = ["FAULTS", "PROFILES", "FaultKind", "kinds_of", "without_passive"]
@@ -23,7 +23,7 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
         *links.KINDS,
         *partitions.KINDS,
         *nodes.KINDS,
-        *stragglers.KINDS,
+        *after_restart.KINDS,
         *membership.KINDS,
         *disks.KINDS,
         *clocks.KINDS,

@@ -1,7 +1,7 @@
 """One incarnation of a node or client: its code, and the outbox that its handlers write to.
 
 An incarnation ends with a crash, or when a client is abandoned. After that it is inert: the remaining effects of a
-running handler are ignored, and incoming messages are dropped unless they are stragglers. The fast paths test only the
+running handler are ignored, and incoming messages are dropped or passed to its successor. The fast paths test only the
 flag `busy`. It is set if the incarnation has ended, or if a node is waiting for its disk, for the end of a pause, or
 for a slow machine.
 """
@@ -159,12 +159,16 @@ class Incarnation:
             self.handle_exception(error, "on_message", sender, message)
 
     def find_recipient(self, sender: NodeId, /) -> Receiver | None:
-        """See `routes.Receiver`. The request of a client is never a straggler, because its connection has ended."""
+        """See `routes.Receiver`. The request of a client is never passed on, because its connection has ended."""
         if self.alive:
             return self
         current = self.endpoint.incarnation
         is_listening = current.alive and current.has_started
-        return current if self.endpoint.stragglers and is_listening and not CLIENT_ADDRESS.fullmatch(sender) else None
+        return (
+            current
+            if self.endpoint.forwarding_faults and is_listening and not CLIENT_ADDRESS.fullmatch(sender)
+            else None
+        )
 
     def _on_queue_entry(self, timer: Timer, entry: int) -> None:
         """Handle a timer's queue entry. The timer expires unless it has been canceled or set again."""

@@ -184,12 +184,12 @@ class Machine(Endpoint):
         self.torn += 1
         return lambda: setattr(self, "torn", self.torn - 1)
 
-    def admit_stragglers(self) -> Undo:
+    def deliver_after_restart(self) -> Undo:
         """Deliver the messages for earlier incarnations to the current one, unless the links are ordered."""
         if self.kernel.variant.ordered_links:
             return lambda: None
-        self.stragglers += 1
-        return lambda: setattr(self, "stragglers", self.stragglers - 1)
+        self.forwarding_faults += 1
+        return lambda: setattr(self, "forwarding_faults", self.forwarding_faults - 1)
 
     def slow_down(self, by_ns: int) -> Undo:
         """Add `by_ns` to the processing time of each input."""

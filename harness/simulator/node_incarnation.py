@@ -8,7 +8,7 @@ from typing import Any
 
 from ...histories.values import Value
 from ...impl.node import Key, Message, NodeId
-from ..faults.stragglers import STRAGGLER
+from ..faults.after_restart import AFTER_RESTART
 from .clock import NodeClock
 from .disk import DiskView
 from .incarnation import NEVER, Incarnation
@@ -98,11 +98,11 @@ class NodeIncarnation(Incarnation):
                 self.handle_exception(error)
 
     def wait(self, step: Callable[..., None], *arguments: Any) -> None:
-        """Defer an input, after those already deferred. After a crash, pass a straggler on."""
+        """Defer an input, after those already deferred. After a crash, a message may go to the successor."""
         if self.alive:
             self._inputs.append((step, arguments))
         elif step == self.receive and (successor := self.find_recipient(arguments[0])):
-            self.kernel.fire(STRAGGLER)
+            self.kernel.fire(AFTER_RESTART)
             successor.receive(*arguments)
 
     def wait_first(self, step: Callable[..., None], *arguments: Any) -> None:

@@ -3,7 +3,7 @@
 A duplicate with a random delay rarely arrives just when its receiver is waiting for that kind of message again. So the
 network keeps the messages between nodes, and a `duplication` with the mode `replay` delivers them once more. The copies
 count as having been in flight all along: a later partition does not stop them, and a restart of the receiver does,
-unless the fault `straggler` is active.
+unless the fault `delivery-after-restart` is active.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class MessageArchive(Rule):
         """Yield the first of each group of equal messages from one sender, with the time at which it was sent."""
         seen: defaultdict[tuple[Route, int], list[Message]] = defaultdict(list)
         for sent_ns, flight in self._kept[receiver]:
-            if sent_ns >= since_ns and (receiver.stragglers or flight.receiver is receiver.incarnation):
+            if sent_ns >= since_ns and (receiver.forwarding_faults or flight.receiver is receiver.incarnation):
                 similar = seen[flight.route, _hash_message(flight.message)]
                 if flight.message not in similar:
                     similar.append(flight.message)

@@ -46,14 +46,14 @@ class Endpoint:
         name: The name in plans. A client has one name for all its addresses.
         incarnation: The incarnation that receives messages.
         receive: That incarnation's bound `receive` method.
-        stragglers: The number of active faults that pass messages for earlier incarnations to the current one.
+        forwarding_faults: The number of active faults that pass messages for earlier incarnations to the current one.
     """
 
     address: str
     name: str
     incarnation: Receiver
     receive: Callable[[str, Message], None]
-    stragglers: int = 0
+    forwarding_faults: int = 0
 
 
 class Stage(IntEnum):

@@ -37,10 +37,10 @@ from ..randomness import SeededRng, stream
 from ..swarm import Outline, generate_plan, kinds_within
 from ..system import System
 from . import schedules
+from .after_restart import add_delivery_after_restart
 from .background import QUIET_STYLES, draw_background
 from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
-from .stragglers import add_stragglers
 
 __all__ = ["ROTATION", "STYLES", "draw_plan", "style_of"]
 
@@ -106,7 +106,7 @@ def draw_plan(
         return generate(seed=seed, mutants=mutants)
 
     def styled(
-        style: str, seed: int, calibration: Calibration, mutants: Sequence[str] = (), *, has_stragglers: bool = True
+        style: str, seed: int, calibration: Calibration, mutants: Sequence[str] = (), *, crosses_restarts: bool = True
     ) -> Plan | None:
         rng = SeededRng(stream(seed, "style"))
         reorders = style in REORDERING_STYLES or (style == "between-syncs" and "crash" not in kinds)
@@ -117,8 +117,8 @@ def draw_plan(
             return None
         draft = Draft(plan, system, kinds, outline, calibration, rng, beyond_budget=beyond_budget)
         STYLES[style](draft)
-        if has_stragglers:
-            add_stragglers(draft)
+        if crosses_restarts:
+            add_delivery_after_restart(draft)
         return draft.finish()
 
     key = repr((variant, beyond_budget, options))
@@ -126,7 +126,7 @@ def draw_plan(
         system,
         key,
         default=lambda: generate(seed=0),
-        dense=partial(styled, "dense", has_stragglers=False),
+        dense=partial(styled, "dense", crosses_restarts=False),
         on_run=on_run,
     )
     return styled(style, seed, calibration, mutants) or generate(seed=seed, mutants=mutants)

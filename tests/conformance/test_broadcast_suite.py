@@ -223,7 +223,7 @@ def test_adjusted_clocks_are_also_shown_as_recorded() -> None:
 def test_the_default_budget_has_no_faults_that_depend_on_volume_clocks_or_disk_errors() -> None:
     system, _ = build("tested", REFERENCE)
     network = {"delay", "reordering", "loss", "duplication", "partition"}
-    assert system.budget.faults == {*network, "pause", "crash", "crash-loop", "straggler", "disk-slow"}
+    assert system.budget.faults == {*network, "pause", "crash", "crash-loop", "delivery-after-restart", "disk-slow"}
 
 
 def test_notes_after_a_crash_are_ignored() -> None:

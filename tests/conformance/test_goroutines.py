@@ -125,13 +125,13 @@ class TestBuiltNodes:
             'go func() { if sim.Call("n1", "Read", record{}, nil, time.Second) { sim.Note("answered") } }()\n' + LOOP,
         )
         faults = (
-            Fault(fault="straggler", at_ns=0),
+            Fault(fault="delivery-after-restart", at_ns=0),
             Fault(fault="partition", at_ns=0, cut=("n1>n2",), mode="slow", amount_ns=200 * MS),
             Fault(fault="crash", at_ns=100 * MS, undo_after_ns=0, nodes=("n2",)),
         )
         run = run_once(faults=faults)
         (answered,) = (note for note in run.evidence.trace.of_kind("answered") if note.node == "n2")
-        assert (run.fired["straggler"], answered.time > 300 * MS) == (1, True)
+        assert (run.fired["delivery-after-restart"], answered.time > 300 * MS) == (1, True)
 
     def test_value_larger_than_a_pipe_survives_a_crash(self):
         value = "\té" * 50_000

@@ -115,16 +115,16 @@ def described(arguments):
 
 
 @pytest.mark.slow
-def test_a_claim_is_not_undecided_for_lack_of_stragglers(upheld):
+def test_a_claim_is_not_undecided_for_lack_of_delivery_after_restart(upheld):
     silent_nodes = Path(__file__).parents[2] / "examples" / "suites" / "linearizable_store.py"
-    options = ("--claim=linearizable", "--runs=2", "--executor=inline", "--faults=crash,straggler")
+    options = ("--claim=linearizable", "--runs=2", "--executor=inline", "--faults=crash,delivery-after-restart")
     result = upheld("conform", "linearizable-store", str(silent_nodes), *options)
     assert result.status == 0
 
 
-def test_stragglers_without_restarts_are_refused(upheld):
-    refused = upheld(*described(""), "--faults", "straggler")
-    assert (refused.status, "--faults crash,straggler" in refused.err) == (2, True)
+def test_deliveries_after_restart_without_restarts_are_refused(upheld):
+    refused = upheld(*described(""), "--faults", "delivery-after-restart")
+    assert (refused.status, "--faults crash,delivery-after-restart" in refused.err) == (2, True)
 
 
 def test_ordered_links_do_not_wait_for_the_faults_that_they_rule_out(upheld):

@@ -42,7 +42,7 @@ EXAMPLES = {
     ),
     "pause": Fault(fault="pause", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",)),
     "slow-node": Fault(fault="slow-node", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",), amount_ns=10 * MS),
-    "straggler": Fault(fault="straggler", at_ns=0, undo_after_ns=300 * MS, nodes=("n1",)),
+    "delivery-after-restart": Fault(fault="delivery-after-restart", at_ns=0, undo_after_ns=300 * MS, nodes=("n1",)),
     "join": Fault(fault="join", at_ns=50 * MS, undo_after_ns=300 * MS, joins="n3"),
     "leave": Fault(fault="leave", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n2",)),
     "wipe": Fault(fault="wipe", at_ns=50 * MS, undo_after_ns=300 * MS, nodes=("n1",)),
@@ -90,7 +90,7 @@ def test_the_simulator_can_do_every_kind_of_fault_and_no_other() -> None:
 @pytest.mark.sampled
 def test_with_and_without_a_fault_the_traces_differ_and_it_has_fired(kind: str) -> None:
     context = (CRASH_AT_A_STORE,) if kind in NEED_A_CRASH else (EXAMPLES["delay"],) if kind == "queue" else ()
-    if kind == "straggler":
+    if kind == "delivery-after-restart":
         context = (replace(EXAMPLES["delay"], rate=1, amount_ns=100 * MS), EXAMPLES["crash"])
     without, with_it = outcome(*context), outcome(*context, EXAMPLES[kind])
     assert list(with_it.evidence.trace) != list(without.evidence.trace)

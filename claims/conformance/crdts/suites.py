@@ -67,7 +67,7 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
         drops_late=True,
         duplicates_requests=False,
     )
-    faults = USUAL_FAULTS | {"straggler"} if adapter.restarts else USUAL_FAULTS - {"crash"}
+    faults = USUAL_FAULTS | {"delivery-after-restart"} if adapter.restarts else USUAL_FAULTS - {"crash"}
     system = System(name=name, variants={"reference": variant}, budget=Budget(faults=faults), sizes=(2, 3, 4))
     try_adapter(profile, system)
     return system, tuple(_claims(system, profile))

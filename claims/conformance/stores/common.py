@@ -25,7 +25,17 @@ from .versions import OneValuePerVersion, VersionsFollowRealTime
 
 BUDGET: Final = Budget(
     faults=frozenset(
-        {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "straggler"}
+        {
+            "loss",
+            "duplication",
+            "delay",
+            "reordering",
+            "partition",
+            "crash",
+            "crash-loop",
+            "pause",
+            "delivery-after-restart",
+        }
     )
 )
 MINORITY_BUDGET: Final = replace(BUDGET, permanent_crashes=True)

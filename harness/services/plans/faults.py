@@ -39,7 +39,7 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
     for name in profile.split(","):
         if name == "membership" or (name in PROFILES["membership"] and name not in SUPPORTED):
             raise UsageError(f"cannot inject {name}: the nodes of a service are fixed; use crash or partition")
-        if name == "straggler":
+        if name == "delivery-after-restart":
             raise UsageError(f"cannot inject {name}: the sockets of a service end with its process; use crash or delay")
         if name == "disks" or (name in FAULTS and name not in SUPPORTED):
             raise UsageError(f"cannot inject {name}: the disk faults of a service are {POWER_LOSS}, torn and disk-slow")

@@ -89,7 +89,7 @@ ACTIONS: Final[Mapping[str, Action]] = {
     "crash-loop": _crash_loop,
     "pause": for_each_target(lambda machine, _: machine.pause()),
     "slow-node": for_each_target(lambda machine, fault: machine.slow_down(fault.amount_ns)),
-    "straggler": for_each_target(lambda machine, _: machine.admit_stragglers()),
+    "delivery-after-restart": for_each_target(lambda machine, _: machine.deliver_after_restart()),
     "clock-offset": for_each_target(_offset_clock),
     "clock-drift": for_each_target(lambda machine, fault: machine.add_drift(max(1, round(fault.rate * MILLION)))),
     "clock-step": for_each_target(_step),

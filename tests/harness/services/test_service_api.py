@@ -61,6 +61,7 @@ def test_an_invalid_argument_is_named(name, value):
         ("", (), "defines several services"),
         (":LOKC", (), "LOCK"),
         (":LOCK", ("--faults", "wipe"), "cannot inject wipe"),
+        (":LOCK", ("--faults", "delivery-after-restart"), "the sockets of a service"),
         (":TYPO", (), "AttributeError at small_stores.py:"),
         pytest.param(":BROKEN", (), "n1 raised AttributeError", marks=pytest.mark.long),
     ],

@@ -21,14 +21,14 @@ from upheld.harness.system import Budget, System
 from upheld.impl.node import MS, SECOND, Message
 from upheld.impl.sequential import SequentialNode
 
-STRAGGLER = Fault(fault="straggler", at_ns=0)
+AFTER_RESTART = Fault(fault="delivery-after-restart", at_ns=0)
 RESTART = Fault(fault="crash", at_ns=40 * MS, undo_after_ns=10 * MS, nodes=("n2",))
 LATE_RESTART = replace(RESTART, at_ns=150 * MS)
 HOLD = Fault(fault="partition", at_ns=0, undo_after_ns=200 * MS, sides=(("n2",),), mode="hold")
 REPLAY = Fault(fault="duplication", mode="replay", at_ns=200 * MS, nodes=("n2",), rate=1, amount_ns=SECOND)
 ON_MESSAGE = replace(RESTART, at_ns=None, on=Occurrence("n2", "message"), undo_after_ns=0)
 SENDS_ONCE = first_node(lambda _, out: out.set_timer("send", 0), lambda _, out: out.send("n2", Gossip(1)))
-WITHOUT = dataclasses.replace(COUNTERS, budget=Budget(faults=frozenset(FAULTS) - {"straggler"}, torn=True))
+WITHOUT = dataclasses.replace(COUNTERS, budget=Budget(faults=frozenset(FAULTS) - {"delivery-after-restart"}, torn=True))
 
 
 def plan_with(*faults: Fault, **changes: Any) -> Plan:
@@ -45,19 +45,23 @@ def arrivals_ms(plan: Plan, system: System = SENDS_ONCE) -> list[int]:
     ("faults", "expected"),
     [
         pytest.param([RESTART], [], id="a crash alone loses the message"),
-        pytest.param([STRAGGLER, RESTART], [100], id="restart"),
-        pytest.param([STRAGGLER, RESTART, replace(RESTART, at_ns=70 * MS)], [100], id="two restarts"),
-        pytest.param([STRAGGLER, replace(RESTART, at_ns=0)], [100], id="sent while the node is down"),
-        pytest.param([STRAGGLER, replace(RESTART, at_ns=95 * MS)], [], id="arrives while the node is down"),
-        pytest.param([replace(STRAGGLER, nodes=("n1",)), RESTART], [], id="another node"),
-        pytest.param([replace(STRAGGLER, undo_after_ns=90 * MS), RESTART], [], id="the fault has ended"),
-        pytest.param([STRAGGLER, replace(RESTART, at_ns=0, undo_after_ns=100 * MS)], [], id="never before on_start"),
-        pytest.param([STRAGGLER, HOLD, LATE_RESTART], [300], id="held"),
-        pytest.param([STRAGGLER, LATE_RESTART, REPLAY], [100, 300], id="replayed"),
-        pytest.param([LATE_RESTART, REPLAY], [100], id="a replay alone stops at the restart"),
-        pytest.param([STRAGGLER, ON_MESSAGE], [], id="arrived before the crash"),
+        pytest.param([AFTER_RESTART, RESTART], [100], id="restart"),
+        pytest.param([AFTER_RESTART, RESTART, replace(RESTART, at_ns=70 * MS)], [100], id="two restarts"),
+        pytest.param([AFTER_RESTART, replace(RESTART, at_ns=0)], [100], id="sent while the node is down"),
+        pytest.param([AFTER_RESTART, replace(RESTART, at_ns=95 * MS)], [], id="arrives while the node is down"),
+        pytest.param([replace(AFTER_RESTART, nodes=("n1",)), RESTART], [], id="another node"),
+        pytest.param([replace(AFTER_RESTART, undo_after_ns=90 * MS), RESTART], [], id="the fault has ended"),
         pytest.param(
-            [STRAGGLER, RESTART, replace(ON_MESSAGE, fault="pause", undo_after_ns=5 * MS)], [105], id="triggers a fault"
+            [AFTER_RESTART, replace(RESTART, at_ns=0, undo_after_ns=100 * MS)], [], id="never before on_start"
+        ),
+        pytest.param([AFTER_RESTART, HOLD, LATE_RESTART], [300], id="held"),
+        pytest.param([AFTER_RESTART, LATE_RESTART, REPLAY], [100, 300], id="replayed"),
+        pytest.param([LATE_RESTART, REPLAY], [100], id="a replay alone stops at the restart"),
+        pytest.param([AFTER_RESTART, ON_MESSAGE], [], id="arrived before the crash"),
+        pytest.param(
+            [AFTER_RESTART, RESTART, replace(ON_MESSAGE, fault="pause", undo_after_ns=5 * MS)],
+            [105],
+            id="triggers a fault",
         ),
     ],
 )
@@ -65,20 +69,22 @@ def test_a_message_reaches_the_running_incarnation(faults: list[Fault], expected
     assert arrivals_ms(plan_with(*faults)) == expected
 
 
-def test_ordered_links_have_no_stragglers() -> None:
+def test_ordered_links_have_no_delivery_after_restart() -> None:
     assert (
-        arrivals_ms(plan_with(STRAGGLER, RESTART), system_of(SENDS_ONCE.variant("reference").nodes, ordered_links=True))
+        arrivals_ms(
+            plan_with(AFTER_RESTART, RESTART), system_of(SENDS_ONCE.variant("reference").nodes, ordered_links=True)
+        )
         == []
     )
 
 
-def test_the_request_of_a_client_is_no_straggler() -> None:
-    plan = plan_with(STRAGGLER, RESTART, operations=[PlannedOperation(0, 0, "add", argument=1, node="n2")])
+def test_the_request_of_a_client_ends_with_the_crash() -> None:
+    plan = plan_with(AFTER_RESTART, RESTART, operations=[PlannedOperation(0, 0, "add", argument=1, node="n2")])
     assert not list(run_plan(plan, COUNTERS).evidence.trace.of_kind("applied"))
 
 
 def test_the_record_of_steps_has_the_delivery() -> None:
-    record = record_steps(run_plan(plan_with(STRAGGLER, RESTART), SENDS_ONCE), SENDS_ONCE, {})
+    record = record_steps(run_plan(plan_with(AFTER_RESTART, RESTART), SENDS_ONCE), SENDS_ONCE, {})
     assert record is not None
     assert (record.limitation, [message.fate for message in record.messages]) == ("", ["delivered"])
 
@@ -95,8 +101,8 @@ class CallsAtStart(SequentialNode):
 
 
 def test_a_reply_to_a_blocking_call_never_reaches_a_restarted_caller() -> None:
-    plan, system = plan_with(STRAGGLER, LATE_RESTART), system_of(CallsAtStart)
-    assert run_plan(plan, system).fired["straggler"] == 1
+    plan, system = plan_with(AFTER_RESTART, LATE_RESTART), system_of(CallsAtStart)
+    assert run_plan(plan, system).fired["delivery-after-restart"] == 1
     assert arrivals_ms(plan, system) == [360]
 
 
@@ -104,22 +110,23 @@ def test_a_reply_to_a_blocking_call_never_reaches_a_restarted_caller() -> None:
     ("system", "profile", "expected"),
     [
         pytest.param(COUNTERS, "storm", True, id="storm"),
-        pytest.param(COUNTERS, "crash,straggler", True, id="named"),
+        pytest.param(COUNTERS, "crash,delivery-after-restart", True, id="named"),
         pytest.param(COUNTERS, "crash", False, id="crash"),
         pytest.param(COUNTERS, "crashes", False, id="crashes"),
         pytest.param(COUNTERS, "nodes", False, id="nodes"),
-        pytest.param(COUNTERS, "delay,straggler", False, id="no restarts"),
+        pytest.param(COUNTERS, "delay,delivery-after-restart", False, id="no restarts"),
         pytest.param(WITHOUT, "storm", False, id="outside the budget"),
         pytest.param(system_of(Counter, ordered_links=True), "storm", False, id="ordered links"),
     ],
 )
 def test_profile_and_budget_must_both_have_the_kind(system: System, profile: str, *, expected: bool) -> None:
     assert (
-        "straggler" in kinds_within(system.budget, system.variant("reference"), profile, beyond_budget=False)
+        "delivery-after-restart"
+        in kinds_within(system.budget, system.variant("reference"), profile, beyond_budget=False)
     ) == expected
 
 
-def test_stragglers_only_add_faults_to_the_plan_of_a_seed() -> None:
+def test_deliveries_after_restart_only_add_faults_to_the_plan_of_a_seed() -> None:
     added = set()
     for seed in range(3 * len(ROTATION)):
         old, new = (
@@ -128,7 +135,7 @@ def test_stragglers_only_add_faults_to_the_plan_of_a_seed() -> None:
         if new.style != "rounds":
             assert replace(new, faults=tuple(fault for fault in new.faults if fault in old.faults)) == old
             added |= {(fault.fault, fault.mode) for fault in new.faults if fault not in old.faults}
-    assert added == {("straggler", "drop"), ("duplication", "replay"), ("partition", "slow")}
+    assert added == {("delivery-after-restart", "drop"), ("duplication", "replay"), ("partition", "slow")}
 
 
 def test_a_saved_failure_stays_valid_when_the_budget_gains_the_kind() -> None:

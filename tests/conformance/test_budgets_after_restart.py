@@ -1,4 +1,4 @@
-"""Which suites and worlds have the fault `straggler`."""
+"""Which suites and worlds have the fault `delivery-after-restart`."""
 
 import pytest
 
@@ -10,13 +10,13 @@ from upheld.histories.errors import UsageError
 
 
 @pytest.mark.parametrize("suite", all_suites().values(), ids=all_suites())
-def test_a_suite_with_crashes_has_stragglers(suite):
+def test_a_suite_with_crashes_has_delivery_after_restart(suite):
     faults = suite_module(suite_origin(suite, suite.reference)).SYSTEM.budget.faults
-    assert ("straggler" in faults) == ("crash" in faults)
+    assert ("delivery-after-restart" in faults) == ("crash" in faults)
 
 
-def test_maelstrom_has_no_stragglers():
-    assert "straggler" not in search_kinds(["storm"])
-    assert "killed" in MaelstromWorld().why_unsupported("straggler")
+def test_maelstrom_has_no_delivery_after_restart():
+    assert "delivery-after-restart" not in search_kinds(["storm"])
+    assert "killed" in MaelstromWorld().why_unsupported("delivery-after-restart")
     with pytest.raises(UsageError, match="cannot be injected"):
-        search_kinds(["straggler"])
+        search_kinds(["delivery-after-restart"])

@@ -10,8 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from ..faults.after_restart import AFTER_EVERY_RESTART, AFTER_RESTART
 from ..faults.links import replay_to
-from ..faults.stragglers import STRAGGLER, STRAGGLERS_THROUGHOUT
 from ..plan import Fault
 from ..randomness import SeededRng, stream
 from .draft import Draft
@@ -20,13 +20,13 @@ RESTARTS_MAX: Final = 4
 """The number of restarts in a plan that get late or repeated messages."""
 
 
-def add_stragglers(draft: Draft) -> None:
-    """Add stragglers to most drafts that have a restart. The other faults and the style's random stream stay the same."""
-    rng = SeededRng(stream(draft.plan.seed, STRAGGLER))
+def add_delivery_after_restart(draft: Draft) -> None:
+    """Add `delivery-after-restart` to most drafts that have a restart. The other faults and the style's random stream stay the same."""
+    rng = SeededRng(stream(draft.plan.seed, AFTER_RESTART))
     crashes = [fault for fault in draft.faults if fault.fault == "crash" and fault.undo_after_ns is not None]
-    if STRAGGLER not in draft.kinds or not crashes or rng.happens(1, 4):
+    if AFTER_RESTART not in draft.kinds or not crashes or rng.happens(1, 4):
         return
-    draft.faults.append(STRAGGLERS_THROUGHOUT)
+    draft.faults.append(AFTER_EVERY_RESTART)
     may_repeat = "duplication" in draft.kinds and not draft.has_fifo_links
     for crash in rng.shuffled(crashes)[:RESTARTS_MAX]:
         node = crash.on.node if crash.on and not crash.nodes else rng.choice(crash.nodes or draft.nodes)
