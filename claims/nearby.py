@@ -34,6 +34,7 @@ from ..harness.plan import Expectation, Plan, parse_plan, write_plan
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
 from ..harness.shrinking.shrink import count_events
 from ..harness.simulator.run import Run
+from ..harness.swarm import ROUNDS
 from ..histories.errors import UsageError
 from .groups import run_groups
 from .registry import Registry
@@ -113,7 +114,7 @@ def group_of(plan: Plan, claim: str, registry: Registry) -> RunGroup:
 def _draw_original(group: RunGroup, plan: Plan) -> Plan | None:
     """Draw the plan before shrinking again. Return None if its workload or fault profile does not exist."""
     try:
-        return group.plan(plan.original_seed)
+        return group.plan(plan.original_seed, style=ROUNDS if plan.style == ROUNDS else None)
     except UsageError:
         return None
 

@@ -51,11 +51,11 @@ class DistinctResult(FailureResult, frozen=True, kw_only=True):
     """A distinct failure: the runs with the same first violation. The inherited fields describe the first run.
 
     Attributes:
-        runs: The number of failing seeds. It is 0 if only saved runs or calibration runs failed.
+        runs: The number of failing seeds. It is 0 if only saved runs, calibration runs or rounds failed.
         id: The name of the failure, for `--known`.
         claim: The claim that is violated first.
         check: The check that failed, if that claim is composite, or else "".
-        found_in: The first run: `run 3`, `a saved run` or `a calibration run`.
+        found_in: The first run: `run 3`, `a saved run`, `the rounds of seed 23` or `a calibration run`.
         consequences: For each claim that these runs refute later, the first line of its first explanation.
         is_known: Whether the user named it as known. It then has no saved run.
     """

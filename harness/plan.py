@@ -124,7 +124,8 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         cut: An alternative to `sides`: the directed links to cut, such as "n1>n2". This can express any directed graph,
             including a bridge or a majorities ring.
         mode: The effect on messages: `drop`, `hold` (deliver after the heal) or `slow` (delay by `amount_ns`).
-            A duplication may have the mode `replay`, which repeats earlier messages instead of later ones.
+            A duplication may have the mode `replay`, which repeats earlier messages instead of later ones, or
+            `stale`, which loses a message and repeats an old answer in its place.
         one_way: Whether only messages from the first side to the others are affected.
         messages: The kinds of message that a partition affects. Empty means all kinds.
         rate: A probability or factor, depending on the kind.
@@ -141,7 +142,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     nodes: tuple[str, ...] = ()
     sides: tuple[tuple[str, ...], ...] = ()
     cut: tuple[str, ...] = ()
-    mode: Literal["drop", "hold", "slow", "replay"] = "drop"
+    mode: Literal["drop", "hold", "slow", "replay", "stale"] = "drop"
     one_way: bool = False
     messages: tuple[str, ...] = ()
     rate: float = 0.0

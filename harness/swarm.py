@@ -24,7 +24,7 @@ from .faults.generator import STOPPING, Bounds, FaultGenerator
 from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
 from .randomness import QUANTILES, SeededRng, delays, stream
-from .system import Budget, Stage, System, Variant, Workload
+from .system import Budget, Stage, System, Variant, Workload, has_independent_requests
 from .timing import UNIT_NS, PlanningWorkload
 
 FAULT_PHASE_NS: Final = (2 * SECOND, 4 * SECOND)
@@ -38,9 +38,15 @@ DELAY_MAX_NS: Final = SECOND // 2
 
 SIZE_WEIGHTS: Final[Mapping[int, int]] = {1: 1, 2: 1, 3: 7, 4: 2, 5: 4, 6: 1, 7: 1}
 SMALL_SIZE_WEIGHTS: Final[Mapping[int, int]] = {1: 1, 2: 3, 3: 24, 4: 3, 5: 5, 6: 1, 7: 1}
+ROUNDS_SIZE_WEIGHTS: Final[Mapping[int, int]] = {1: 1, 2: 4, 3: 80, 4: 3, 5: 7, 6: 1, 7: 1}
 
 SETTING_SAMPLES: Final = 12
 """The number of samples of a setting, among whose distinct values a short run chooses."""
+
+ROUNDS: Final = "rounds"
+"""The name of the style that replaces the whole fault phase (`styles.rounds`)."""
+ROUNDS_REQUESTS: Final = 20
+"""The approximate number of requests in its fault phase, if it may not omit any."""
 
 
 class Outline(msgspec.Struct, frozen=True, kw_only=True):
@@ -104,11 +110,14 @@ def generate_plan(
     if nodes is not None and nodes < 1:
         raise UsageError(f"nodes must be at least 1, got {nodes}")
     rng = SeededRng(stream(seed, "swarm", "cluster"))
+    is_rounds = outline is not None and outline.style == ROUNDS
     size_weights = SMALL_SIZE_WEIGHTS if outline else SIZE_WEIGHTS
+    if is_rounds:
+        size_weights = ROUNDS_SIZE_WEIGHTS
     size = nodes or rng.weighted({size: size_weights.get(size, 1) for size in system.sizes})
     drawn_settings = _draw_settings(implementation, seed, favors_rare=outline is not None)
     settings = {**implementation.settings, **drawn_settings, **(settings or {})}
-    delay = _draw_delay(rng, mean_max_us=8_000 if outline else 25_000)
+    delay = Delay() if is_rounds else _draw_delay(rng, mean_max_us=8_000 if outline else 25_000)
     timeout_ns = _draw_client_timeout(rng, settings, delay, outline)
     if outline:
         phases = _short_phases(outline, implementation, settings, timeout_ns)
@@ -143,7 +152,9 @@ def generate_plan(
     if system.budget.permanent_crashes and "crash" in generator.kinds:
         permanent_crashes = generator.draw_permanent_crashes(is_largest=outline is not None and rng.happens(3, 4))
     chosen = implementation.workloads[workload]
-    operations = _draw_operations(chosen, stage, seed, pinned=system.clients_pinned)
+    if is_rounds and not has_independent_requests(chosen):
+        stage = replace(stage, intensity=ROUNDS_REQUESTS // stage.clients)
+    operations = _draw_operations(chosen, stage, seed, pinned=system.clients_pinned, omits_actions=not is_rounds)
     plan = Plan(
         system=system.name,
         variant=variant,
@@ -275,15 +286,17 @@ def _short_phases(outline: Outline, variant: Variant, settings: Mapping[str, Any
     return Phases(outline.heal_ns, quiet_ns, final_ns, final_ns + FINAL_TIMEOUTS * timeout_ns)
 
 
-def _draw_operations(workload: Workload, stage: Stage, seed: int, *, pinned: bool) -> tuple[PlannedOperation, ...]:
-    """Generate the workload's operations, omitting a random subset of its actions before the heal.
+def _draw_operations(
+    workload: Workload, stage: Stage, seed: int, *, pinned: bool, omits_actions: bool
+) -> tuple[PlannedOperation, ...]:
+    """Generate the workload's operations. With `omits_actions`, a random subset of its actions is absent before the heal.
 
     Actions in `workload.minimum` are never omitted, because the run would be vacuous without them.
     """
     planned = list(workload.operations(stage, SeededRng(stream(seed, "swarm", "operations"))))
     rng = SeededRng(stream(seed, "swarm", "actions"))
     actions = dict.fromkeys(operation.action for operation in planned if operation.at_ns < stage.heal_ns)
-    disabled = {action for action in actions if action not in workload.minimum and rng.happens(1, 4)}
+    disabled = {action for action in actions if omits_actions and action not in workload.minimum and rng.happens(1, 4)}
     enabled = [
         operation for operation in planned if operation.action not in disabled or operation.at_ns >= stage.heal_ns
     ]

@@ -79,6 +79,14 @@ class Workload(Protocol):
         ...
 
 
+def has_independent_requests(workload: object) -> bool:
+    """Return the workload's optional attribute of this name.
+
+    If it is true, a plan may omit any request of the fault phase, or give it another client, node, time or planned key.
+    """
+    return bool(getattr(workload, "has_independent_requests", False))
+
+
 class Host(Protocol):
     """Manages the processes and directories of nodes that run outside the simulator, and applies faults to them."""
 

@@ -3,7 +3,7 @@
 A run has only one decision, which takes a few round trips, so random faults rarely affect it. The first proposals
 therefore start during a fault, and some plans replace the faults with ones that let several ballots partly succeed.
 
-Some runs restart a proposer while its accept requests are in flight, and then give it a new value.
+See docs/reference/plans.md.
 """
 
 from __future__ import annotations

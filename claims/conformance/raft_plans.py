@@ -5,39 +5,7 @@ Half of the plans have the random faults of any style. A quarter follow `raft_su
 suites, `raft_handovers` and then `raft_repairs` replace a quarter of the plans with random faults. `raft_reelections`
 replaces a quarter of the scenarios, and in the suites also of the successions.
 
-The runs of the suite are thus divided as follows. No plan needs notes.
-
-- 3/8 have random faults. With `membership`, most of them also add or remove nodes.
-- 3/16 have a random sequence of leaders. Each fails at a random stage of its term, and may rejoin with a slow disk and
-  frequent restarts.
-- 3/16 have a scenario: voters that restart during an election, repeated and late votes, figure 8 of the paper, a deposed
-  leader, old AppendEntries after a commit, late replies, a power failure, or a retried write. With `membership`, also a
-  leader that removes itself or others in a minority, a slow new node, or a leaving node that the majority needs.
-- In 1/8, leaders fail during a write, sometimes with slow disks at the followers, and their successors get requests
-  before they have committed anything. Nodes with uncommitted entries are then repaired over lossy links, and one of
-  them becomes the leader without a restart and is asked for the keys.
-- In 1/8, one node loses and regains the leadership without a restart, and gets its old messages again. Some of these
-  runs have a log of 140 writes, and as many pile up at the node while it is paused and has a conflicting suffix.
-
-The last kind needs the faults `partition` and `duplication`, and the three before it `crash`, `pause` and `partition`.
-Without faults, a typical message takes at most a twentieth of `election_min_ns`. Each claim needs 150 conclusive runs, or
-100 with `membership`.
-
-The deadline for progress is 20 election timeouts after the faults end, plus two heartbeats for each earlier request, plus
-the delays of the run's network and disks. It allows for a leader that repairs a log by one entry per heartbeat. With
-`exactly-once` and the suite's client, no request may go unanswered past it, also in `multi-paxos`. During a partial
-partition, each node gets a write after 22 election timeouts, and one must succeed within 10 more.
-
-By default, `retry_ns` is `election_max_ns`, and `client_timeout_ns` is twice that plus three slow round trips.
-`recovery_ns` is six times `election_max_ns`, and a run that needs longer is extended. In the runs with a partial
-partition, settings `pre_vote` and `check_quorum` in `ranges` are true.
-
-Before the campaign, upheld measures how long a node without a leader waits before it sends to its peers. If that is
-clearly longer than `election_max_ns`, or if timers expire within microseconds, it stops with a usage error.
-
-The suite `multi-paxos` derives its network delays, the length of its faults, its client timeout and its deadline in the
-same way. Its election timeout is the time after which a node starts a new ballot, and `heartbeat_ns` is the period of
-heartbeats and retransmissions.
+See docs/reference/plans.md.
 """
 
 from __future__ import annotations
@@ -57,6 +25,7 @@ from ...harness.faults.membership import needs_operator
 from ...harness.plan import Delay, Disk, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
 from ...harness.probes import plan_probes
 from ...harness.randomness import SeededRng, stream
+from ...harness.swarm import ROUNDS
 from ...harness.system import Budget, Stage
 from ...harness.timing import plan_delays, scale_latencies, scale_schedule
 from ...harness.workloads import GetsAndPuts
@@ -108,6 +77,8 @@ class RaftWorkload:
             more writes can overload a log on such links; the suites probe their other actions.
     """
 
+    has_independent_requests = True
+
     actions: tuple[str, ...]
     budget: Budget
     opening: Scenario | None = None
@@ -135,6 +106,8 @@ class RaftWorkload:
         may_restart_all = may_crash_all and "crash" in kinds
         can_script = may_restart_all and SCENARIO_FAULTS.issubset(kinds) and plan.nodes >= 3
         may_change = "join" in kinds and "leave" in kinds
+        if plan.style == ROUNDS:
+            return self._rescale(plan, rng)
         turn = plan.seed % 8 if can_script else None
         is_reelection = plan.seed % 16 == 8 or (plan.seed % 16 == 6 and not self.is_reference)
         if is_reelection and "partition" in kinds and plan.nodes >= 3:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from ...checkers.runs.progress import Progress, every_operation
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.shrinking.edits import extend_until
-from ...harness.system import Stage, Workload
+from ...harness.system import Stage, Workload, has_independent_requests
 from ...harness.timing import PlanningWorkload
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
@@ -50,6 +50,11 @@ class WithRecovery:
     def minimum(self) -> Mapping[str, int]:
         """The operations that must succeed under faults for a run to count."""
         return self.workload.minimum
+
+    @property
+    def has_independent_requests(self) -> bool:
+        """Whether a plan may rearrange the requests of the workload."""
+        return has_independent_requests(self.workload)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the operations of the workload."""

@@ -22,7 +22,8 @@ from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.node_error import NodeError
 from ..faults import without_passive
-from ..plan import Plan
+from ..plan import Plan, parse_plan
+from ..swarm import ROUNDS
 from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job, SeedResult
 from .failures import FailingRun
@@ -378,6 +379,11 @@ class Campaign:
             self.taken += 1
             self._submitted = max(self._submitted, self.taken)
             yield from self._count(seed, seed_result.result or RunResult(lacking=lost), lost)
+            if seed_result.result and seed_result.result.rounds:
+                plan, result = seed_result.result.rounds
+                yield from self.take(
+                    SeedResult(seed_result.key, self.add_extra_plan(parse_plan(plan.encode())), result)
+                )
             if self._unnoted and self.taken == len(self.seeds):
                 self.seeds = range(self.seeds[0], self.seeds[-1] + 2)
                 self.extended_for = list(dict.fromkeys((*self.extended_for, AWAITED_NOTES)))
@@ -388,7 +394,10 @@ class Campaign:
     def name_run(self, seed: int) -> str:
         if seed >= 0:
             return f"seed {seed}"
-        return f"the saved run {self.saved_names[seed]}" if seed in self.saved_names else "a calibration run"
+        if seed in self.saved_names:
+            return f"the saved run {self.saved_names[seed]}"
+        plan = self.group.extra_plans[seed]
+        return f"the rounds of seed {plan.seed}" if plan.style == ROUNDS else "a calibration run"
 
     def _seeds_wanted(self) -> int:
         """Return the number of seeds so far, or fewer if that should give every open claim enough runs.

@@ -43,6 +43,7 @@ from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
 from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from ..steps.simulated import record_steps
+from ..swarm import ROUNDS
 from ..system import AS_STATED
 from .checking import apply_checker
 from .determinism import check_program
@@ -129,7 +130,10 @@ class FailingRun:
         """The run, as a phrase such as `run 3`."""
         if self.seed >= 0:
             return f"run {self.number:,}"
-        return "a saved run" if self.group.plan(self.seed).expect.found else "a calibration run"
+        plan = self.group.plan(self.seed)
+        if plan.expect.found:
+            return "a saved run"
+        return f"the rounds of seed {plan.seed}" if plan.style == ROUNDS else "a calibration run"
 
     def prepare(self) -> tuple[Reproduction, Plan, int]:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""

@@ -7,7 +7,7 @@ run if its antecedent occurred, so that the run could have refuted it.
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -38,10 +38,10 @@ from ..shrinking.edits import extend_for, without_kinds
 from ..simulator.checks import check_generated
 from ..simulator.kernel import EVENTS_MAX
 from ..simulator.run import Run, run_plan
-from ..styles import draw_plan, style_of
+from ..styles import draw_plan, has_rounds, style_of
 from ..styles.calibration import Calibration, known_calibrations
-from ..swarm import generate_plan, kinds_within, with_other_faults
-from ..system import System
+from ..swarm import ROUNDS, generate_plan, kinds_within, with_other_faults
+from ..system import System, has_independent_requests
 from ..workloads import GetsAndPuts
 from .checking import apply_checker, count_at_risk
 from .coverage import RunCoverage, measure_coverage
@@ -49,6 +49,7 @@ from .features import count_successes, count_uses
 from .handler_errors import find_fatal_error
 from .notes import missing_kinds, recorded_kinds
 from .properties import Property
+from .screening import is_suspicious, with_short_ending
 from .source import line_recorder
 from .store import Store
 from .variation import Variation
@@ -129,6 +130,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         nodes: The cluster size, or 0 if the run has no result.
         notes: The kinds of note in the run, if a claim of the group needs some.
         violations: The refuted claims in causal order, if the group `orders_violations`.
+        rounds: The JSON and the result of the seed's plan of rounds, or None unless there is one and it failed.
     """
 
     digest: str = ""
@@ -146,6 +148,12 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     nodes: int = 0
     notes: tuple[str, ...] = ()
     violations: tuple[Violation, ...] = ()
+    rounds: tuple[str, RunResult] | None = None
+
+    def has_failed(self, claims: Container[str]) -> bool:
+        """Return whether the run refutes one of these claims, or has a programming error."""
+        refuted = (claim for claim, summary in self.judged.items() if summary.word == "refuted")
+        return bool(self.fatal_error) or any(claim in claims for claim in refuted)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -166,7 +174,7 @@ class RunGroup:
         is_guided: Whether to vary plans that reach new states.
         varied: The variation for each seed whose plan is varied.
         calibration_loss: How the calibration was killed, or "". Only seeds of the default style then have a plan.
-        extra_plans: Saved plans and failing plans of the calibration, by a negative number that stands for a seed.
+        extra_plans: Saved plans and failing plans of the calibration or of rounds, by a negative number that stands for a seed.
         auxiliary: The claims that these runs can refute, but that another group's runs must uphold.
         orders_violations: Whether the results identify the failure of each run.
         first_seed: The first seed of the campaign.
@@ -240,7 +248,7 @@ class RunGroup:
     def plan(self, seed: int, **calibration: Any) -> Plan:
         """Return the plan for a seed. If the group has saved plans, `seed` is an index into them.
 
-        The keywords are `calibration` or `on_run`, for `draw_plan`.
+        The keywords are `style`, `calibration` or `on_run`, for `draw_plan`.
 
         Raises:
             RunKilled: The plan needs the calibration, which was killed.
@@ -366,7 +374,26 @@ class RunGroup:
         return replace(result, lines=lines)
 
     def _result(self, claims: Sequence[str], seed: int) -> RunResult:
-        plan = self.plan(seed)
+        result = self._check_plan(self.plan(seed), claims, seed)
+        workload = self.system.variant(self.variant).workloads.get(self.workload)
+        refutable = [each.claim for each in self.properties if each.claim in claims and not each.is_sometimes]
+        if self.has_styles and has_rounds(seed, workload) and refutable and not result.has_failed(refutable):
+            return replace(result, rounds=self.try_rounds(refutable, seed))
+        return result
+
+    def try_rounds(self, claims: Sequence[str], seed: int) -> tuple[str, RunResult] | None:
+        """Run the seed's plan of rounds, and return its JSON and its result if it fails. It never counts toward a pass."""
+        plan = self.plan(seed, style=ROUNDS)
+        if plan.style != ROUNDS:
+            return None
+        if has_independent_requests(self.system.variant(self.variant).workloads[self.workload]):
+            short = self._run_once(with_short_ending(plan))
+            if not is_suspicious(short, (each for each in self.properties if each.claim in claims)):
+                return None
+        result = self._check_plan(plan, claims, seed)
+        return (write_plan(plan).decode(), result) if result.has_failed(claims) else None
+
+    def _check_plan(self, plan: Plan, claims: Sequence[str], seed: int) -> RunResult:
         selected = set(claims).intersection(plan.claims or claims)
         is_traced = self.system.variant(self.variant).checks_message_values and seed - self.first_seed in TRACED_SEEDS
         first = self._run_once(plan, traced_messages=TRACED_MESSAGES if is_traced else 0)

@@ -48,7 +48,8 @@ KINDS: Final = (
         name="duplication",
         does=(
             "with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later; with the "
-            "`mode` replay, that share of what nodes sent to them in the last `amount_ns` arrives again now"
+            "`mode` replay, that share of what nodes sent to them in the last `amount_ns` arrives again now; with the "
+            "`mode` stale, a message between nodes is lost and an old answer arrives instead"
         ),
         inverse="copies that are in flight still arrive",
         reads=("nodes", "rate", "amount_ns", "mode"),

@@ -28,10 +28,11 @@ from ..randomness import SeededRng, stream
 from ..shrinking.edits import rename_nodes, with_operations
 from ..simulator.run import Run
 from ..simulator.triggers import Observer
-from ..styles import draw_plan
+from ..styles import draw_plan, has_rounds
 from ..styles.calibration import UNIT_MAX_NS, Calibration, count_events, fault_phase
+from ..swarm import ROUNDS
 from ..system import Stage, System
-from ..timing import UNIT_NS, scale_schedule
+from ..timing import UNIT_NS, scale_latencies, scale_schedule
 from .operations import KeyPool, final_key_reads
 from .plans import MAX_START_NS, NEMESES, SAMPLED_INVOCATIONS, Setup, plan_final_operations, plan_operation
 from .runs import ProgramRun
@@ -113,10 +114,12 @@ class Search(Setup):
             nodes=self.nodes,
             beyond_budget=True,
             settings={"recovery_ns": 0 if stops_at_heal else RECOVERY_UNITS * UNIT_NS},
-            style=style,
+            style=ROUNDS if style is None and has_rounds(seed, operations) else style,
             calibration=replace_fields(self.calibration, unit_ns=UNIT_NS),
         )
         drawn = scale_schedule(drawn, self.calibration.unit_ns / UNIT_NS)
+        if drawn.style == ROUNDS:  # its faults are timed in message delays
+            drawn = scale_latencies(drawn, self.calibration.unit_ns / UNIT_NS)
         drawn = _with_node_names(drawn, base.node_ids)
         timeout_ns = max(patience * drawn.client_timeout_ns, 10 * self.latency_ns)
         settings = self.plan_settings(are_nodes_up={*PROFILES["lossy"], "partition"}.issuperset(self.kinds))

@@ -162,8 +162,8 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} with `after_ns` needs an event in `on`: {fault}")
     if fault.messages and "messages" not in FAULTS[fault.fault].reads:
         raise UsageError(f"a {fault.fault} cannot select `messages`; only a partition can: {fault}")
-    if fault.mode == "replay" and fault.fault != "duplication":
-        raise UsageError(f"a {fault.fault} cannot have the mode replay; only a duplication can: {fault}")
+    if fault.mode in {"replay", "stale"} and fault.fault != "duplication":
+        raise UsageError(f"a {fault.fault} cannot have the mode {fault.mode}; only a duplication can: {fault}")
     problem = FAULTS[fault.fault].problem(fault)
     if problem:
         raise UsageError(f"a {fault.fault} {problem}: {fault}")

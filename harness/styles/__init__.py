@@ -9,21 +9,9 @@ order, which it rarely produces. The other styles draw small, short runs, in thr
 
 The result is an ordinary plan. It depends only on the system, the options and the seed.
 
-A short run has about three nodes, often one key, impatient clients, and a fault phase of 10 to 20 timeouts. Some add
-membership changes, late or duplicate messages, or one other kind of fault. A rare value of a setting in `ranges` is as
-likely as its usual value. If the budget has `permanent_crashes`, the largest tolerated minority usually stays down.
-`Variant.short_recovery_ns` shortens the recovery phase.
+The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`).
 
-Without crashes, `late-messages` takes the place of `between-syncs`. With ordered links, `late-messages` and
-`replayed-messages` have the faults of `dense`. `slow-input` and `replayed-messages` add clients that repeat the final
-reads. In a user's workload, they use only the actions that it sends to the same node during the fault phase.
-
-Calibration runs the system without mutants before the first seed that needs it. Suites and services have their own
-time scale, and a saved plan replays without calibration. If calibration ends its process or exceeds
-`--run-timeout`, the seeds that need it count as killed.
-
-Only the default style is used with `--guide`, and in runs that serve only *sometimes* claims. Real servers and `upheld
-maelstrom --nemesis` have their own plans.
+See docs/reference/plans.md.
 """
 
 from __future__ import annotations
@@ -34,15 +22,16 @@ from typing import Any, Final
 
 from ..plan import Plan
 from ..randomness import SeededRng, stream
-from ..swarm import Outline, generate_plan, kinds_within
-from ..system import System
+from ..swarm import ROUNDS, Outline, generate_plan, kinds_within
+from ..system import System, has_independent_requests
 from . import schedules
 from .after_restart import add_delivery_after_restart
 from .background import QUIET_STYLES, draw_background
 from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
+from .rounds import rounds
 
-__all__ = ["ROTATION", "STYLES", "draw_plan", "style_of"]
+__all__ = ["ROTATION", "STYLES", "draw_plan", "has_rounds", "style_of"]
 
 STYLES: Final[Mapping[str, Callable[[Draft], None]]] = {
     "dense": schedules.dense,
@@ -52,6 +41,7 @@ STYLES: Final[Mapping[str, Callable[[Draft], None]]] = {
     "message-kinds": schedules.message_kinds,
     "late-messages": schedules.late_messages,
     "replayed-messages": schedules.replayed_messages,
+    ROUNDS: rounds,
 }
 """The styles other than the default one, by name."""
 
@@ -70,7 +60,13 @@ ROTATION: Final = (
 )
 """The styles of consecutive seeds. The period is odd, so that a workload can alternate its own choices by parity."""
 
-REORDERING_STYLES: Final = frozenset({"late-messages", "replayed-messages"})
+ROUNDS_POSITIONS: Final = (4, 1, 7, 9)
+"""The positions in the rotation whose seeds also get a plan of rounds. Their styles need the calibration anyway."""
+
+ROUNDS_SEED_MIN: Final = 2 * len(ROTATION)
+"""The first seeds get no rounds, because the other styles find shallow bugs sooner."""
+
+REORDERING_STYLES: Final = frozenset({"late-messages", "replayed-messages", ROUNDS})
 
 UNITS: Final = (10, 20)
 """The shortest and the longest fault phase, in timeouts."""
@@ -117,7 +113,7 @@ def draw_plan(
             return None
         draft = Draft(plan, system, kinds, outline, calibration, rng, beyond_budget=beyond_budget)
         STYLES[style](draft)
-        if crosses_restarts:
+        if crosses_restarts and style != ROUNDS:
             add_delivery_after_restart(draft)
         return draft.finish()
 
@@ -135,6 +131,12 @@ def draw_plan(
 def style_of(seed: int) -> str:
     """Return the style whose turn it is at this seed, or "" for the default style."""
     return ROTATION[seed % len(ROTATION)]
+
+
+def has_rounds(seed: int, workload: object) -> bool:
+    """Return whether a campaign also tries the seed's plan of rounds. Those that keep all requests cost more."""
+    positions = ROUNDS_POSITIONS if has_independent_requests(workload) else ROUNDS_POSITIONS[:1]
+    return seed >= ROUNDS_SEED_MIN and seed % len(ROTATION) in positions
 
 
 def _count_busy_seeds(seed: int) -> int:

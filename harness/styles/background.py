@@ -8,7 +8,7 @@ from ...impl.node import MS
 from ..faults import FAULTS, PROFILES
 from ..faults.generator import FaultGenerator
 from ..plan import Fault
-from ..swarm import Outline
+from ..swarm import ROUNDS, Outline
 
 MEMBERSHIP: Final = tuple(kind for kind in PROFILES["membership"] if kind != "crash")
 LATE_RATES: Final = {"delay": (0.02, 0.05, 0.15), "duplication": (0.05, 0.15, 0.4)}
@@ -31,6 +31,8 @@ def draw_background(generator: FaultGenerator, outline: Outline, turn: int) -> t
     rng, faults = generator.rng, list[Fault]()
     generator.typical_duration_ms = 2 * outline.unit_ns // MS
     changes = [kind for kind in generator.kinds if kind in MEMBERSHIP]
+    if outline.style == ROUNDS:
+        return _draw_changes_for_rounds(generator, changes)
     generator.latest_ns = 2 * outline.heal_ns // 3
     for _ in range(rng.choice((0, 0, 0, 0, 1, 2)) if changes else 0):
         faults += FAULTS[rng.weighted({kind: FAULTS[kind].weight for kind in changes})].draw(generator)
@@ -43,3 +45,12 @@ def draw_background(generator: FaultGenerator, outline: Outline, turn: int) -> t
         generator.latest_ns, generator.typical_duration_ms = outline.heal_ns // 4, outline.heal_ns // 4 // MS
         faults += FAULTS[others[at]].draw(generator)
     return tuple(faults)
+
+
+def _draw_changes_for_rounds(generator: FaultGenerator, kinds: list[str]) -> tuple[Fault, ...]:
+    """Draw membership changes. Most are joins, because any other uses up the budget for a permanent crash."""
+    rng = generator.rng
+    chosen = ["join"] if "join" in kinds and rng.happens(3, 4) else []
+    if kinds and rng.happens(1, 4):
+        chosen.append(rng.choice(kinds))
+    return tuple(fault for kind in chosen for fault in FAULTS[kind].draw(generator))

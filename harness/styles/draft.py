@@ -13,7 +13,7 @@ from ..modules import names_built_in
 from ..plan import LEADER, Fault, Plan
 from ..randomness import SeededRng
 from ..swarm import Outline
-from ..system import System, Workload
+from ..system import System, Workload, has_independent_requests
 from .calibration import Calibration
 
 FAULT_WEIGHTS: Final = {"partition": 12, "crash": 6, "pause": 1}
@@ -38,6 +38,7 @@ class Draft:
         has_ordered_links: Whether no message may overtake another.
         has_fifo_links: Whether some link of this plan keeps the order of its messages.
         has_user_workload: Whether the user's code planned the operations.
+        has_independent_requests: The result of `has_independent_requests` for the workload.
         faults, operations: Those of the finished plan.
     """
 
@@ -63,6 +64,7 @@ class Draft:
         self.has_ordered_links = variant.ordered_links
         self.has_fifo_links = any(link.fifo for link in plan.links.values())
         self.has_user_workload = _is_from_user(variant.workloads[plan.workload])
+        self.has_independent_requests = has_independent_requests(variant.workloads[plan.workload])
         self.crashable = [node for node in self.nodes if "crash" in kinds and node not in variant.never_crash]
         if system.budget.crashed_max != "all" and not beyond_budget:
             is_used_up = any(fault.fault in STOPPING or needs_operator(fault) for fault in plan.faults)

@@ -113,7 +113,7 @@ def faults_of(drawn: list[Plan]) -> list[Any]:
 
 def test_consecutive_seeds_cover_all_styles_and_keep_the_default_plans() -> None:
     drawn = plans(None, seeds=len(ROTATION))
-    assert {plan.style for plan in drawn} == {"", *STYLES}
+    assert {plan.style for plan in drawn} == {"", *STYLES} - {"rounds"}
     for plan in drawn:
         assert parse_plan(write_plan(plan)) == plan
         assert (b'"style"' in write_plan(plan)) == bool(plan.style)
@@ -327,7 +327,7 @@ def test_no_message_is_replayed_if_the_system_does_not_tolerate_duplicates(syste
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("style", STYLES)
+@pytest.mark.parametrize("style", sorted(set(ROTATION) - {""}))
 def test_a_failure_of_each_style_replays_and_shrinks(style: str) -> None:
     claim = Property(claim="linearizable", checker=on_history(Linearizable(KeyValue())))
     group = RunGroup(system=STORE, properties=(claim,), variant="reference", workload="kv", profile="storm")

@@ -25,6 +25,8 @@ def _keys_of(shard: int, settings: Mapping[str, int]) -> range:
 class MovingKeys:
     """A workload that gets and puts the keys of a few shards and moves the shards between nodes. Values are unique."""
 
+    has_independent_requests = True
+
     minimum: Mapping[str, int] = field(default_factory=lambda: {"get": 1, "put": 1})
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:

@@ -117,6 +117,8 @@ class RandomOperations:
         defaults: The settings that depend on the plan.
     """
 
+    has_independent_requests = True
+
     actions: tuple[str, ...]
     repeats: bool = False
     waits_for_start: bool = False

@@ -37,6 +37,8 @@ COMMIT_HOPS: Final = 10
 class WithRestartsInDoubt:
     """A workload of transactions whose fault phase is replaced in some runs. `write` is the action of its writes."""
 
+    has_independent_requests = True
+
     workload: Workload
     write: str
 

@@ -19,6 +19,7 @@ from ..rules import (
     SlowPartition,
     UniformDelay,
 )
+from ..stale_answers import StaleAnswers
 from ..traffic import Bandwidth, QueueLimit, Reordering
 
 
@@ -48,6 +49,8 @@ def _duplicate(cluster: Cluster, fault: Fault) -> Rule:
     variant = cluster.kernel.variant
     if variant.ordered_links:
         return Duplication(fault, senders=())
+    if fault.mode == "stale":
+        return StaleAnswers(fault, cluster.network, cluster.machines)
     return Duplication(fault, None if variant.duplicates_requests else cluster.machines)
 
 

@@ -22,6 +22,7 @@ def test_styles_spare_protected_nodes_and_send_requests_only_to_targets():
     plans = [
         draw_plan(system, workload="service", profile="crash,partition", seed=seed) for seed in range(len(ROTATION))
     ]
+    plans.append(draw_plan(system, workload="service", profile="crash,partition", seed=0, style="rounds"))
     assert {plan.style for plan in plans} == {"", *STYLES}
     for plan in (plan for plan in plans if plan.style):
         crashed = {node for fault in plan.faults if fault.fault == "crash" for node in fault.nodes}
