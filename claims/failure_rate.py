@@ -15,6 +15,9 @@ from typing import Final
 SIGNIFICANCE: Final = 0.05
 BISECTIONS: Final = 50
 
+RATE_SCOPE: Final = "under upheld's plans, not in production"
+"""The words that follow a bound in every report."""
+
 
 def failure_rate_bound(failures: int, runs: int) -> float:
     """Return the one-sided 95% upper bound on the failure rate, given that `failures` of `runs` runs failed."""

@@ -7,9 +7,11 @@ runs that fail. Vacuous runs only leave the count. A *sometimes* claim is upheld
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from math import ceil
+from itertools import accumulate
 from typing import Any, Final
 
 import msgspec
@@ -208,6 +210,8 @@ class Outcomes:
         """Return why runs without a failure do not uphold the claim, or "" if they do."""
         tally = campaign.tallies[claim.id]
         notes = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
+        if campaign.is_timed and campaign.lacks_evidence and not self.runner.cut_short:
+            notes += "; the search ended too soon, so raise --search-for"
         if claim.kind == "sometimes":
             return f"no witness in {_runs(tally)}{notes}"
         if tally.runs < (needed := self._needed(campaign)):
@@ -299,6 +303,8 @@ def _policy_note(tally: ClaimTally) -> str:
 
 def _evidence(claim: Claim, campaign: Campaign) -> dict[str, Any]:
     evidence: dict[str, Any] = {"seeds": campaign.taken}
+    if campaign.is_timed:
+        evidence["first_seed"] = campaign.seeds[0]
     tally = campaign.tallies[claim.id]
     distinct = [each.first for each in campaign.distinct.new] if campaign.distinct else []
     failing = [each for each in (*distinct, *campaign.failing.values()) if each.claim == claim.id]
@@ -317,11 +323,12 @@ def _evidence(claim: Claim, campaign: Campaign) -> dict[str, Any]:
     return evidence
 
 
-def _distribution(times_ns: Sequence[int]) -> dict[str, int]:
+def _distribution(times_ns: Counter[int]) -> dict[str, int]:
     """Return the count and the nearest-rank percentiles of the times."""
-    ordered, count = sorted(times_ns), len(times_ns)
+    ordered, count = sorted(times_ns), times_ns.total()
+    runs_up_to = list(accumulate(times_ns[each] for each in ordered))
     ranks = {"p50": 0.5, "p90": 0.9, "p99": 0.99, "max": 1.0}
-    return {"runs": count, **{name: ordered[ceil(share * count) - 1] for name, share in ranks.items()}}
+    return {"runs": count, **{name: ordered[bisect_left(runs_up_to, share * count)] for name, share in ranks.items()}}
 
 
 def _first_failure_fields(failures: Sequence[FailureResult]) -> dict[str, Any]:

@@ -221,7 +221,7 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         profile=group.profile,
         settings=dict(group.settings),
         runs=campaign.taken,
-        asked=len(campaign.seeds),
+        asked=campaign.planned if campaign.is_timed else len(campaign.seeds),
         sizes=tuple(sorted(campaign.sizes)),
         extended_for=tuple(campaign.extended_for),
         cut_short=cut_short,

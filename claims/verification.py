@@ -78,7 +78,7 @@ def verify_claims(
 
     Returns:
         One result per claim and variant, ordered by claim and then by variant, and one per run group. Results do not
-        depend on the executor, unless the time limit is reached.
+        depend on the executor, unless the search is timed or the time limit is reached.
 
     Raises:
         NondeterministicRun: A system is not deterministic.
@@ -185,6 +185,7 @@ def _campaign_until_decided(
         killed_max=killed_max,
         distinct=distinct,
         notes=notes[group.origin],
+        is_timed=options.search_s is not None,
     )
 
 
@@ -242,18 +243,26 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     if not groups:
         return SystemResult(claims=[], groups=[], not_applicable=list(find_not_applicable(checked, ()).values()))
     needed = system.variant(options.variant).runs
-    runs = needed if names_service(groups[0].origin) else RUNS
-    seeds = range(options.seed, options.seed + (options.runs or runs))
+    runs = options.runs or (needed if names_service(groups[0].origin) else RUNS)
+    if is_timed := options.search_s is not None:
+        needed = options.runs or needed
+        runs = needed * SEEDS_PER_RUN
+    seeds = range(options.seed, options.seed + runs)
     until: Final = "end" if options.keeps_going else "failed"
     distinct, notes = DistinctFailures(options.known) if options.keeps_going else None, set[str]()
     campaigns = [
-        Campaign(each, each.claims, seeds, needed=needed, until=until, distinct=distinct, notes=notes)
+        Campaign(
+            each, each.claims, seeds, needed=needed, until=until, distinct=distinct, notes=notes, is_timed=is_timed
+        )
         for each in groups
     ]
     with running(options) as runner:
         _check_timers(runner, groups)
         if not options.keeps_going:
             runner.run_until_failure(campaigns)
+        elif is_timed:
+            runner.run(campaigns, saves_each_claim=False)
+            runner.finish_checks(campaigns)
         elif options.results is None:
             runner.run_to_end(campaigns)
         else:

@@ -24,6 +24,7 @@ NAMED_MAX: Final = 3
 """Maximum number of variants, and of claims per variant, that the progress line names."""
 
 CAMPAIGN_USES: Final = {
+    "search_for": Use("The first seed is random without --seed, and --runs is the minimum for a pass."),
     "jobs": Use("Default: one per core."),
     "faults": Use("A profile, or kinds. Default: each claim's own."),
     "accept": Use(
@@ -79,7 +80,7 @@ class CampaignOptions:
             UsageError: An option has an invalid value.
         """
         from ..harness.campaigns.executors import available_cores, create_executor
-        from ..harness.campaigns.options import Options
+        from ..harness.campaigns.options import Options, choose_seed
         from ..harness.campaigns.store import Store
         from ..harness.plan import Fences
 
@@ -91,7 +92,8 @@ class CampaignOptions:
                 memory_max=parse_size(self.memory, "--memory"),
                 hang_s=self.run_timeout,
             ),
-            seed=output.seed or 0,
+            seed=choose_seed(output.seed, is_timed=shared.search_for is not None),
+            search_s=shared.search_for,
             fences=cast("Fences", one_of("--determinism", self.determinism, get_args(Fences))),
             runs=shared.runs,
             faults=shared.faults,
@@ -106,13 +108,13 @@ class CampaignOptions:
         )
 
 
-def show_extra_runs(output: Output, groups: Sequence[GroupResult], requested: int | None) -> None:
+def show_extra_runs(output: Output, groups: Sequence[GroupResult], shared: SharedOptions) -> None:
     """Say why more runs were made than `--runs` requested, if they were."""
     from rich.text import Text
 
     from ..reports.run_coverage import extra_run_lines
 
-    if lines := extra_run_lines(groups, requested):
+    if shared.search_for is None and (lines := extra_run_lines(groups, shared.runs)):
         output.show(lambda: Text("\n".join(lines), style="dim"))
 
 

@@ -118,7 +118,7 @@ def conform(
         )
         result = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier)
     output.show(lambda: render_suite(result, has_hints=not options.details))
-    show_extra_runs(output, result.groups, shared.runs)
+    show_extra_runs(output, result.groups, shared)
     if options.details:
         first = next((row for row in result.claims if row.verdict == "refuted"), None)
         output.show(lambda: claims_table(result.claims, mutants, explained=first))

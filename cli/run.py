@@ -118,7 +118,7 @@ def run(
         result = verification.run_system(system, registry, settings, claims)
     report_not_applicable(result, claim or ())
     output.show(lambda: render_distinct_run(result, has_details=options.details))
-    show_extra_runs(output, result.groups, shared.runs)
+    show_extra_runs(output, result.groups, shared)
     if options.details:
         rows = with_kills_provenance(result.claims, registry)
         output.show(lambda: claims_table(rows, mutants, explained=leading_refutation(rows)))

@@ -21,6 +21,7 @@ class SharedOptions:
     """The values of the shared options. The seed and the time limit are in `Output`."""
 
     runs: int | None
+    search_for: float | None
     jobs: int | None
     faults: str | None
     keep_going: bool
@@ -49,6 +50,7 @@ _COMPLETE_FAULTS: Final = name_completer("profiles", "faults")
 _OPTIONS: Final[Mapping[str, tuple[Any, tuple[str, ...], str, dict[str, Any]]]] = {
     "runs": (int, ("--runs",), "Number of runs.", {"metavar": "N", "min": 1}),
     "max_time": (float, ("--max-time", "--time-limit", "--budget"), "Time limit of the whole command.", {"unit": "s"}),
+    "search_for": (float, ("--search-for",), "Try new seeds for this long, and pass if none fails.", {"unit": "s"}),
     "jobs": (int, ("--jobs", "-j"), "Runs at a time.", {"metavar": "N", "min": 1}),
     "faults": (str, ("--faults",), "Faults to inject.", {"metavar": "A,B", "autocompletion": _COMPLETE_FAULTS}),
     "keep_going": (bool, ("--keep-going", "-k"), "Continue after a failure.", {}),
@@ -58,6 +60,7 @@ _OPTIONS: Final[Mapping[str, tuple[Any, tuple[str, ...], str, dict[str, Any]]]] 
 """The type, names, help and other settings of each option."""
 
 _DEFAULTS: Final = {"keep_going": False, "store": STORE}
+_USUAL_USES: Final = {"search_for": "only run, verify and conform search for a given time; --max-time sets a limit"}
 
 
 def takes_shared_options(**uses: Use | str) -> Callable[[F], F]:
@@ -69,7 +72,7 @@ def takes_shared_options(**uses: Use | str) -> Callable[[F], F]:
     assert uses.keys() <= _OPTIONS.keys()
 
     def decorate(function: F) -> F:
-        parameters = [_build(name, uses.get(name, Use())) for name in _OPTIONS]
+        parameters = [_build(name, uses.get(name, _USUAL_USES.get(name, Use()))) for name in _OPTIONS]
         vars(function).update(shared_parameters=parameters, pop_shared_options=_pop_values)  # for `output.command`
         return function
 
@@ -102,5 +105,5 @@ def _pop_values(values: dict[str, Any]) -> SharedOptions:
     return SharedOptions(
         accept=as_names(values.pop("accept") or ()),
         keep_going=bool(values.pop("keep_going")),
-        **{name: values.pop(name) for name in ("runs", "jobs", "faults", "store")},
+        **{name: values.pop(name) for name in ("runs", "search_for", "jobs", "faults", "store")},
     )

@@ -79,7 +79,7 @@ def verify(
     with output.control.stoppable(enforces_limit=False):
         results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
     output.show(lambda: render_verify(results))
-    show_extra_runs(output, verified.groups, shared.runs)
+    show_extra_runs(output, verified.groups, shared)
     if options.details:
         output.show(lambda: overview(results))
     path = _report(output, results, shared.store)

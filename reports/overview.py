@@ -31,6 +31,7 @@ def overview(results: Sequence[ClaimResult]) -> RenderableType:
 
 LEGEND: Final = (
     "fails: upper bound on the failure rate (95% confidence)\n"
+    "       under upheld's plans, not in production\n"
     "kills: mutants that the claim refutes (stored result)\n"
     "minimal: operations + faults of the shrunk plan"
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
 from ..histories.coverage import CoverageEntry
 from ..histories.text import counted
@@ -92,7 +93,8 @@ def _accepted_runs(row: ClaimResult) -> str:
     counts = [counted(each.count, f"{each.name} run") for each in _entries(row, "run") if each.treatment == "accepted"]
     if not counts or row.failure_rate_below is None:
         return " and ".join(counts)
-    return f"{' and '.join(counts)}; counted as failures, the failure rate is below {100 * row.failure_rate_below:.3g}%"
+    bound = f"{100 * row.failure_rate_below:.3g}% {RATE_SCOPE}"
+    return f"{' and '.join(counts)}; counted as failures, the failure rate is below {bound}"
 
 
 def exception_lines(rows: Iterable[ClaimResult], *, names_systems: bool) -> Iterator[str]:

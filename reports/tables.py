@@ -12,6 +12,7 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
+from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, FailureResult, GroupResult
 from ..harness.world import StoredRun
 from ..histories.text import counted, escape
@@ -111,7 +112,7 @@ def evidence(row: ClaimResult) -> str:
         size = f"{counted(row.plan_operations, 'operation')}, {counted(row.plan_faults, 'fault')}"
         parts.append(f"shrunk to {size}")
     if row.failure_rate_below is not None:
-        parts.append(f"failure rate below {100 * row.failure_rate_below:.2g}%")
+        parts.append(f"failure rate below {100 * row.failure_rate_below:.2g}% {RATE_SCOPE}")
     if recovery_ns := row.evidence.get("took_ns"):
         parts.append(f"recovery: median {whole_ms(recovery_ns['p50'])}, max {whole_ms(recovery_ns['max'])}")
     if row.mutants_killed is not None:

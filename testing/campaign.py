@@ -59,7 +59,8 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
         undecided: Whether an undecided verdict makes the test `fail` or `skip`. It never passes. With
             `accept`, a claim may be upheld although some of its runs were undecided or killed.
         known: The ids of known failures, or patterns, as `upheld run --keep-going` prints them. Their runs are set aside.
-        seed, faults, time_limit, max_time, jobs, keep_going, accept, store: See `upheld.testing.keywords.Keywords`.
+        seed, faults, time_limit, max_time, search_for, jobs, keep_going, accept, store: See
+            `upheld.testing.keywords.Keywords`.
     """
 
     system: str = ""
@@ -75,6 +76,7 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     faults: str | tuple[str, ...] | None = None
     time_limit: float | str | None = None
     max_time: float | str | None = None
+    search_for: float | str | None = None
     keep_going: bool = False
     accept: str | tuple[str, ...] = ()
     store: Any = None

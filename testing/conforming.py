@@ -25,7 +25,7 @@ __all__ = ["Conform"]
 class Conform(CampaignFixture):
     """The `conform` fixture: `conform("raft", MyRaft)`. File names are relative to the test's `module`."""
 
-    def __init__(self, module: ModuleType, store: Path, seed: int, runs: int | None) -> None:
+    def __init__(self, module: ModuleType, store: Path, seed: int | None, runs: int | None) -> None:
         super().__init__(store, seed, runs)
         self._folder = Path(module.__file__ or "").parent
 

@@ -14,7 +14,7 @@ import pytest
 from rich.console import Console, Group, RenderableType
 
 from ..harness.campaigns.executors import create_executor
-from ..harness.campaigns.options import Options
+from ..harness.campaigns.options import Options, choose_seed
 from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
@@ -28,6 +28,8 @@ __tracebackhide__ = True  # pytest shows the test's frame and hides those of thi
 VERDICTS: Final = ("upheld", "refuted")
 """The verdicts that a test may expect. An undecided one never passes."""
 
+NO_TIMED_SEARCH: Final = "only tests in the simulator search for a given time; max_time sets a limit"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Keywords:
@@ -39,6 +41,8 @@ class Keywords:
         faults: A fault profile, or fault kinds as a list or separated by commas.
         expect: `upheld`, or `refuted` to show that the test catches a bug.
         time_limit, max_time: Two names of the time limit for the whole call: seconds, or a string such as `2m`.
+        search_for: The time to spend on new seeds, in the same form. The default seed is then random, and `runs` is the
+            minimum for a pass.
         jobs: The number of worker processes. With 1, runs use the test's process.
         keep_going: Whether to continue after a failure.
         accept: The names of the unchecked parts that must not make the verdict undecided, or `all`.
@@ -52,6 +56,7 @@ class Keywords:
     expect: str = "upheld"
     time_limit: float | str | None = None
     max_time: float | str | None = None
+    search_for: float | str | None = None
     jobs: int = 1
     keep_going: bool = False
     accept: str | Collection[str] = ()
@@ -81,6 +86,7 @@ class Keywords:
         return Options(
             seed=self.seed,
             runs=self.runs,
+            search_s=None if self.search_for is None else parse_duration(self.search_for, "search_for"),
             faults=None if self.faults is None else ",".join(as_names(self.faults)) or "calm",
             mutants=tuple(filter(None, mutant.split("+"))),
             engine=create_executor("inline" if self.jobs == 1 else "local", jobs=self.jobs),
@@ -102,11 +108,11 @@ class CampaignFixture:
 
     Args:
         store: The default directory in which to save failures.
-        seed: The default seed.
+        seed: The default seed, or None if the user has set none.
         runs: If not None, overrides the number of runs of every call.
     """
 
-    def __init__(self, store: Path, seed: int, runs: int | None) -> None:
+    def __init__(self, store: Path, seed: int | None, runs: int | None) -> None:
         self._store, self._seed, self._runs = store, seed, runs
 
     @contextmanager
@@ -128,6 +134,7 @@ class CampaignFixture:
                     raise no_such("keyword", name, Keywords.__annotations__)
             overrides = {"runs": self._runs} if self._runs else {}
             seed = self._seed if given.get("seed") is None else given["seed"]
+            seed = choose_seed(seed, is_timed=given.get("search_for") is not None)
             keywords = Keywords(**{"store": self._store, **given, "seed": seed, **overrides}).check(expected)
             with keywords.control() as control:
                 yield keywords, control

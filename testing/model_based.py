@@ -18,7 +18,7 @@ from ..histories.text import as_names
 from ..reports.model_based import render_spec_test
 from ..usercode.loading import split_source
 from ..usercode.naming import source_of
-from .keywords import VERDICTS, CampaignFixture, conclude, take_keywords
+from .keywords import NO_TIMED_SEARCH, VERDICTS, CampaignFixture, conclude, take_keywords
 from .saved_failures import SavedFailures
 
 __all__ = ["SpecTest"]
@@ -28,6 +28,7 @@ _PROGRAMMING_ERROR: Final = re.compile(
     r"\b(Name|UnboundLocal|Attribute|Type|Import|ModuleNotFound|NotImplemented|Reference|Syntax)Error\b"
 )
 _REFUSED: Final = {
+    "search_for": NO_TIMED_SEARCH,
     "jobs": "the behaviors are played in order through one driver",
     "faults": "only the actions of the specification are played; model a fault as an action",
     "keep_going": "the first failure decides the test's only verdict",

@@ -59,7 +59,7 @@ FOLDER: Final = pytest.StashKey[Path]()
 
 MARKER: Final = (
     "upheld(system, claims, variant, mutant, expect, runs, jobs, fences, undecided, seed, faults, time_limit, max_time, "
-    "keep_going, accept, store, known): check claims in the simulator before running the test body; "
+    "search_for, keep_going, accept, store, known): check claims in the simulator before running the test body; "
     "see upheld.testing.campaign.MarkerArguments"
 )
 
@@ -93,11 +93,17 @@ def _runs(config: pytest.Config) -> int | None:
 
 
 def _seed(config: pytest.Config) -> int:
+    return _given_seed(config) or 0
+
+
+def _given_seed(config: pytest.Config) -> int | None:
     """Return upheld's seed, or else one derived from the Hypothesis seed, which may be any string."""
     seed = _number(config, "seed")
     if seed is not None:
         return seed
-    hypothesis_seed = str(getattr(config.option, "hypothesis_seed", None) or 0)
+    hypothesis_seed = str(getattr(config.option, "hypothesis_seed", None) or "")
+    if not hypothesis_seed:
+        return None
     return (
         int(hypothesis_seed)
         if hypothesis_seed.isdigit()
@@ -132,6 +138,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 
 def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
+    from ..harness.campaigns.options import choose_seed
     from ..histories.errors import UpheldError
     from .campaign import find_unexpected_results, first_seed, format_failure, keywords_of, parse_markers, rerun_command
     from .saved_failures import SavedFailures
@@ -139,9 +146,10 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
     def rerun(first: int) -> str:
         return rerun_command(_absolute_node_id(item), seed=first, runs=runs)
 
-    seed, runs = _seed(item.config), _runs(item.config)
+    runs = _runs(item.config)
     try:
         arguments = parse_markers(marks, item.path, runs)
+        seed = choose_seed(_given_seed(item.config), is_timed=arguments.search_for is not None)
         shared = keywords_of(arguments, seed=seed, store=_folder(item))
         tested = (arguments.system, arguments.claims, arguments.variant, arguments.mutant, arguments.fences)
         saved = SavedFailures(shared, *tested, known=arguments.known)
@@ -228,7 +236,7 @@ def check_service(request: pytest.FixtureRequest) -> CheckService:
     """Test a Python service in the simulator: `check_service(SERVICE)`. See `upheld.testing.services.CheckService`."""
     from .services import CheckService
 
-    return CheckService(request.module, _folder(request.node), _seed(request.config), _runs(request.config))
+    return CheckService(request.module, _folder(request.node), _given_seed(request.config), _runs(request.config))
 
 
 @pytest.fixture
@@ -236,7 +244,7 @@ def conform(request: pytest.FixtureRequest) -> Conform:
     """Run a conformance suite: `conform("raft", MyRaft)`. See `upheld.testing.conforming.Conform`."""
     from .conforming import Conform
 
-    return Conform(request.module, _folder(request.node), _seed(request.config), _runs(request.config))
+    return Conform(request.module, _folder(request.node), _given_seed(request.config), _runs(request.config))
 
 
 @pytest.fixture

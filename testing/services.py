@@ -26,7 +26,7 @@ __all__ = ["CheckService"]
 class CheckService(CampaignFixture):
     """The `check_service` fixture: `check_service(SERVICE)`. File names are relative to the test's `module`."""
 
-    def __init__(self, module: ModuleType, store: Path, seed: int, runs: int | None) -> None:
+    def __init__(self, module: ModuleType, store: Path, seed: int | None, runs: int | None) -> None:
         super().__init__(store, seed, runs)
         self._folder = Path(module.__file__ or "").parent
 

@@ -61,6 +61,12 @@ SUCCESS_WAIT: Final = 5
 SERIES_MAX: Final = 40
 """Number of runs that a tally lists individually."""
 
+ENDLESS_SEEDS: Final = 2**31 - 1
+"""The number of seeds of a timed campaign."""
+
+DISTINCT_MAX: Final = 1000
+"""The number of distinct messages or times in one statistic above which a timed campaign merges them."""
+
 KILLED: Final = "killed"
 """The outcome of a run that has no result, because it ended its process, hung or ran out of memory."""
 
@@ -106,7 +112,7 @@ class ClaimTally:
         reasons: The number of inconclusive runs for each reason.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs, in
             order.
-        took_ns: The longest time from the heal until the claim held, for each conclusive run that measured it.
+        took_ns: The number of conclusive runs by their longest time from the heal until the claim held, if measured.
         policies: For each policy of a CRDT set, the number of conclusive runs that it explains.
         steps: How often the runs took each action of the specification, if the checker is `Refines`.
         fields: How often each field that its trace mapping expected was compared.
@@ -126,7 +132,7 @@ class ClaimTally:
     refuted: Counter[str] = field(default_factory=Counter)
     reasons: Counter[str] = field(default_factory=Counter)
     series: list[tuple[str, int]] = field(default_factory=list)
-    took_ns: list[int] = field(default_factory=list)
+    took_ns: Counter[int] = field(default_factory=Counter)
     policies: Counter[str] = field(default_factory=Counter)
     steps: Counter[str] = field(default_factory=Counter)
     fields: Counter[str] = field(default_factory=Counter)
@@ -157,10 +163,24 @@ class ClaimTally:
             self.runs += 1
             self.at_risk += summary.at_risk
             self.operations += result.operations
-            self.took_ns += [] if summary.took_ns is None else [summary.took_ns]
+            self.took_ns.update([] if summary.took_ns is None else [summary.took_ns])
             self.policies.update(summary.policies)
         if summary.word == "refuted":
             self.refuted[summary.kind] += 1
+
+
+def _merge_rare(messages: Counter[str]) -> None:
+    """Count all but the most frequent messages under one name."""
+    for message, _ in messages.most_common()[DISTINCT_MAX:]:
+        if message != KNOWN_FAILURE:
+            messages.update({"others": messages.pop(message)})
+
+
+def _round_times(times_ns: Counter[int]) -> None:
+    """Round many distinct times down to three digits, except for the longest."""
+    for time_ns in sorted(times_ns)[:-1] if len(times_ns) > DISTINCT_MAX else ():
+        unit = 10 ** max(len(str(time_ns)) - 3, 0)
+        times_ns.update({time_ns - time_ns % unit: times_ns.pop(time_ns)})
 
 
 @dataclass
@@ -211,6 +231,7 @@ class Campaign:
         taken: The number of results consumed.
         first_digest: The digest of the first seed's run, or "" if it was killed.
         is_over: Whether further results are ignored.
+        turn_size: The number of seeds for which a timed campaign has time in its next round.
     """
 
     def __init__(
@@ -226,6 +247,7 @@ class Campaign:
         killed_max: int | None = None,
         distinct: DistinctFailures | None = None,
         notes: set[str] | None = None,
+        is_timed: bool = False,
     ) -> None:
         """Create a campaign with no results.
 
@@ -241,6 +263,7 @@ class Campaign:
             killed_max: The number of killed runs that ends the campaign, or None for no limit.
             distinct: The list of failures that the campaigns of a command share.
             notes: The set of kinds that the campaigns of a system share.
+            is_timed: Whether to go on after `seeds` and after enough runs, for as long as the runner asks for rounds.
         """
         self.group, self.seeds, self.needed = replace(group, orders_violations=distinct is not None), seeds, needed
         self.distinct, self.notes = distinct, set() if notes is None else notes
@@ -263,7 +286,10 @@ class Campaign:
         self.measured = 0
         self.extended_for: list[str] = []
         self._until, self._killed_max = until, killed_max
-        self._runs_all_seeds = until in {"failed", "end"}
+        self.is_timed, self.turn_size, self._usual_seeds = is_timed, 1, len(seeds)
+        if is_timed:
+            self.seeds = range(seeds[0], seeds[0] + ENDLESS_SEEDS)
+        self._runs_all_seeds = is_timed or until in {"failed", "end"}
         self._fault_wait = FAULT_WAIT_FACTOR * needed * (2 if group.variant == "reference" else 1)
         self._fault_wait_min = fault_wait_min
         self._kinds = () if until == "failed" else without_passive(group.kinds)
@@ -320,7 +346,16 @@ class Campaign:
         """The expected number of runs, assuming that none is refuted or vacuous."""
         if self.is_over:
             return self.taken
-        return len(self.seeds) if self._runs_all_seeds else max(self.needed, self._submitted)
+        return len(self.seeds) if self._runs_all_seeds and not self.is_timed else max(self.needed, self._submitted)
+
+    @property
+    def lacks_evidence(self) -> bool:
+        """Whether a timed campaign still lacks something for a pass, and an untimed one would have seeds left for it."""
+        if self.taken >= self._usual_seeds:
+            return bool(self._unnoted)
+        claims = (each for each in self._deciding_claims() if not self.tallies[each].failures)
+        lacks_runs = any(each in self._sometimes or self.tallies[each].runs < self.needed for each in claims)
+        return lacks_runs or bool(self._awaited())
 
     @property
     def failed(self) -> dict[str, ClaimTally]:
@@ -336,6 +371,10 @@ class Campaign:
         """Return the seeds of the next round, at least `share` of them after the first round."""
         least = ROUND_MIN if self._runs_all_seeds else share
         size = min(ROUND_MAX, max(least, self._seeds_wanted())) if self._submitted else self._first
+        if self.is_timed and not self.group.is_guided:  # guided plans depend on where the rounds begin
+            size = (
+                min(self.turn_size, max(self.needed - self.taken, ROUND_MIN)) if self.lacks_evidence else self.turn_size
+            )
         if self._unnoted and self._submitted:
             size = min(size, self._note_wait() - self._submitted)
         return self.seeds[self._submitted : self._submitted + size]
@@ -390,6 +429,14 @@ class Campaign:
             self.is_over = self.taken == len(self.seeds) or self._is_complete()
             if self.taken >= self.needed and not (self.is_over or self._runs_all_seeds):
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
+
+    def compact(self) -> None:
+        """Merge the statistics that would otherwise grow with the number of runs."""
+        _merge_rare(self.findings)
+        _merge_rare(self.unproven)
+        for tally in self.tallies.values():
+            _merge_rare(tally.reasons)
+            _round_times(tally.took_ns)
 
     def name_run(self, seed: int) -> str:
         if seed >= 0:

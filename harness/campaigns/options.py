@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TypeAlias
+from random import SystemRandom
+from typing import Final, TypeAlias
 
 import msgspec
 
@@ -38,6 +39,15 @@ class CampaignProgress(msgspec.Struct, frozen=True):
 
 Report: TypeAlias = Callable[[CampaignProgress], None]
 
+RANDOM_SEED_LIMIT: Final = 2 * 10**9
+
+
+def choose_seed(given: int | None, *, is_timed: bool) -> int:
+    """Return the first seed. By default it is 0, but random for a timed search, so that each one tries other plans."""
+    if given is not None:
+        return given
+    return SystemRandom().randrange(RANDOM_SEED_LIMIT) if is_timed else 0
+
 
 @dataclass(frozen=True, kw_only=True)
 class Options:
@@ -51,6 +61,7 @@ class Options:
         fences: The determinism guard: `strict`, or `virtual` for code that uses the system clock or RNG.
         runs: The number of runs, or None for each variant's default.
         seed: The first seed of every run group.
+        search_s: The wall time to spend on seeds, or None. `runs` is then the number of conclusive runs that a pass needs.
         engine: The executor. It is stopped at the end.
         store: Where to save shrunk failures, or None to save nothing.
         control: The time limit, and the receiver of announcements. The caller enters it, and reports the results inside
@@ -84,6 +95,7 @@ class Options:
     fences: Fences = "strict"
     runs: int | None = None
     seed: int = 0
+    search_s: float | None = None
     engine: Executor = field(default_factory=Inline)
     store: Store | None = None
     control: RunControl | None = None
@@ -104,6 +116,10 @@ class Options:
     def __post_init__(self) -> None:
         if self.exits_first and self.keeps_going:
             raise UsageError("pass either --exitfirst or --keep-going, not both")
+        if self.search_s == 0:
+            raise UsageError("the time to search for must be more than 0; use a value such as 90s or 1h")
+        if self.search_s and self.results:
+            raise UsageError("--results needs a fixed number of seeds; pass --runs in place of --search-for")
         for name in self.known:
             if ":" not in name and "*" not in name:
                 example = f"{name.rpartition('.')[2]}:*"

@@ -41,6 +41,7 @@ from .run_group import RunGroup, RunResult
 from .saved_plans import find_saved_plans, try_saved_plan
 from .source import load_user_code
 from .store import EncodedRun, Store, clear_running
+from .timed_search import take_turns
 
 GROUPS_PER_CHECK: Final = 24
 """Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
@@ -326,15 +327,30 @@ class Runner:
         should_end: Callable[[], bool] = lambda: False,
     ) -> None:
         """Run rounds of seeds until all campaigns are over. The plans that failed in a calibration follow its round."""
+        rounds = self._choose_rounds(campaigns)
         while not (self._stop_reason or should_end()):
             if any(each.untried for each in campaigns):
                 self._run_extra_plans(campaigns, RunGroup.result, on_failure)
-            elif active := [each for each in campaigns if not each.is_over]:
+            elif active := next(rounds, None):
                 share = ceil(ROUND_MIN / len(active))
                 self.calibrate(active, partial(Campaign.next_seeds, share=share))
                 self._run_round(campaigns, {each: each.next_round(share) for each in active}, on_failure)
             else:
                 return
+
+    def _choose_rounds(self, campaigns: Sequence[Campaign]) -> Iterator[list[Campaign]]:
+        """Yield the campaigns of each round: all that are not over, or one at a time in a timed search."""
+        duration_s, seed = self.options.search_s, self.options.seed
+        if duration_s is not None and any(each.is_timed for each in campaigns):
+            repeat = f"to try the same seeds again, pass --seed {seed} (in pytest, seed={seed})"
+            self.control.notify(f"searching for {duration_s:g} s; {repeat}")
+            self.calibrate([each for each in campaigns if not each.is_over], lambda each: each.seeds)
+            self._start_checks()
+            self.finish()  # before the clock starts, so that the time goes to seeds
+            yield from ([each] for each in take_turns(campaigns, duration_s))
+            return
+        while active := [each for each in campaigns if not each.is_over]:
+            yield active
 
     def _run_round(
         self, campaigns: Sequence[Campaign], jobs: Mapping[Campaign, Job], on_failure: OnFailure = lambda *_: None

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from itertools import groupby
 from typing import Any, Final
 
+from ...claims.failure_rate import RATE_SCOPE
 from ...claims.results import ClaimResult
 from ...histories.text import counted
 from ..stored import kills_label, kills_note, stored_search_lines
@@ -70,7 +71,7 @@ def _size(row: ClaimResult) -> str:
 def _main_evidence(row: ClaimResult) -> str:
     """Return the main evidence for a row that has no run to link to."""
     if row.verdict == "upheld" and row.failure_rate_below is not None:
-        return f"failure rate below {100 * row.failure_rate_below:.2g}%"
+        return f"failure rate below {100 * row.failure_rate_below:.2g}% {RATE_SCOPE}"
     if row.verdict == "upheld" and (recovery_ns := row.evidence.get("took_ns")):
         return f"recovery: median {whole_ms(recovery_ns['p50'])}, max {whole_ms(recovery_ns['max'])}"
     return row.reason or (row.anomaly or "").replace("-", " ") or _operations_checked(row)

@@ -27,7 +27,7 @@ SERVER = shlex.join([sys.executable, "-S", "-c", "import socket, sys, time; s = 
 STATUSES = {"upheld": 0, "refuted": 1, "undecided": 3}
 OPTIONS = {
     "--seed": "1", "--runs": "1", "--max-time": "500ms", "--budget": "2m", "--jobs": "2", "-j": "2", "--faults": "kill",
-    "--keep-going": None, "--accept": "all", "--store": "other",
+    "--keep-going": None, "--accept": "all", "--store": "other", "--search-for": "1h",
 }  # fmt: skip
 
 
@@ -54,22 +54,27 @@ COMMANDS = [
         "exhaust",
         "{} --bounds clients=1,operations=3,timers=0",
         endless="--bounds clients=4,operations=16,crashes=3 --states 100000000",
-        refuses="--runs --jobs -j --accept",
+        refuses="--runs --jobs -j --accept --search-for",
         shrinks=False,
     ),
-    Command("stress", "{}:Counter --runs 40", refuses="--faults"),
-    Command("maelstrom", f"-w unique-ids --bin {shlex.quote(NODE)} --nodes 1 --time-limit 2s --rate 20 --recovery 0"),
+    Command("stress", "{}:Counter --runs 40", refuses="--faults --search-for"),
+    Command(
+        "maelstrom",
+        f"-w unique-ids --bin {shlex.quote(NODE)} --nodes 1 --time-limit 2s --rate 20 --recovery 0",
+        refuses="--search-for",
+    ),
     Command(
         "live",
         f"--start {shlex.quote(SERVER + ' {{port}}')} --client {{}}:ask --nodes 1 --clients 1 --actions get,put "
         "--faults calm --seconds 100ms --rate 500 --settle 0 --timeout 1m --accept all",
+        refuses="--search-for",
         shrinks=False,
     ),
-    Command("sql", "sqlite:// --transactions 40 --accept all", refuses="--faults", shrinks=False),
+    Command("sql", "sqlite:// --transactions 40 --accept all", refuses="--faults --search-for", shrinks=False),
     Command(
         "spec test",
         "{0} --driver {0} --paths random --runs 3 --steps 10",
-        refuses="--jobs -j --faults --keep-going",
+        refuses="--jobs -j --faults --keep-going --search-for",
         unsaved_status=1,
     ),
 ]
