@@ -35,7 +35,7 @@ from ..parameters import setting
 from .raft_handovers import write_handovers
 from .raft_membership import write_membership_scenario
 from .raft_reelections import write_reelections
-from .raft_repairs import write_repairs
+from .raft_repairs import SNAPSHOT_EVERY_MAX, write_last_repair, write_repairs
 from .raft_risks import SAFEGUARDS
 from .raft_scenarios import SCENARIO_FAULTS, Scenario, draw_roles, write_scenarios
 from .raft_script import Script
@@ -115,13 +115,16 @@ class RaftWorkload:
             return _with_scenarios(plan, allowed, rng, partial(write_reelections, is_short=self.is_reference))
         if turn in {2, 6}:
             return _with_scenarios(plan, kinds, rng, self._write_opening, write_succession)
+        ending = self._choose_ending(plan)
         if turn == 7 and not self.is_reference:
-            return _with_scenarios(plan, kinds, rng, write_handovers, write_repairs)
+            return _with_scenarios(plan, kinds, rng, write_handovers, write_repairs, *ending)
         if turn == 4 and may_change:
             write = partial(write_membership_scenario, turn=plan.seed // 8)
             plan = _with_scenarios(replace(plan, forsaken=()), kinds, rng, write)
         elif turn in {0, 4}:
-            plan = _with_scenarios(plan, kinds, rng, self._write_opening, write_scenarios)
+            plan = _with_scenarios(plan, kinds, rng, self._write_opening, write_scenarios, *ending)
+            if ending:  # it already has a lagging node
+                return plan
         else:
             plan = self._rescale(plan, rng)
             if may_restart_all and not plan.style and rng.happens(1, 2):
@@ -133,6 +136,13 @@ class RaftWorkload:
         if "partition" in kinds and rng.happens(1, 2):
             plan = _with_lagging_node(plan, rng)
         return plan
+
+    def _choose_ending(self, plan: Plan) -> list[Callable[[Script], None]]:
+        """Return the writer of a last repair if the nodes take snapshots often enough, or else no writer."""
+        every = plan.settings.get("snapshot_every")
+        if self.is_reference or not isinstance(every, int) or not 0 < every <= SNAPSHOT_EVERY_MAX:
+            return []
+        return [partial(write_last_repair, snapshot_every=every)]
 
     def _write_opening(self, script: Script) -> None:
         if self.opening is not None:

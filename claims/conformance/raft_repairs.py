@@ -13,6 +13,9 @@ from .raft_script import Script
 
 REPAIRS_PER_RUN: Final = 4
 
+SNAPSHOT_EVERY_MAX: Final = 20
+"""The longest distance between snapshots that the last repair spans."""
+
 
 def write_repairs(script: Script) -> None:
     """Repeatedly leave some nodes with uncommitted entries, disturb their repair, and read at the next two leaders."""
@@ -40,6 +43,24 @@ def write_repairs(script: Script) -> None:
             script.get(reader, *keys)
             script.connect()
             script.wait(timeouts=1.5)
+
+
+def write_last_repair(script: Script, snapshot_every: int) -> None:
+    """End the fault phase with a conflicting log, at a node without which the remaining nodes are no majority.
+
+    The other side commits enough for a snapshot, and the log ends at a random index near it. Nothing more can be
+    committed until that log is repaired, so no later snapshot hides a repair that fails at just this distance.
+    """
+    rng = script.rng
+    stale, leader, *others = rng.shuffled(script.nodes)
+    committed = snapshot_every + 2
+    for node, count in ((stale, committed + rng.between(-snapshot_every, 2)), (leader, committed)):
+        script.elect(node)
+        script.connect(stale)
+        for _ in range(count):
+            script.put(node, f"last-{node}", hops=0.5, timeouts=0.5)  # more keys would dilute the final reads
+        script.wait(timeouts=0.5)
+    script.permanent_crashes = rng.shuffled([leader, *others])
 
 
 def _write(script: Script, node: str, count: int) -> list[str]:
