@@ -26,7 +26,7 @@ class OrderedRequests:
     def __bool__(self) -> bool:
         return bool(self._planned)
 
-    def take(self, now_ns: int, node: str) -> PlannedOperation:  # noqa: ARG002  # used by the subclass
+    def take(self, now_ns: int, node: str, *, prefers_update: bool) -> PlannedOperation:  # noqa: ARG002  # used by the subclass
         """Return the next request, which starts at `now_ns` or later."""
         request = self._planned.popleft()
         self.delay_ns = max(self.delay_ns, now_ns - request.at_ns)
@@ -47,10 +47,11 @@ class IndependentRequests(OrderedRequests):
         self._weights = {action: self._rng.choice((1, 4)) for action in actions}
         self._client = 1 + max((each.client for each in draft.operations), default=0)
 
-    def take(self, now_ns: int, node: str) -> PlannedOperation:
+    def take(self, now_ns: int, node: str, *, prefers_update: bool) -> PlannedOperation:
         """Return a request to `node` at `now_ns`. It usually has a new client, because the last one may still wait."""
         rng = self._rng
-        action = rng.weighted({each.action: self._weights[each.action] for each in self._planned})
+        updates = [each for each in self._planned if prefers_update and each.argument is not None]
+        action = rng.weighted({each.action: self._weights[each.action] for each in updates or self._planned})
         request = next(each for each in self._planned if each.action == action)
         self._planned.remove(request)
         self._client += rng.happens(3, 4)

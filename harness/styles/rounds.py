@@ -106,7 +106,7 @@ class _RoundWriter:
     def write_last_turn(self, node: str, changes: Sequence[Fault]) -> None:
         """Let a node that will crash permanently hear from all others, take over, and then lose them one by one."""
         self._stale_until_ns, self._group = self._now_ns, list(self._nodes)
-        self._request(self._actor)
+        self._request(self._actor, prefers_update=True)
         self._flow(may_break=False)
         self._actor = node
         self._expire_timers()
@@ -132,7 +132,7 @@ class _RoundWriter:
     def _narrow(self) -> None:
         """Write rounds whose group loses one node after the other, which leaves each node in a different state."""
         while self._group:
-            self._request(self._actor)
+            self._request(self._actor, prefers_update=True)
             self._flow(may_break=False)
             self._group.remove(self._rng.choice(self._group[1:] or self._group))
 
@@ -160,12 +160,12 @@ class _RoundWriter:
             self._add(Fault(fault="partition", sides=tuple((node,) for node in others)), 2 * self._hop_ns - 1)
         self._now_ns += 2 * self._hop_ns
 
-    def _request(self, node: str) -> None:
+    def _request(self, node: str, *, prefers_update: bool = False) -> None:
         """Make one request or two concurrent ones. Clients need not know a node that has joined."""
         node = node if node in self._draft.plan.node_ids else ""
-        for _ in range(self._rng.choice((1, 1, 2))):
+        for number in range(self._rng.choice((1, 1, 2))):
             if self._requests:
-                request = self._requests.take(self._now_ns, node)
+                request = self._requests.take(self._now_ns, node, prefers_update=prefers_update and number == 0)
                 self._draft.operations.append(request)
                 self._connect(self._group, request.at_ns - self._now_ns)
 
