@@ -1,0 +1,71 @@
+# Runs every named tox environment that ci.yml does not. tests/test_workflows.py checks that none is left out.
+name: Weekly
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tox:
+    strategy:
+      fail-fast: false
+      matrix:
+        environment:
+          - browser
+          - cap
+          - causal
+          - claims
+          - consensus
+          - convergence
+          - crdts
+          - differential
+          - docs
+          - etcd-raft
+          - go
+          - isolation
+          - libraries
+          - live
+          - mbt
+          - mechanical
+          - races
+          - replication
+          - services
+          - sharding
+          - stored
+          - tlc
+          - windows
+          - zoo
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    # browser, live and windows install Debian's packages as root, and live also creates network namespaces.
+    container:
+      image: rust:1-bookworm
+      options: --init --shm-size 2g ${{ matrix.environment == 'live' && '--privileged' || '' }}
+    env:
+      CARGO_PROFILE_RELEASE_OPT_LEVEL: "3"
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: apt-get update && apt-get install -y --no-install-recommends python3-dev python3-venv
+      - run: apt-get install -y --no-install-recommends default-jdk-headless maven
+        if: matrix.environment == 'libraries'
+      - uses: actions/setup-go@v6
+        if: contains(fromJSON('["etcd-raft", "go", "libraries", "mbt"]'), matrix.environment)
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: actions/setup-node@v6
+        if: contains(fromJSON('["libraries", "mbt"]'), matrix.environment)
+        with:
+          node-version: "20"
+      - uses: mamba-org/setup-micromamba@v2
+        if: contains(fromJSON('["live", "services", "windows"]'), matrix.environment)
+        with:
+          init-shell: none
+      - run: python3 -m venv /opt/tox && /opt/tox/bin/pip install tox
+      - run: /opt/tox/bin/tox -e ${{ matrix.environment }}
