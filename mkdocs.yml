@@ -45,6 +45,8 @@ nav:
   - Start:
       - Which command: index.md
       - First failure: first-failure.md
+      - Build a Raft: tutorial.md
+      - Test a Raft in Go: tutorial-go.md
       - Verify and the tox suites: verify.md
   - Every test:
       - Verdicts and options: verdicts.md
@@ -110,6 +112,7 @@ nav:
           - reference/formats.md
           - reference/results.md
   - About:
+      - Bugs in real software: bugs.md
       - Comparison: comparison.md
       - Performance: performance.md
       - Algorithms: algorithms.md
