@@ -1,101 +1,57 @@
-"""Every command that the documents show is run, in the order of the page, and prints what the page says it prints."""
+"""Runs the commands of each page in order, and compares their outputs with the page. `--rewrite` updates the page."""
 
 from __future__ import annotations
 
-import ast
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from importlib.resources import files
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import pytest
+from doc_pages import Step, apply_diff, read_steps, render_output, replace_definition, replace_outputs
 
 ROOT = Path(__file__).resolve().parents[2]
-BLOCK = re.compile(r'^```(\w*)(?: title="([^"]*)")?\n(.*?)^```$|^((?: {4}[^\n]*\n)+)', re.MULTILINE | re.DOTALL)
 VERDICTS = {0, 1, 3}
-NOT_RUN = {
-    "pip": "installs what is tested here: tox does it",
-    "tox": "runs these tests",
-    "git": "needs a repository to clone",
-}
-"""Programs that no command of a page is run with, and why."""
-LONG_PAGES = {
-    "servers.md",
-    "services.md",
-    "trace-validation.md",
-}
-ALONE = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "upheld.testing.pytest_plugin"}
-"""Our plugin and no other: it need not be installed, and some take seconds to import."""
-
-
-class Step(NamedTuple):
-    """One thing that a reader does.
-
-    Attributes:
-        title: of a block that belongs to a file: its name, and after a colon the definition that it takes the place of.
-        content: of that block.
-        command: what is given to a shell; it stands alone.
-        shown: the lines that the page shows below the command.
-    """
-
-    title: str = ""
-    content: str = ""
-    command: str = ""
-    shown: tuple[str, ...] = ()
-
-
-def steps(page: str) -> list[Step]:
-    """What a page has its reader do, in order."""
-    found: list[Step] = []
-    for language, title, content, shown in BLOCK.findall(page):
-        if title:
-            found.append(Step(title=title, content=content))
-        elif language == "sh":
-            found += [Step(command=line) for line in content.splitlines() if line.split()[0] not in NOT_RUN]
-        elif shown and found and found[-1].command:
-            found[-1] = found[-1]._replace(shown=tuple(line.strip() for line in shown.splitlines() if line.strip()))
-    return found
-
-
 PAGES = sorted(
     page
     for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"))
-    if page.name != "extending.md"  # it changes the package; see test_extending.py
-    and any(step.command for step in steps(page.read_text()))
+    if any(step.command for step in read_steps(page.read_text()))
 )
-
-
-def edited(source: str, name: str, definition: str) -> str:
-    """The source with that definition, such as `SYSTEM` or `Store.put`, in the place of the one of that name."""
-    found: Any = ast.parse(source)
-    for part in name.split("."):
-        found = next(each for each in found.body if part in names(each))
-    lines = source.splitlines(keepends=True)
-    return "".join([*lines[: found.lineno - 1], definition, *lines[found.end_lineno :]])
-
-
-def names(statement: Any) -> Iterator[str]:
-    yield from (target.id for target in getattr(statement, "targets", []))
-    yield getattr(statement, "name", "")
+MARKS = {
+    "extending.md": [pytest.mark.long],
+    "servers.md": [pytest.mark.long],
+    "services.md": [pytest.mark.long],
+    "trace-validation.md": [pytest.mark.long],
+    "tutorial-go.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")],
+}
+ALONE = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "upheld.testing.pytest_plugin"}
+"""Our plugin and no other: it need not be installed, and some take seconds to import."""
+PACKAGE_COPY = Path("upheld")
+"""The copy of the package that a page edits, if it does. Its commands then run on the copy."""
 
 
 def write(step: Step) -> None:
     """Write or change the file of a step; the modules of that folder, which may import it, are forgotten."""
     name, _, definition = step.title.partition(": ")
     path = Path(name)
-    path.write_text(edited(path.read_text(), definition, step.content) if definition else step.content)
+    if path.is_relative_to(PACKAGE_COPY) and not PACKAGE_COPY.exists():
+        skipped = shutil.ignore_patterns(".*", "tests", "target", "build", "corpus")
+        shutil.copytree(str(files("upheld")), PACKAGE_COPY, ignore=skipped)
+    if step.is_diff:
+        path.write_text(apply_diff(path.read_text(), step.content))
+    elif definition:
+        path.write_text(replace_definition(path.read_text(), definition, step.content))
+    else:
+        path.write_text(step.content)
     for name, module in list(sys.modules.items()):
         if Path(getattr(module, "__file__", None) or "").parent == path.resolve().parent:
             del sys.modules[name]
-
-
-def is_in_order(wanted: tuple[str, ...], lines: list[str]) -> bool:
-    rest = iter(lines)
-    return all(any(want == line.strip() for line in rest) for want in wanted)
 
 
 @pytest.fixture
@@ -103,33 +59,46 @@ def no_detours() -> None:
     """What a page shows is as small as it gets."""
 
 
-@pytest.mark.parametrize(
-    "page",
-    [pytest.param(page, id=page.name, marks=[pytest.mark.long] * (page.name in LONG_PAGES)) for page in PAGES],
-)
+@pytest.mark.parametrize("page", [pytest.param(page, id=page.name, marks=MARKS.get(page.name, ())) for page in PAGES])
 @pytest.mark.slow
-def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any]) -> None:
-    assert upheld("examples").status == 0
-    for step in steps(page.read_text()):
+def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any], pytestconfig: pytest.Config) -> None:
+    text = page.read_text()
+    rewrites = pytestconfig.getoption("--rewrite")
+    is_tutorial = page.name.startswith("tutorial")
+    if not is_tutorial:  # a tutorial starts in an empty folder
+        assert upheld("examples").status == 0
+    blocks = {}
+    for step in read_steps(text):
         if "from aiohttp import" in step.content:
             pytest.importorskip("aiohttp")  # only here, so that the earlier examples of the page run without it
         if not step.command:
             write(step)
             continue
-        status, out, err = run(step.command, upheld)
-        assert status in VERDICTS, f"{step.command}\n{out}\n{err}"
-        assert is_in_order(step.shown, out.splitlines()), f"{step.command}\n{out}"
-        assert status == 1 or "✗ refuted" not in "".join(step.shown)
+        command, _, output_file = step.command.partition(" > ")
+        # A process loads the implementation of a suite only once, so it would miss a tutorial's edits.
+        needs_process = is_tutorial or PACKAGE_COPY.exists()
+        status, out, err = run(command, None if needs_process else upheld)
+        assert status in VERDICTS, f"{command}\n{out}\n{err}"
+        assert status == 1 or "✗ refuted" not in step.shown or command.startswith("upheld show"), f"{command}\n{out}"
+        if output_file:
+            Path(output_file).write_text(out)
+        if step.shown:
+            blocks[step] = render_output(step, out.replace(f"{Path.cwd()}{os.sep}", ""))
+            assert rewrites or blocks[step] == step.shown, f"the output of `{command}` changed; --rewrite updates it"
+    if rewrites:
+        page.write_text(replace_outputs(text, blocks), newline="\n")
 
 
-def run(command: str, upheld: Callable[..., Any]) -> tuple[int, str, str]:
-    """The status, output and complaints of a command."""
+def run(command: str, upheld: Callable[..., Any] | None) -> tuple[int, str, str]:
+    """Return the status, output and error output of a command. Without the fixture, upheld runs in a new process."""
     program, *arguments = shlex.split(command)
-    if program == "upheld":
+    if program == "upheld" and upheld:
         result = upheld(*arguments)
         return result.status, result.out, result.err
-    python = [sys.executable, *(("-m", "pytest") if program == "pytest" else ()), *arguments]
     environment = os.environ | ALONE | {"PYTHONSAFEPATH": ""}  # as for a reader, a script imports from its own folder
+    if PACKAGE_COPY.exists():
+        environment["PYTHONPATH"] = str(Path.cwd())
+    python = [sys.executable, *(("-m", program) if program in {"pytest", "upheld"} else ()), *arguments]
     done = subprocess.run(python, capture_output=True, text=True, check=False, env=environment)
     return done.returncode, done.stdout, done.stderr
 

@@ -36,7 +36,7 @@ def files_of(folder: Path, pattern: str) -> dict[Path, bytes]:
 
 
 def test_the_readme(linux: Any, windows: Any) -> None:
-    steps = runpy.run_path(str(ROOT / "tests/cli/test_docs.py"))["steps"]((ROOT / "README.md").read_text())
+    steps = runpy.run_path(str(ROOT / "tests/cli/doc_pages.py"))["read_steps"]((ROOT / "README.md").read_text())
     compared = 0
     for step in steps:
         if step.title:
