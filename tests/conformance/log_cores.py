@@ -50,6 +50,15 @@ class AppliesBeforeItReports(LogCore):
         out.report(entries=self.log, commit=len(self.log))
 
 
+class RefusesWhatIsLeft(AppliesBeforeItReports):
+    """Refuses each proposal at the end of its step, which has no effect on one that it has applied."""
+
+    def on_propose(self, command, out):
+        super().on_propose(command, out)
+        if command:
+            out.refuse(command)
+
+
 class Bootstrapped(Raft):
     """Every node begins with the same committed entry."""
 

@@ -75,8 +75,9 @@ def test_the_claims_about_logs_apply_although_no_snapshot_is_installed():
     assert having(Upheld, check("NeverCompacts", 3)) >= {"log_matching", "commits_in_own_term", "agreement"}
 
 
-def test_no_reply_precedes_the_sync_that_upheld_makes_for_a_core():
-    system, claims = build("tested", Implementation(log_cores.AppliesBeforeItReports))
+@pytest.mark.parametrize("core", [log_cores.AppliesBeforeItReports, log_cores.RefusesWhatIsLeft])
+def test_no_reply_precedes_the_sync_that_upheld_makes_for_a_core(core):
+    system, claims = build("tested", Implementation(core))
     plan = generate_plan(system, seed=1, nodes=1, workload="key-value", profile="calm")
     crashes = tuple(Fault(fault="crash", on=Occurrence("n1", "store", k), undo_after_ns=0) for k in range(8, 80, 7))
     run = run_plan(replace(plan, faults=crashes), system)

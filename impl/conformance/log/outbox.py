@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -40,30 +41,28 @@ class LogOutbox:
         """Redirect the client of a command or of a read's context. This is safe even if the command is committed later."""
         _checked((request, leader), tuple[str, str | None], "refuse(request, leader)")
         _check_addresses(leader)
-        self._replica.service.refuse(request, leader or self._replica.observer.leader or None, self._out)
+        leader = leader or self._replica.observer.leader or None
+        self._use_store(self._replica.service.refuse, request, leader, self._out)
 
     def readable(self, context: str, index: int) -> None:
         """Have a read answered as soon as the entry at `index` is applied."""
         _checked((context, index), tuple[str, Natural], "readable(context, index)")
-        self._replica.service.confirm_read(context, index, self._out)
+        self._use_store(self._replica.service.confirm_read, context, index, self._out)
 
     def apply(self, index: int, command: str | None) -> None:
         """Deliver a committed entry to the store. Entries without a command may be left out."""
         self._require("applies", "apply")
         _checked((index, command), tuple[int, str | None], "apply(index, command)")
-        self._replica.after_reports(partial(self._replica.apply, index, command or None, self._out))
+        self._use_store(self._replica.apply, index, command or None, self._out)
 
     def load(self, data: str) -> None:
         """Replace the store with a snapshot, which may be the node's own at a start. Delivery resumes after it."""
         self._require("applies", "load")
-        self._replica.after_reports(partial(self._replica.load, _checked(data, str, "load(data)"), self._out))
+        self._use_store(self._replica.load, _checked(data, str, "load(data)"), self._out)
 
     def capture(self) -> None:
         """Have `on_snapshot` called after this handler, with the store as it is now."""
-        if self._replica.duties.applies:  # it keeps its place among the calls of `apply` and `load`
-            self._replica.after_reports(self._replica.capture)
-        else:
-            self._replica.capture()
+        self._use_store(self._replica.capture)
 
     def send(self, to: NodeId, message: Message, /) -> None:
         """Send a message to another core."""
@@ -101,6 +100,13 @@ class LogOutbox:
                 self._replica.observer.observe_victory(term, self._out)
             case _:
                 self._out.note(kind, *facts, **fields)
+
+    def _use_store(self, effect: Callable[..., None], *arguments: object) -> None:
+        """Perform an effect on the store or its clients. If `apply` must wait, all of them do, to keep their order."""
+        if self._replica.duties.applies:
+            self._replica.after_reports(partial(effect, *arguments))
+        else:
+            effect(*arguments)
 
     def _require(self, duty: str, effect: str) -> None:
         if not getattr(self._replica.duties, duty):
