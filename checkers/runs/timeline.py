@@ -28,6 +28,9 @@ FOREVER: Final = 2**63
 HALTING: Final = frozenset({"crash", "crash-loop", "pause", "forsake"})
 """Faults during which a node processes nothing."""
 
+PASSIVE: Final = frozenset({"delivery-after-restart"})
+"""Faults that only change what other faults do, and so excuse nothing."""
+
 
 class Period(NamedTuple):
     """A closed time interval."""
@@ -125,7 +128,7 @@ class Timeline:
 
     @cached_property
     def faults(self) -> Sequence[ActiveFault]:
-        """The active period of every fault on each of its targets."""
+        """The active period of every fault on each of its targets, except for the `PASSIVE` ones."""
         faults: list[ActiveFault] = []
         start_times: dict[tuple[str, Value], list[int]] = {}
         for event in self.events:
@@ -133,7 +136,7 @@ class Timeline:
             keys = [(kind, target) for target in _targets(event.value)]
             if kind == "heal":
                 keys = [key for key in start_times if key[0] != "forsake"]
-            elif event.process == PHASES:
+            elif event.process == PHASES or kind in PASSIVE:
                 continue
             elif kind == event.action:
                 for key in keys:

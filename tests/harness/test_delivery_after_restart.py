@@ -9,8 +9,11 @@ import pytest
 from msgspec.structs import replace
 from toys import COUNTERS, Add, Counter, Gossip, Total, first_node, plan_of, system_of
 
+from upheld.checkers.runs.timeline import PASSIVE
+from upheld.claims.conformance.stores.availability import lasting_fault
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.faults import FAULTS
+from upheld.harness.faults.after_restart import AFTER_EVERY_RESTART
 from upheld.harness.plan import Delay, Fault, Link, Occurrence, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.steps.simulated import record_steps
@@ -144,3 +147,9 @@ def test_a_saved_failure_stays_valid_when_the_budget_gains_the_kind() -> None:
         for each in (WITHOUT, COUNTERS)
     )
     assert all(old.digest_drawn(seed, "storm", None) == new.digest_drawn(seed, "storm", None) for seed in range(5))
+
+
+def test_a_passive_fault_does_not_suspend_a_claim_about_one_lasting_crash() -> None:
+    plan = plan_of(AFTER_EVERY_RESTART, Fault(fault="crash", nodes=("n2",), at_ns=MS))
+    assert lasting_fault(run_plan(plan, COUNTERS).evidence) is not None
+    assert {name for name, kind in FAULTS.items() if kind.is_passive} == PASSIVE
