@@ -30,7 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
 from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
-from ..faults.after_restart import AFTER_RESTART
+from ..faults import without_passive
 from ..guards.garbage import collector_paused
 from ..modules import names_built_in, names_suite, split_origin
 from ..plan import Fences, Plan, write_plan
@@ -282,15 +282,16 @@ class RunGroup:
     def digest_drawn(self, seed: int, profile: str, nodes: int | None) -> str:
         """Return a digest of the fault budget and of what a seed generates with these options, without calibration.
 
-        It ignores `delivery-after-restart`, so that a saved failure stays valid when a budget gains that kind.
+        It ignores passive kinds of fault, so that a saved failure stays valid when a budget or a profile gains one.
         """
-        budget = dataclasses.replace(self.system.budget, faults=frozenset(self.system.budget.faults) - {AFTER_RESTART})
-        system = dataclasses.replace(self.system, budget=budget)
-        group = dataclasses.replace(
-            self, system=system, profile=profile, nodes=nodes, fences="strict", calibration_loss=""
-        )
-        limits = budget.crashed_max, budget.permanent_crashes, self.beyond_budget, group.kinds
-        plan = group.plan(seed, calibration=Calibration())
+        group = dataclasses.replace(self, profile=profile, nodes=nodes, fences="strict", calibration_loss="")
+        budget, kinds = self.system.budget, without_passive(group.kinds)
+        limits = budget.crashed_max, budget.permanent_crashes, self.beyond_budget, kinds
+        if kinds == group.kinds or self.workload == EXPERIMENT:
+            plan = group.plan(seed, calibration=Calibration())
+        else:
+            group = dataclasses.replace(group, profile=",".join(kinds))
+            plan = replace(group.plan(seed, calibration=Calibration()), profile=profile)
         return blake2b(write_plan(plan) + repr(limits).encode(), digest_size=8).hexdigest()
 
     def calibrate(self, claims: Sequence[str], seed: int) -> tuple[dict[str, Calibration], list[Plan]]:

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ...checkers.verdict import Refuted
 from ...histories.errors import UsageError
-from ..faults.after_restart import AFTER_RESTART
+from ..faults import without_passive
 from ..modules import origin_of_file
 from ..plan import Plan, read_plan
 from ..swarm import kinds_within
@@ -44,8 +44,9 @@ def _allows(group: RunGroup, plan: Plan) -> bool:
         return False
     kinds = {each.fault for each in plan.faults} | ({"crash"} if plan.forsaken else set())
     variant = group.system.variant(group.variant)
-    drawn_kinds = set(kinds_within(group.system.budget, variant, plan.profile, beyond_budget=group.beyond_budget))
-    drawn_kinds |= kinds & {AFTER_RESTART}  # `is_still_drawn` does not notice if the budget has lost this kind
+    allowed = kinds_within(group.system.budget, variant, plan.profile, beyond_budget=group.beyond_budget)
+    passive = kinds.difference(without_passive(kinds))  # `is_still_drawn` does not notice if the budget has lost one
+    drawn_kinds = {*without_passive(allowed), *passive}
     has_faults = drawn_kinds <= {*group.kinds} or (kinds <= {*group.kinds} and not plan.deliveries)
     has_size = group.nodes in {plan.nodes, found.nodes} if group.nodes else plan.nodes in group.system.sizes
     return has_faults and has_size and not plan.expect.anomaly.keys().isdisjoint(group.claims)

@@ -52,7 +52,7 @@ PROFILES: Final[Mapping[str, tuple[str, ...]]] = {
 
 def without_passive(kinds: Iterable[str]) -> tuple[str, ...]:
     """Return the kinds that have an effect by themselves."""
-    return tuple(kind for kind in kinds if not FAULTS[kind].is_passive)
+    return tuple(kind for kind in kinds if kind not in FAULTS or not FAULTS[kind].is_passive)
 
 
 def kinds_of(profile: str) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from toys import COUNTERS, Add, Counter, Gossip, Total, first_node, plan_of, sys
 from upheld.checkers.runs.timeline import PASSIVE
 from upheld.claims.conformance.stores.availability import lasting_fault
 from upheld.harness.campaigns.run_group import RunGroup
-from upheld.harness.faults import FAULTS
+from upheld.harness.faults import FAULTS, PROFILES, without_passive
 from upheld.harness.faults.after_restart import AFTER_EVERY_RESTART
 from upheld.harness.plan import Delay, Fault, Link, Occurrence, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.run import run_plan
@@ -153,3 +153,14 @@ def test_a_passive_fault_does_not_suspend_a_claim_about_one_lasting_crash() -> N
     plan = plan_of(AFTER_EVERY_RESTART, Fault(fault="crash", nodes=("n2",), at_ns=MS))
     assert lasting_fault(run_plan(plan, COUNTERS).evidence) is not None
     assert {name for name, kind in FAULTS.items() if kind.is_passive} == PASSIVE
+
+
+def test_a_failure_beyond_the_budget_stays_valid_when_the_profile_gains_the_kind(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    group = RunGroup(
+        system=WITHOUT, properties=(), workload="adding", variant="reference", profile="storm", beyond_budget=True
+    )
+    digests = [group.digest_drawn(seed, "storm", None) for seed in range(5)]
+    monkeypatch.setitem(PROFILES, "storm", without_passive(FAULTS))
+    assert [group.digest_drawn(seed, "storm", None) for seed in range(5)] == digests
