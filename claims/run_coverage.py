@@ -12,6 +12,7 @@ import msgspec
 from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, RunCount
 from ..harness.faults import without_passive
 from ..harness.modules import names_service, names_suite
+from ..harness.swarm import ROUNDS
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
 from ..platforms import shell
@@ -190,11 +191,14 @@ class RunAccount:
 
     def _rerun_command(self, count: RunCount, *, is_for_claim: bool = True) -> str:
         """Return the command that repeats the first of these runs. A varied plan needs all the seeds before it."""
-        if count.seed < 0:  # no seed draws an extra plan
-            return ""
-        group, by = self.campaign.group, self.claim.by
+        group, by, seed = self.campaign.group, self.claim.by, count.seed
+        if seed < 0:
+            plan = group.extra_plans[seed]
+            if plan.style != ROUNDS or seed in self.campaign.saved_names:  # no seed draws it
+                return ""
+            seed = plan.seed
         assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
-        first = self.campaign.seeds[0] if group.is_guided else count.seed
+        first = self.campaign.seeds[0] if group.is_guided else seed
         options = {
             "--variant": "" if group.variant == "reference" else group.variant,
             "--mutant": "+".join(group.mutants),
@@ -206,7 +210,7 @@ class RunAccount:
         }
         words = [word for option, value in options.items() if value for word in (option, value)]
         words += ["--beyond-budget"] if group.beyond_budget else []
-        seeds = ["--seed", str(first), "--runs", str(count.seed - first + 1)]
+        seeds = ["--seed", str(first), "--runs", str(seed - first + 1)]
         origin, claim_origin = (
             self.registry.command_line_origin(by.system),
             self.registry.origin_of_claim(self.claim.id),

@@ -419,16 +419,23 @@ class Campaign:
             self._submitted = max(self._submitted, self.taken)
             yield from self._count(seed, seed_result.result or RunResult(lacking=lost), lost)
             if seed_result.result and seed_result.result.rounds:
-                plan, result = seed_result.result.rounds
-                yield from self.take(
-                    SeedResult(seed_result.key, self.add_extra_plan(parse_plan(plan.encode())), result)
-                )
+                yield from self._take_rounds(*seed_result.result.rounds)
             if self._unnoted and self.taken == len(self.seeds):
                 self.seeds = range(self.seeds[0], self.seeds[-1] + 2)
                 self.extended_for = list(dict.fromkeys((*self.extended_for, AWAITED_NOTES)))
             self.is_over = self.taken == len(self.seeds) or self._is_complete()
             if self.taken >= self.needed and not (self.is_over or self._runs_all_seeds):
                 self.extended_for = list(dict.fromkeys((*self._lacking_runs(), *self._awaited(), *self.extended_for)))
+
+    def _take_rounds(self, plan: str, result: RunResult) -> Iterator[tuple[str, str]]:
+        """Count a run of rounds. Keep its plan only if a report may refer to it, since each job carries the kept ones."""
+        group, seed = self.group, self.add_extra_plan(parse_plan(plan.encode()))
+        yield from self.take(SeedResult(group.name, seed, result))
+        distinct = (each.first for each in self.distinct.by_id.values()) if self.distinct else ()
+        is_first_failure = any(each.group is self.group for each in (*self.failing.values(), *distinct))
+        is_first_undecided = any(tally.undecided.seed == seed for tally in self.tallies.values())
+        if not (is_first_failure or is_first_undecided or self._uncounted):
+            self.group = group
 
     def compact(self) -> None:
         """Merge the statistics that would otherwise grow with the number of runs."""
@@ -520,8 +527,7 @@ class Campaign:
                 tally.known += claim in refuted
                 tally.reasons.update([KNOWN_FAILURE] if run.seed >= 0 else [])
                 continue
-            may_have_failed = summary.word in {"undecided", KILLED} and summary.at_risk and not summary.is_vacuous
-            if run.seed >= 0 or may_have_failed:
+            if run.seed >= 0 or summary.may_have_failed:
                 tally.add(run.seed, summary, run.result, needs_requests=self._properties[claim].needs_requests)
             if summary.word == "refuted" and (claim, summary.kind) not in self.failing:
                 tally.failures[summary.kind] = run.seed

@@ -109,6 +109,11 @@ class VerdictSummary(msgspec.Struct, frozen=True, omit_defaults=True):
     entries: list[CoverageEntry] = []
     features: dict[str, int] = {}
 
+    @property
+    def may_have_failed(self) -> bool:
+        """Whether the run has no verdict, although it could have refuted the claim."""
+        return self.word not in {"upheld", "refuted"} and bool(self.at_risk) and not self.is_vacuous
+
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The result of one run, as returned by a worker and stored in a results file.
@@ -130,7 +135,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         nodes: The cluster size, or 0 if the run has no result.
         notes: The kinds of note in the run, if a claim of the group needs some.
         violations: The refuted claims in causal order, if the group `orders_violations`.
-        rounds: The JSON and the result of the seed's plan of rounds, or None unless there is one and it failed.
+        rounds: The JSON and the result of the seed's plan of rounds, or None unless something went wrong in it.
     """
 
     digest: str = ""
@@ -383,7 +388,11 @@ class RunGroup:
         return result
 
     def try_rounds(self, claims: Sequence[str], seed: int) -> tuple[str, RunResult] | None:
-        """Run the seed's plan of rounds, and return its JSON and its result if it fails. It never counts toward a pass."""
+        """Run the seed's plan of rounds, which never counts toward a pass.
+
+        Returns:
+            Its JSON and its result if it fails, is undecided or has an exception, or else None.
+        """
         plan = self.plan(seed, style=ROUNDS)
         if plan.style != ROUNDS:
             return None
@@ -392,7 +401,10 @@ class RunGroup:
             if not is_suspicious(short, (each for each in self.properties if each.claim in claims)):
                 return None
         result = self._check_plan(plan, claims, seed)
-        return (write_plan(plan).decode(), result) if result.has_failed(claims) else None
+        is_undecided = any(summary.may_have_failed for summary in result.judged.values())
+        if result.has_failed(claims) or is_undecided or result.errors or result.findings:
+            return write_plan(plan).decode(), result
+        return None
 
     def _check_plan(self, plan: Plan, claims: Sequence[str], seed: int) -> RunResult:
         selected = set(claims).intersection(plan.claims or claims)

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted, Undecided
+from ...checkers.verdict import Refuted, Undecided, is_vacuous
 from ...histories.errors import UpheldError
 from ...histories.event import Kind
 from ..plan import Phases, Plan, PlannedOperation
@@ -42,13 +42,15 @@ def is_suspicious(run: Run, properties: Iterable[Property]) -> bool:
     """Return whether a short run has an exception, a final request without success, or a claim that may be violated."""
     final_ns = run.plan.phases.final_ns
     final = (each for each in run.evidence.history.operations if (each.invoked_ns or 0) >= final_ns)
-    if run.findings or any(each.outcome is not Kind.OK for each in final):
+    if run.findings or run.errors or any(each.outcome is not Kind.OK for each in final):
         return True
     for prop in properties:
         try:
             verdict = apply_checker(prop.claim, prop.checker, run.evidence)
         except UpheldError:  # a checker may assume that the run is whole
             return True
-        if isinstance(verdict, Refuted) or (isinstance(verdict, Undecided) and verdict.until_ns):
+        if isinstance(verdict, Refuted) or (
+            isinstance(verdict, Undecided) and (verdict.until_ns or not is_vacuous(verdict))
+        ):
             return True
     return False

@@ -10,13 +10,13 @@ import pytest
 import toys
 from msgspec.structs import replace
 
-from upheld import Linearizable, Refuted, Upheld, on_history
+from upheld import Linearizable, Refuted, Undecided, Upheld, on_history
 from upheld.checkers.runs.timeline import Timeline
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.properties import Property
-from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.run_group import RunGroup, RunResult
 from upheld.harness.plan import Fault, Link, Plan, parse_plan, write_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import draw_plan, has_rounds
@@ -226,3 +226,31 @@ def test_a_campaign_reports_a_failure_that_replays_and_shrinks() -> None:
     shrunk = shrink_failure(failing.group, *key, None, failing.seed)
     assert shrunk.operations <= 5
     assert shrunk.faults <= 3
+
+
+def take_only_rounds(group: RunGroup) -> Campaign:
+    """Return a campaign of three seeds whose own runs show nothing."""
+    campaign = Campaign(group, group.claims, range(3), needed=1, until="end")
+    for seed in campaign.seeds:
+        list(campaign.take(SeedResult(group.name, seed, RunResult(rounds=group.try_rounds(group.claims, seed)))))
+    return campaign
+
+
+def test_undecided_rounds_count_and_only_the_first_plan_is_kept() -> None:
+    claim = Property(claim="hard", checker=lambda _: Undecided("too hard"))
+    campaign = take_only_rounds(dataclasses.replace(group_of(LeasedStore), properties=(claim,)))
+    undecided = campaign.tallies["hard"].undecided
+    assert (undecided.runs, campaign.name_run(undecided.seed)) == (3, "the rounds of seed 0")
+    assert len(campaign.group.extra_plans) == 1
+
+
+def test_an_exception_in_rounds_is_reported() -> None:
+    class StopError(Exception):
+        pass
+
+    class Raises(LeasedStore):
+        def on_timer(self, name: str, out: Any) -> None:
+            raise StopError(name)
+
+    campaign = take_only_rounds(group_of(Raises))
+    assert [count.runs for _, count in campaign.errors.values()] == [3]
