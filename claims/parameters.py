@@ -11,6 +11,9 @@ from ..impl.node import MS, Rng
 USUAL_FAULTS: Final = frozenset({"loss", "duplication", "delay", "partition", "crash"})
 """The fault kinds that every system of the guide must tolerate."""
 
+SUITE_FAULTS: Final = USUAL_FAULTS | {"reordering", "crash-loop", "pause", "delivery-after-restart"}
+"""The fault kinds that the default budgets of the suites for stores and for consensus share."""
+
 LOG_SETTINGS: Final = {
     "election_min_ns": 50 * MS,
     "election_max_ns": 100 * MS,

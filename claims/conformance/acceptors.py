@@ -12,6 +12,7 @@ from ...checkers.runs.monitor import SafetyProperty
 from ...checkers.verdict import RunChecker
 from ...harness.system import Budget
 from ..claim import Trials
+from ..parameters import SUITE_FAULTS
 from .suite import SuiteClaim
 
 TrialsOf: TypeAlias = Callable[[RunChecker], Trials]
@@ -31,13 +32,7 @@ FAULTS: Final = frozenset(
 
 REFERENCE_BUDGET: Final = Budget(faults=FAULTS, torn=True, permanent_crashes=True)
 
-BUDGET: Final = Budget(
-    faults=frozenset(
-        {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "disk-slow"}
-    )
-    | {"delivery-after-restart"},
-    permanent_crashes=True,
-)
+BUDGET: Final = Budget(faults=SUITE_FAULTS | {"disk-slow"}, permanent_crashes=True)
 """The default budget. It has few kinds of fault, so that each one has an effect even in a few runs."""
 
 ACCEPTANCE_PROMISES: Final = "acceptance-promises"

@@ -15,6 +15,7 @@ from ...impl.conformance.store import KeyValueClient
 from ...impl.consensus.client import StoreClient
 from ...impl.consensus.raft.operator import RaftOperator
 from ...impl.node import MS
+from ..parameters import SUITE_FAULTS
 from .durations import check_durations
 from .implementation import Implementation
 from .raft_claims import NEEDED_FEATURES, raft_claims
@@ -37,9 +38,7 @@ FEATURES: Final = {
 SETTINGS: Final = {"election_min_ns": 150 * MS, "election_max_ns": 300 * MS, "heartbeat_ns": 50 * MS}
 """The default timeouts. The election timeouts are those that the paper recommends."""
 
-TOLERATED_FAULTS: Final = frozenset(
-    {"loss", "duplication", "delay", "reordering", "partition", "crash", "crash-loop", "pause", "disk-slow"}
-) | {"delivery-after-restart"}
+TOLERATED_FAULTS: Final = SUITE_FAULTS | {"disk-slow"}
 """The faults that Raft tolerates as the paper describes it: without checksums, and possibly with leases."""
 
 NEEDED_FAULTS: Final = {

@@ -15,7 +15,7 @@ from ....histories.evidence import Evidence
 from ....impl.node import MS
 from ....specs.objects.kv import KeyValue
 from ...claim import Trials
-from ...parameters import LOG_SETTINGS
+from ...parameters import LOG_SETTINGS, SUITE_FAULTS
 from ..implementation import Implementation
 from ..suite import SuiteClaim, system_of
 from .availability import IfKeysReadable, after_heal, lasting_fault, propose_more_time
@@ -23,21 +23,7 @@ from .operations import LOCAL_READ
 from .reads import check_durable_writes, check_valid_reads
 from .versions import OneValuePerVersion, VersionsFollowRealTime
 
-BUDGET: Final = Budget(
-    faults=frozenset(
-        {
-            "loss",
-            "duplication",
-            "delay",
-            "reordering",
-            "partition",
-            "crash",
-            "crash-loop",
-            "pause",
-            "delivery-after-restart",
-        }
-    )
-)
+BUDGET: Final = Budget(faults=SUITE_FAULTS)
 MINORITY_BUDGET: Final = replace(BUDGET, permanent_crashes=True)
 """The default budget of a store that works while a minority of the nodes is down."""
 RUNS: Final = 120
