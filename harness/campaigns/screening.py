@@ -19,21 +19,24 @@ from .properties import Property
 
 
 def with_short_ending(plan: Plan) -> Plan:
-    """Return the plan with a recovery of one client timeout, followed by a read of each key at each node and one write."""
+    """Return the plan with a recovery of one client timeout, and with few final requests.
+
+    They are a read of each key at each node, and one request of each other action.
+    """
     phases = plan.phases
     final_ns = min(phases.final_ns, phases.heal_ns + plan.client_timeout_ns)
     early = [each for each in plan.operations if each.at_ns < phases.heal_ns]
     keys = [each.key for each in early]
     reads: dict[str, PlannedOperation] = {}
-    others = []
+    others: dict[str, PlannedOperation] = {}
     for each in plan.operations:
         if each.at_ns < phases.final_ns:
             continue
         if each.argument is not None:
-            others.append(each)
+            others.setdefault(each.action, each)
         elif each.key in keys:
             reads.setdefault(repr((each.action, each.key, each.node)), each)
-    final = (replace(each, at_ns=final_ns) for each in (*reads.values(), *others[:1]))
+    final = (replace(each, at_ns=final_ns) for each in (*reads.values(), *others.values()))
     phases = Phases(phases.heal_ns, min(phases.quiet_ns, final_ns), final_ns, final_ns + 2 * plan.client_timeout_ns)
     return replace(plan, operations=(*early, *final), phases=phases)
 

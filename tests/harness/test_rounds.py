@@ -17,7 +17,8 @@ from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
-from upheld.harness.plan import Fault, Link, Plan, parse_plan, write_plan
+from upheld.harness.campaigns.screening import with_short_ending
+from upheld.harness.plan import Fault, Link, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import draw_plan, has_rounds
 from upheld.harness.styles.calibration import Calibration
@@ -254,3 +255,12 @@ def test_an_exception_in_rounds_is_reported() -> None:
 
     campaign = take_only_rounds(group_of(Raises))
     assert [count.runs for _, count in campaign.errors.values()] == [3]
+
+
+def test_a_short_ending_tries_each_kind_of_update() -> None:
+    plan = toys.plan_of()
+    final = tuple(
+        PlannedOperation(client=0, at_ns=plan.phases.final_ns, action=action, argument=1)
+        for action in ("put", "put", "move")
+    )
+    assert [each.action for each in with_short_ending(replace(plan, operations=final)).operations] == ["put", "move"]
