@@ -60,7 +60,7 @@ ROTATION: Final = (
 )
 """The styles of consecutive seeds. The period is odd, so that a workload can alternate its own choices by parity."""
 
-ROUNDS_POSITIONS: Final = (4, 1, 7, 9)
+ROUNDS_POSITIONS: Final = (4, 1, 7)
 """The positions in the rotation whose seeds also get a plan of rounds. Their styles need the calibration anyway."""
 
 ROUNDS_SEED_MIN: Final = 2 * len(ROTATION)
