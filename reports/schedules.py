@@ -19,7 +19,7 @@ from .findings import group_by_reason
 from .run_coverage import untaken_action_lines
 from .stored import format_assignments
 from .summaries import SHOW_HINT, explanation_lines, format_exact_reason, format_names, render_nearby, short_replay
-from .text import Headed, command_line, indented, subject, verdict_word
+from .text import Headed, command_line, indented, quote_claim, subject, verdict_word
 
 STEPS_MAX: Final = 16
 NOTES_MAX: Final = 3
@@ -83,7 +83,7 @@ def _head(row: ClaimResult, about: str) -> Headed:
 
 
 def _refutation(row: ClaimResult, about: str) -> list[RenderableType]:
-    return [_head(row, about), indented([f"Claim: {row.statement}", *explanation_lines(row.story)])]
+    return [_head(row, about), indented([quote_claim(row.statement), *explanation_lines(row.story)])]
 
 
 def _steps(schedule: Sequence[Move], skipped: Sequence[int] = ()) -> list[str]:

@@ -35,6 +35,7 @@ from .findings import (
     reproduce_command,
     short_counterexample,
     undecided_references,
+    violation,
 )
 from .partitions import CAPTION, NOTE, partition_rows
 from .run_coverage import first_screen_lines
@@ -42,7 +43,7 @@ from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
 from .stored import stored_searches
-from .text import SIGNS, STYLES, WORD_WIDTH, Headed, command_line, indented, subject, tally, verdict_word
+from .text import SIGNS, STYLES, WORD_WIDTH, Headed, command_line, indented, quote_claim, subject, tally, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10
@@ -74,7 +75,7 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
         hint = SHOW_HINT if is_saved else UNSAVED_HINT
         return Group(
             _head(first, result),
-            indented([f"Claim: {first.statement}"]),
+            indented([quote_claim(first.statement)]),
             *render_failure(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
@@ -113,9 +114,9 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
         is_lost = row.id in replayed.lost_claims
         parts.append(Headed(_verdict_heading(replace(row, verdict=replayed.verdict) if is_lost else row), about))
         if row.verdict == ("upheld" if row.kind == "sometimes" else "refuted"):
-            parts += [indented([f"Claim: {row.statement}"]), *render_failure(row)]
+            parts += [indented([quote_claim(row.statement, row.verdict)]), *render_failure(row)]
         elif is_lost and replayed.verdict == "refuted":
-            parts.append(indented([f"Claim: {row.statement}"]))
+            parts.append(indented([quote_claim(row.statement)]))
         elif row.id in plan.expect.anomaly and row.verdict == "upheld":
             parts.append(indented([f"This failure no longer occurs{_format_divergence(replayed)}."]))
         if row.verdict == "undecided" and row.reason and not (is_lost and replayed.verdict == "refuted"):
@@ -305,7 +306,8 @@ def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
 
 def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
-        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id}: {row.statement}")
+        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {violation(row)}")
+        yield indented([quote_claim(row.statement)])
         yield from render_failure(row) if row.story else [indented([row.reason])]
         yield from failure_kinds(row)
 
@@ -338,7 +340,7 @@ def _findings(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
 def _finding(finding: Finding) -> Iterator[RenderableType]:
     yield Text.assemble((SIGNS[finding.verdict], STYLES[finding.verdict]), " ", (escape(finding.headline), "bold"))
     if row := finding.row:
-        yield indented([f"Claim: {row.statement}"], "dim")
+        yield indented([quote_claim(row.statement)], "dim")
         yield indented(short_counterexample(row))
         if command := replay_command(row) or reproduce_command(row):
             yield command_line(command)

@@ -45,6 +45,11 @@ def verdict_word(outcome: str) -> Text:
     return Text(*verdict_part(outcome))
 
 
+def quote_claim(statement: str, outcome: str = "refuted") -> str:
+    """Return the statement of a claim after its verdict. Alone, it would read as a fact."""
+    return f'{outcome.capitalize()} claim: "{statement}"'
+
+
 def variant_label(variant: str, mutants: Iterable[str]) -> str:
     """Join a variant and its mutants: `reference+log-not-persisted`."""
     return "+".join((variant, *mutants))

@@ -135,8 +135,8 @@ def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | Claim
     word = most_severe_name(verdict["word"] for verdict in verdicts)
     headline = f"{word.capitalize()}: {title}" if verdicts else title
     if len(claims) == 1 and claims[0] in claims_by_id:
-        title = claims_by_id[claims[0]].statement
-        headline = f"{CLAIM_VERDICTS[word]}: “{title}”"
+        title = f"“{claims_by_id[claims[0]].statement}”"
+        headline = f"{CLAIM_VERDICTS[word]}: {title}"
     program = program_page(item)
     return Case(
         id=name,

@@ -41,6 +41,7 @@ def _claim(rows: Sequence[ClaimResult], cases: Mapping[str, str]) -> dict[str, A
     return {
         "id": first.id,
         "statement": first.statement,
+        "refuted_for": [row.variant for row in rows if row.verdict == "refuted"],
         "system": first.system,
         "rows": [_row(row, cases) for row in rows],
     }

@@ -107,7 +107,7 @@ class Finder {
     this.status = form.querySelector("output");
     this.claims = [...document.querySelectorAll(".chapter tbody")].map((body) => {
       const rows = [...body.rows];
-      return { body, rows, heading: body.querySelector("th"), text: `${body.dataset.system} ${body.querySelector("th").textContent}` };
+      return { body, rows, heading: body.querySelector("th"), text: `${body.dataset.system} ${body.id} ${body.querySelector(".statement").lastChild.textContent}` };
     });
     form.hidden = false;
     form.addEventListener("input", () => this.find());
@@ -120,7 +120,7 @@ class Finder {
     const wanted = Object.fromEntries(new FormData(this.form));
     const words = wanted.text.toLowerCase().split(/\s+/).filter(Boolean);
     return [
-      { name: "text", label: `the words “${wanted.text.trim()}”`, isOn: words.length > 0, fits: (row, text) => words.every((word) => `${text} ${row.textContent}`.toLowerCase().includes(word)) },
+      { name: "text", label: `the words “${wanted.text.trim()}”`, isOn: words.length > 0, fits: (row, text) => words.every((word) => `${text} ${[...row.querySelectorAll("td")].map((cell) => cell.textContent).join(" ")}`.toLowerCase().includes(word)) },
       ...["verdict", "variant"].map((name) => ({ name, label: `the ${name} ${wanted[name]}`, isOn: !!wanted[name], fits: (row) => row.dataset[name] === wanted[name] })),
     ].filter(({ isOn }) => isOn);
   }

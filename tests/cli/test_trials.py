@@ -37,7 +37,7 @@ def test_verifying_says_what_came_of_references_first_and_then_what_others_do(up
     assert result.status == 0, result.err
     assert result.out.startswith("✓ upheld     references: 1 upheld\n             other variants: 1 refuted\n")
     finding = (
-        r"^✗ .*cell as-written violates cell.linearizable\n +Claim: The register is linearizable.*\n.* must return "
+        r"^✗ .*cell as-written violates cell.linearizable\n +Refuted claim: .The register is linearizable.*\n.* must return "
     )
     assert re.search(finding, result.out, re.MULTILINE)
     assert re.search(r"^    upheld replay cell/as-written-cell.linearizable-\d+$", result.out, re.MULTILINE)

@@ -126,7 +126,7 @@ def test_a_report_on_claims_opens_with_what_failed() -> None:
         row("bank.total", "reference", "refuted", history=one.path, story=("Money is gone:", "  0: write")),
     ]
     page = report_on_claims(rows, [one]).decode()
-    told = ["References violate 1 of 2 claims", "Money is gone:", 'href="#case-1"', "Claim: feed.late holds.",
+    told = ["References violate 1 of 2 claims", "Money is gone:", 'href="#case-1"', "Refuted claim: “feed.late",
             "It is late:", 'href="#feed.late"', "All claims</h2>"]  # fmt: skip
     places = [page.index(each) for each in told]
     assert places == sorted(places)
