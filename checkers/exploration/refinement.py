@@ -32,16 +32,16 @@ class Foreign(Immutable):
     Attributes:
         before: The abstract state before the step, or None if the initial states already differ.
         after: The abstract state after the step.
+        state: The state of the protocol that it replaces.
     """
 
     before: Any
     after: Any
+    state: Any
 
 
 class ForeignStart(Foreign):
     """The error state that replaces an initial `state` whose view is not an initial state of the abstraction."""
-
-    state: Any
 
 
 def with_refinement_check(rules: Rules) -> Rules:
@@ -68,7 +68,7 @@ def with_refinement_check(rules: Rules) -> Rules:
             except Slip as slip:
                 slip.state, slip.step = state, SpecStep(action.name, chosen)
                 raise
-            return Foreign(view(state), view(after))
+            return Foreign(view(state), view(after), after)
 
         return replace(action, rule=rule)
 

@@ -99,9 +99,13 @@ def format_run(run: Behavior, *, show_initial: bool = False, first_index: int = 
         lines += _wrap(f"{0:>4}  initial state: {format_value(run.states[0])}", 8)
     for number, (step, before, after) in enumerate(zip(run.steps, run.states, run.states[1:], strict=False), 1):
         lines += _wrap(f"{number:>4}  {step}", 8)
-        for change in changes(before, after, first_index=first_index):
-            lines += _wrap(f"{'':10}{change}", 12)
+        lines += format_changes(before, after, first_index=first_index)
     return lines
+
+
+def format_changes(before: Any, after: Any, *, first_index: int = 0) -> list[str]:
+    """Return the indented lines for the differences between two states."""
+    return [line for each in changes(before, after, first_index=first_index) for line in _wrap(f"{'':10}{each}", 12)]
 
 
 def without_addresses(text: str) -> str:

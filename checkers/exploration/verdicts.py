@@ -13,9 +13,9 @@ from ...specs.protocols.values import format_value
 from ..coverage import add_entries
 from ..verdict import Anomaly, Verdict, conclude
 from .coverage import Remark, remarks_on
-from .refinement import ForeignStart
+from .refinement import Foreign, ForeignStart
 from .result import ExplorationResult
-from .run import Behavior, format_run
+from .run import Behavior, format_changes, format_run
 
 CHECKER: Final = "exploration"
 
@@ -73,6 +73,11 @@ def _anomaly(rules: Rules, explored: ExplorationResult) -> Anomaly | None:
         head = f"The view of an initial state is {format_value(start.after)}, which is not an initial state of the abstraction."
         lines = format_run(Behavior((start.state,), ()), show_initial=True)
         return Anomaly(kind=explored.broken, explanation=(head, *lines))
+    if isinstance(end := explored.run.states[-1], Foreign):
+        run = Behavior((*explored.run.states[:-1], end.state), explored.run.steps)
+        head = f"Step {len(run.steps)} is not a step of the abstraction."
+        view = ("No action of the abstraction makes this change of the view:", *format_changes(end.before, end.after))
+        return Anomaly(kind=explored.broken, explanation=(head, *_format_counterexample(rules, run), *view))
     rule = _describe(explored.broken, rules.invariants[explored.broken])
     head = f"After {_count_steps(len(explored.run.steps))} an invariant is violated: {rule}"
     return Anomaly(kind=_kebab(explored.broken), explanation=(head, *_format_counterexample(rules, explored.run)))
