@@ -21,7 +21,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
 from ..guards.garbage import collector_paused
-from ..modules import import_origin, names_built_in, program_of, split_origin
+from ..modules import import_origin, label_variant, names_built_in, program_of
 from ..plan import Plan, parse_plan, write_plan
 from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
@@ -153,8 +153,8 @@ def check_program(plan: Plan, system: System, origin: str) -> None:
 
 
 def _subject(plan: Plan, system_reference: str) -> str:
-    is_in_suite = split_origin(system_reference.rpartition(":")[0])[1]
-    return f"{plan.system}{'' if is_in_suite else f' ({plan.variant})'}, seed {plan.seed},"
+    variant = label_variant(system_reference.rpartition(":")[0], plan.variant)
+    return f"{plan.system}{f' ({variant})' if variant else ''}, seed {plan.seed},"
 
 
 def _fresh_hash_seeds(pinned: str | None) -> list[str]:

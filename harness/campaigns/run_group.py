@@ -32,7 +32,7 @@ from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
 from ..faults import without_passive
 from ..guards.garbage import collector_paused
-from ..modules import names_built_in, names_suite, split_origin
+from ..modules import label_variant, names_built_in, names_suite, split_origin
 from ..plan import Fences, Plan, write_plan
 from ..shrinking.edits import extend_for, without_kinds
 from ..simulator.checks import check_generated
@@ -230,9 +230,8 @@ class RunGroup:
 
     @property
     def subject(self) -> str:
-        """The name of the code under test. A suite calls the user's implementation `reference`, so that is omitted."""
-        variant = () if split_origin(self.origin)[1] else (self.variant,)
-        return f"{self.system.name} {'+'.join((*variant, *self.mutants))}".rstrip()
+        """The name of the code under test."""
+        return f"{self.system.name} {label_variant(self.origin, self.variant, self.mutants)}".rstrip()
 
     @property
     def label(self) -> str:
@@ -462,7 +461,7 @@ class RunGroup:
         error = find_fatal_error(run, self.origin, (each.checker for each in self.properties))
         if error is None:
             return None
-        message = error.explain(f"in the run of {self.system.name} {self.variant} with seed {seed}")
+        message = error.explain(f"in the run of {self.subject} with seed {seed}")
         return RunResult(digest=digest, errors=run.errors, fatal_error=message)
 
     def _successes(self, run: Run) -> dict[str, int]:

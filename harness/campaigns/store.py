@@ -10,6 +10,7 @@ history of a run in progress. That is appended line by line in `running-<process
 from __future__ import annotations
 
 import os
+import re
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -159,7 +160,11 @@ class Store:
         """
         folders = self.folders(HISTORY_FILE)
         wanted = name.replace(os.sep, "/")
-        matches = [folder for folder in folders if wanted in {folder.name, f"{folder.parent.name}/{folder.name}"}]
+        for each in (wanted, re.sub(r"reference[-+](?=[^/]*$)", "", wanted, count=1)):  # a user's runs had this prefix
+            if matches := [
+                folder for folder in folders if each in {folder.name, f"{folder.parent.name}/{folder.name}"}
+            ]:
+                break
         latest = follow_link_file(self.root / "latest", "latest")
         if name == "latest" and latest.is_dir():
             matches = [latest.resolve()]

@@ -71,7 +71,7 @@ class _Scope:
         if self._plan.fences == "virtual" and target.substitute is not None:
             return target.substitute(Caller(call.clock, self._rng_of(call.address)), original)
         caught = NondeterministicRun(
-            f"{self._plan.system} ({self._plan.variant})",
+            f"{self._plan.system} ({self._plan.variant})".removesuffix(" (reference)"),
             f"{target.display_name} is called at {call.site}; use {target.alternative} instead",
             can_simulate=target.substitute is not None,
         )

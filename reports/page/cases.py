@@ -29,7 +29,7 @@ from ..key_steps import explain_missing_steps
 from ..services.account import Entry
 from ..services.brief import select_entries
 from ..summaries import short_replay
-from ..text import variant_label
+from ..text import subject
 from ..verdicts import format_basis
 from .drawing import drawing
 from .isolation import isolation_figure
@@ -185,14 +185,8 @@ def _format_size(item: ReportInput) -> str:
         return f"{item.path}, {counted(len(item.history.pairing), 'operation')}"
     counts = (len(item.history.pairing), plan.size[1]) if item.is_live or plan.program else plan.size
     sizes = zip((plan.nodes, *counts), ("node", "operation", "fault"), strict=True)
-    return ", ".join(
-        [
-            shell.join(plan.program.command)
-            if plan.program
-            else f"{plan.system} {variant_label(plan.variant, plan.mutants)}",
-            *(counted(size, name) for size, name in sizes if size),
-        ]
-    )
+    name = shell.join(plan.program.command) if plan.program else subject(plan.system, plan.variant, plan.mutants)
+    return ", ".join([name, *(counted(size, noun) for size, noun in sizes if size)])
 
 
 def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]) -> list[dict[str, str]]:
@@ -201,6 +195,8 @@ def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
     if plan is None or plan.program is not None or item.is_live:
         return []
     mutants = [{"name": name, "means": "a mutant: the same code with a planted bug"} for name in plan.mutants]
+    if plan.module and plan.variant == "reference":  # the user's own code
+        return mutants
     return [{"name": plan.variant, "means": describe_variant(plan.variant, claims_by_id.values())}, *mutants]
 
 

@@ -125,7 +125,7 @@ def test_a_dependence_on_string_hashes_is_found_whichever_hashes_this_process_ha
         capture_output=True,
         check=False,
     )
-    assert f"NondeterministicRun: toy (reference), seed 0, is not deterministic: {FRESH}" in done.stderr.decode()
+    assert f"NondeterministicRun: toy, seed 0, is not deterministic: {FRESH}" in done.stderr.decode()
 
 
 @pytest.mark.parametrize("reference", ["nowhere:SYSTEM", "toys:NOTHING", "toys:Counter", "toys", ""])
