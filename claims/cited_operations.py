@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from ..checkers.runs.notes import milliseconds
 from ..checkers.verdict import Anomaly
 from ..histories.event import Operation
 from ..histories.history import History
+
+WRITES: Final = frozenset({"put", "write", "delete"})
+"""The actions whose null result is only an acknowledgment."""
 
 
 def asked_node(operation: Operation, history: History) -> str | None:
@@ -24,4 +28,7 @@ def anomaly_from_operations(kind: str, headline: str, operations: Sequence[Opera
 def _format(operation: Operation) -> str:
     place = f" at {operation.node}" if operation.node else ""
     end = "" if operation.completed_ns is None else f" to {milliseconds(operation.completed_ns)}"
-    return f"  {operation}{place}, from {milliseconds(operation.invoked_ns or 0)}{end}"
+    text = str(operation)
+    if operation.action in WRITES and text.endswith(" -> null"):
+        text = text.removesuffix("null") + "ok"
+    return f"  {text}{place}, from {milliseconds(operation.invoked_ns or 0)}{end}"

@@ -208,7 +208,8 @@ def _select_steps(report_input: ReportInput, view: View, number: int | None, kin
         reason = explain_missing_steps(report_input, "show") or "only runs of simulated nodes have steps"
         raise UsageError(f"{option}: {reason}")
     if number is None:
-        return StepRows([*listing_rows(record, filter_steps(record, report_input.history, view, kinds))])
+        folds = not kinds and view.since_ns is None and view.until_ns is None
+        return StepRows([*listing_rows(record, filter_steps(record, report_input.history, view, kinds), folds=folds)])
     if number > len(record.steps):
         raise UsageError(f"--step: the run has no step {number}; use a number from 1 to {len(record.steps)}")
     return StepRows([*full_step_rows(record, record.step(number))])

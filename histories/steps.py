@@ -38,6 +38,7 @@ Fate: TypeAlias = Literal["delivered", "dropped", "discarded", "in-flight", "uns
 Reason: TypeAlias = Literal[
     "raised",
     "noted",
+    "called",
     "replied",
     "completed",
     "wrote",
@@ -196,6 +197,7 @@ class Step(msgspec.Struct, omit_defaults=True):
         timers: The new expiry time of each timer that changed, or None if it is no longer pending.
         synced, unsynced: The new value of each disk key that changed, or None if the key is no longer there.
         events: The indices of the history events that were recorded in this step.
+        action: What the node does in the user's terms, such as `calls add(1)`, or "". It is set only for display.
     """
 
     number: int
@@ -215,6 +217,7 @@ class Step(msgspec.Struct, omit_defaults=True):
     unsynced: dict[str, str | None] = {}
     raised: Raised | None = None
     events: tuple[int, ...] = ()
+    action: str = ""
 
     @property
     def is_call(self) -> bool:
@@ -235,6 +238,7 @@ class KeyStep(msgspec.Struct, frozen=True, omit_defaults=True):
 
             - `raised`: it raised the exception `subject`.
             - `noted`: it recorded a note of the kind `subject`, which the counterexample cites.
+            - `called`: it made a cited call of a CRDT adapter. This replaces `noted` for display.
             - `replied`: it sent the reply to a cited operation, whose action is `subject`.
             - `completed`: it is the client's call that completed such an operation.
             - `wrote`: it last changed the field `subject`, which step `related` read.

@@ -13,7 +13,7 @@ from typing import Final
 from ..histories.steps import Tree, format_tree
 
 PARSED_WIDTH_MAX: Final = 2_000
-ROUTING_FIELDS: Final = frozenset({"msg_id", "in_reply_to"})
+ROUTING_FIELDS: Final = frozenset({"msg_id", "in_reply_to", "call_id", "reply_to_call"})
 
 
 def _parse(text: str) -> ast.expr | None:

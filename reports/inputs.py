@@ -21,6 +21,7 @@ from ..histories.history import History
 from ..histories.steps import StepRecord
 from ..histories.trace import Note, Trace
 from ..histories.values import Map
+from .step_terms import reword_steps
 
 if TYPE_CHECKING:
     from ..harness.threads.plan import StressPlan
@@ -49,7 +50,8 @@ class ReportInput:
         plan: The plan of the run, if known.
         frontier: The strongest upheld and weakest refuted models, as in `check --json`; None if not computed.
         stress: The details of a run of `upheld stress`, or None for any other history.
-        steps: The record of a simulated run's steps, or None if there is none.
+        steps: The record of a simulated run's steps, reworded for display, or None if there is none.
+        saved_steps: That record as it was saved, for JSON.
     """
 
     path: str
@@ -60,6 +62,7 @@ class ReportInput:
     frontier: dict[str, Any] | None = None
     stress: StressFailure | None = None
     steps: StepRecord | None = None
+    saved_steps: StepRecord | None = None
 
     @property
     def is_live(self) -> bool:
@@ -126,7 +129,7 @@ class ReportInput:
             "frontier": self.frontier,
             **({"account": [each.to_json() for each in self.account]} if self.account else {}),
             **({"interleaving": msgspec.to_builtins(self.stress.interleaving)} if self.stress else {}),
-            **({"steps": msgspec.to_builtins(self.steps)} if self.steps else {}),
+            **({"steps": msgspec.to_builtins(self.saved_steps or self.steps)} if self.steps else {}),
         }
 
 
@@ -143,13 +146,17 @@ def load_run(folder: Path, history: History | None = None) -> ReportInput:
     """
     run = SavedRun.open(folder)
     history = read_history(run.history_file) if history is None else history
+    trace, steps = run.trace(), _read_steps(run)
+    if steps is not None:
+        reword_steps(steps, trace)
     return ReportInput(
         path=str(run.history_file),
         history=history,
         verdicts=run.verdicts(),
-        trace=run.trace(),
+        trace=trace,
         plan=run.plan(),
-        steps=_read_steps(run),
+        steps=steps,
+        saved_steps=_read_steps(run),
     )
 
 

@@ -9,6 +9,7 @@ from typing import Final
 from ..histories.errors import UsageError
 from ..histories.history import History
 from ..histories.steps import Branch, Function, Step, StepRecord, format_tree
+from .idle_steps import find_idle_steps, format_idle_steps
 from .step_rows import INDENT, Row, detail_rows, heading_row, place_of
 from .step_text import VALUE_WIDTH_MAX, format_reason, format_time
 from .timeline import NEAR_EVENT, View
@@ -59,12 +60,19 @@ def _caused_by_operations(steps: Sequence[Step], history: History, view: View) -
     return list(chosen.values())
 
 
-def listing_rows(record: StepRecord, steps: Sequence[Step]) -> Iterator[Row]:
-    """Yield the rows of these steps."""
+def listing_rows(record: StepRecord, steps: Sequence[Step], *, folds: bool = False) -> Iterator[Row]:
+    """Yield the rows of these steps. With `folds`, consecutive idle steps share one row."""
     yield Row(f"{len(steps):,} of {len(record.steps):,} steps:")
-    for step in steps:
-        yield heading_row(record, step)._replace(place=place_of(record, step.handler))
-        yield from detail_rows(record, step)
+    idle, advice = find_idle_steps(record) if folds else set(), "--time or --message lists them"
+    for is_idle, consecutive in groupby(steps, lambda step: step.number in idle):
+        group = list(consecutive)
+        if is_idle and len(group) > 1:
+            yield Row(f"{'...':>5}  {format_idle_steps(group)}", advice, style="dim")
+            advice = ""
+            continue
+        for step in group:
+            yield heading_row(record, step)._replace(place=place_of(record, step.handler))
+            yield from detail_rows(record, step)
 
 
 def full_step_rows(record: StepRecord, step: Step) -> Iterator[Row]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from ..checkers.runs.notes import milliseconds
@@ -15,6 +16,7 @@ VALUE_WIDTH_MAX: Final = 200
 REASONS: Final = {
     "raised": "raises {subject}",
     "noted": "records the cited note {subject}",
+    "called": "makes a cited call",
     "replied": "answers the cited {subject}",
     "completed": "completes the cited {subject}",
     "wrote": "changes {subject}, which step {related} reads",
@@ -36,6 +38,8 @@ def format_time(record: StepRecord, time: int) -> str:
 
 def format_step(record: StepRecord, step: Step, *, has_fields: bool = True, is_compact: bool = False) -> str:
     """Return a step's node and input, such as `n2 receives from n1: Vote(term=1)`."""
+    if step.action:
+        return f"{step.node} {step.action}"
     if step.message is not None:
         message, first = record.messages[step.message], record.first_delivery(step)
         sender = f"{message.sender} (again; first in step {first.number})" if first else message.sender
@@ -69,7 +73,7 @@ def format_change(change: Change, width: int = VALUE_WIDTH_MAX) -> str:
     """Return a change of memory, such as `term: 1 -> 2`. Each value has at most `width` characters."""
     if member := _format_member(change):
         return member
-    name = change.name or "self"
+    name = _index_in_place(change.name) or "self"
     if change.new is None:
         return f"{name} is removed" if change.path else "its memory is lost"
     new = format_tree(change.new, width)
@@ -81,7 +85,7 @@ def format_compact_change(change: Change) -> str:
     if member := _format_member(change):
         return member
     path = (f"[{compact(each[1:-1], has_names=False)}]" if each.startswith("[") else each for each in change.path)
-    name = "".join(path).removeprefix(".")
+    name = _index_in_place("".join(path).removeprefix("."))
     old, new = (None if tree is None else format_tree(tree, PARSED_WIDTH_MAX) for tree in (change.old, change.new))
     if new is None:
         return f"{name} is removed"
@@ -91,6 +95,11 @@ def format_compact_change(change: Change) -> str:
         return f"{name}: {_format_transition(old, new, has_names=True)}"
     texts = (f"{field} {_format_transition(before, after, has_names=False)}" for field, before, after in fields)
     return f"{name}: {', '.join(texts)}"
+
+
+def _index_in_place(name: str) -> str:
+    """Return `log[2].Term` for `log.*.Term[2]`. A Go lab reports each field of a slice's elements as one list."""
+    return re.sub(r"^([\w.]+)\.\*([\w.]*)(\[\d+\])", r"\1\3\2", name)
 
 
 def _format_transition(old: str, new: str, *, has_names: bool) -> str:

@@ -24,6 +24,7 @@ from ...histories.values import Map
 from ...impl.node import Context
 from ...usercode.ownership import PACKAGE, is_user_module
 from ..programs.bridge.packets import Packet, StoredJson
+from .gob import gob_size, unwrap_call
 
 ITEMS_MAX: Final = 500
 """The number of items shown of one collection."""
@@ -183,9 +184,10 @@ def describe(value: Any) -> str:
     if kind in SCALARS:
         return _leaf(value)
     if kind is StoredJson:
-        return describe(msgspec.json.decode(value.json))
+        return _describe_json(msgspec.json.decode(value.json))
     if issubclass(kind, Packet):
-        text = ", ".join(f"{name}={describe(field)}" for name, field in value.fields.items() if name != "type")
+        named = unwrap_call(value.fields).items()
+        text = ", ".join(f"{name}={_describe_json(field)}" for name, field in named if name != "type")
         return format_tree(f"{kind.__name__}({text})", TEXT_WIDTH)
     if issubclass(kind, msgspec.Struct):  # most messages are flat, and take this shortcut
         fields = [(name, getattr(value, name, ...)) for name in kind.__struct_fields__]
@@ -193,6 +195,11 @@ def describe(value: Any) -> str:
             text = ", ".join(f"{name}={_leaf(field)}" for name, field in fields)
             return format_tree(f"{kind.__name__}({text})", TEXT_WIDTH)
     return format_tree(Walk(TEXT_OBJECTS_MAX).snapshot(value).tree, TEXT_WIDTH)
+
+
+def _describe_json(value: Any) -> str:
+    size = gob_size(value) if isinstance(value, str) else 0
+    return f"<{size} bytes of gob>" if size else describe(value)
 
 
 def _leaf(value: Any) -> str:

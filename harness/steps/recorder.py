@@ -277,11 +277,11 @@ class RecordedCode:
 
     # --- effects
 
-    def emit(self, kind: EffectKind, name: str = "", **fields: Any) -> None:
+    def emit(self, kind: EffectKind, name: str = "", *, sent: Message | None = None, **fields: Any) -> None:
         """Record a call of the outbox."""
         step = self._recorder.call or self._latest
         assert step is not None, "only a handler has an outbox"
-        effect = Effect(kind, printable(name), line=self._tracer.current_line(), **fields)
+        effect = Effect(kind, printable(name), line=self._tracer.current_line(sent), **fields)
         step.effects += (effect,)
         self.waiting.append(WaitingEffect(effect, step))
         if self._crash is None:
@@ -294,7 +294,7 @@ class RecordedCode:
         assert step is not None, "only a handler has an outbox"
         kind = printable(message_kind(message))
         messages.append(SentMessage(self.address, printable(to), kind, describe(message), step.number))
-        self.emit("send", to, message=len(messages) - 1)
+        self.emit("send", to, sent=message, message=len(messages) - 1)
 
     def apply_next(self, step: Step, expiry_ns: Callable[[int], int]) -> Effect:
         """Record that the oldest waiting effect takes effect in `step`, and return it."""

@@ -47,6 +47,7 @@ RUNTIME_MODULES: Final = frozenset({f"{PACKAGE}.impl.node", f"{PACKAGE}.impl.seq
 ADAPTERS: Final = f"{PACKAGE}.impl.conformance."
 """The package of the suites' helpers. An effect is attributed to the line that called them."""
 LAYERS: Final = (f"{PACKAGE}.impl.conformance.log.", f"{PACKAGE}.claims.conformance.raft_log")
+LAYER_SEND: Final = "LogOutbox.send"
 HOST: Final = f"{PACKAGE}.claims.conformance.crdts."
 """The package of the node and client that call a CRDT adapter. Neither their lines nor their memory are recorded."""
 
@@ -216,11 +217,13 @@ class Tracer:
         self._snapshot: Snapshot | None = None
         self._stack: list[tuple[TracedCode, FrameType]] = []
         self._previous: Any = None
+        self._has_layer = sources.has_layer and is_node
         self._begin_call()
 
     def _begin_call(self) -> None:
         self._lines: dict[Position, None] = {}
         self._last_line: Position | None = None
+        self._sends: list[tuple[object, Line | None]] = []
         self._writes: dict[Position, TracedCode] = {}  # since the last snapshot, the latest last
         self._writers: dict[tuple[str, ...], Writer] = {}
         self._objects = self._events = 0
@@ -241,8 +244,13 @@ class Tracer:
             self._snapshot = Walk().snapshot(instance)
             self._writes, self._writers = {}, {}
 
-    def current_line(self) -> Line | None:
-        """Return the user's innermost line that is running, or else the last one that ran. A host has no line."""
+    def current_line(self, sent: object = None) -> Line | None:
+        """Return the user's innermost line that is running, or else the last one that ran.
+
+        A host or layer has no line, except for a message `sent` that it has held back until the handler returned.
+        """
+        if not self._stack and self._has_layer:
+            return self._sends.pop(0)[1] if self._sends and self._sends[0][0] is sent else None
         if not self._stack:
             return Line(*self._last_line) if self._last_line and not self._sources.adapter else None
         outside_adapters = (each for each in reversed(self._stack) if not each[0].module.startswith(ADAPTERS))
@@ -258,6 +266,8 @@ class Tracer:
         code = frame.f_code
         traced = self._sources.by_id[id(code)] if id(code) in self._sources.by_id else self._sources.add(frame)
         if traced is None:
+            if self._has_layer and code.co_qualname == LAYER_SEND:
+                self._sends.append((frame.f_locals["message"], self.current_line()))
             if self._stack and frame.f_back is self._stack[-1][1] and _may_change_memory(frame):
                 caller, calling = self._stack[-1]
                 self._begin_write(caller, calling.f_lineno)
@@ -297,6 +307,8 @@ class Tracer:
             caller, calling = self._stack[-1]
             if calling.f_lineno in caller.bytecode.writing_lines:  # it may store the result
                 self._begin_write(caller, calling.f_lineno)
+        elif self._has_layer and self._writes:  # the layer's own changes get no line
+            self._take_snapshot()
 
     def _stop_tracing(self) -> Any:
         """Let the rest of the call run at full speed. Its changes and effects get no line."""

@@ -11,6 +11,7 @@ class Debugger extends Picture {
     this.record = record;
     this.place = place;
     annotateSteps(record);
+    this.idle = new Set(record.idle);
     this.cluster = new ClusterState(record);
     this.changingFields = changingFieldsOf(record);
     this.events = record.steps.map(({ position, lane, number, text, reasons }) => ({
@@ -102,7 +103,7 @@ class Debugger extends Picture {
 
   select(at) {
     this.at = Math.max(0, Math.min(at, this.events.length - 1));
-    if (!(this.from <= this.at && this.at < this.to)) this.drawAround(this.at);
+    if (!(this.from <= this.at && this.at < this.to) || this.omitted.has(this.current.position)) this.drawAround(this.at);
     super.select(this.at);
   }
 
@@ -117,8 +118,13 @@ class Debugger extends Picture {
     const isPending = ({ kind, end }) => kind === "operation" && end < 0;
     const overlaps = (item) => item.begin <= last && (Math.max(item.begin, item.end) >= first || isPending(item));
     const steps = this.events.slice(this.from, this.to).map(({ item }) => item);
-    this.items = [...[...operations, ...messages, ...notes, ...faults, ...phases].filter(overlaps), ...steps].sort((one, other) => one.begin - other.begin);
+    // Idle steps and the messages between them are drawn only once the user has moved to such a step.
+    this.omitted = new Set(this.idle.has(at + 1) ? [] : this.record.idle.map((number) => this.events[number - 1].step));
+    const isDrawn = ({ begin, end }) => !this.omitted.has(begin) || (end >= 0 && !this.omitted.has(end));
+    const drawnSteps = steps.filter(isDrawn);
+    this.items = [...[...operations, ...messages.filter(isDrawn), ...notes, ...faults, ...phases].filter(overlaps), ...drawnSteps].sort((one, other) => one.begin - other.begin);
     this.range.textContent = steps.length < this.events.length ? `The diagram has steps ${this.from + 1} to ${this.to}.` : "";
+    if (drawnSteps.length < steps.length) this.range.append(` Idle steps that are not drawn: ${steps.length - drawnSteps.length}.`);
     this.detail.replaceChildren(legend(this.items));
     this.draw();
   }
@@ -214,15 +220,18 @@ class Debugger extends Picture {
       html("button", attributes, html("b", {}, `${number}`), html("span", {}, text, ...labels)));
   }
 
-  // Unfolding shows the end of a gap, which leads to the next listed step, or the start of the last gap.
+  // Unfolding shows the end of a gap, which leads to the next listed step, or the start of the last gap. Idle steps
+  // stay folded, unless the gap has no others.
   foldRow(first, last) {
-    const count = Math.min(UNFOLDED_MAX, last - first + 1);
-    const start = last === this.events.length ? first : last - count + 1;
+    const all = Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
+    const active = all.filter((number) => !this.idle.has(number));
+    const numbers = active.length ? active : all;
+    const shown = last === this.events.length ? numbers.slice(0, UNFOLDED_MAX) : numbers.slice(-UNFOLDED_MAX);
     const onclick = () => {
-      this.unfolded = Array.from({ length: count }, (_, offset) => start + offset);
-      this.jump(start === first ? first : last);
+      this.unfolded = active.length ? shown : [...this.unfolded, ...shown];
+      this.jump(shown[0] === numbers[0] ? shown[0] : shown.at(-1));
     };
-    const text = first === last ? "1 other step" : `${counted(last - first + 1)} other steps`;
+    const text = `${counted(all.length)} ${active.length ? "other" : "idle"} ${first === last ? "step" : "steps"}`;
     return html("li", { class: "fold" }, html("button", { type: "button", onclick }, html("b", {}, "⋮"), html("span", {}, text)));
   }
 }

@@ -12,6 +12,7 @@ import msgspec
 
 from ...histories.steps import Effect, SentMessage, Step, StepRecord
 from ...histories.values import to_json
+from ..idle_steps import find_idle_steps
 from ..inputs import ReportInput
 from ..key_steps import latest_faults
 from ..step_text import format_change, format_effect, format_fate, format_outcome, format_reason, format_step
@@ -44,6 +45,7 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
             {"name": each.name, "file": each.file, "first": each.first_line, "lines": _split_lines(each.source)}
             for each in record.functions
         ],
+        "idle": sorted(find_idle_steps(record)),
         "lineLists": record.line_lists,
     }
     plain = msgspec.to_builtins(data)

@@ -20,6 +20,7 @@ from ..columns import RETRIES
 from ..faults import faults_in
 from ..inputs import ReportInput
 from ..services.traffic import readable_trace
+from ..step_terms import is_adapter_call
 from ..transactions import format_micro_operation, has_only_transactions, micro_operations
 from .debugger import debugger_data
 from .escaping import visible
@@ -177,7 +178,7 @@ class _Drawing:
                 int(_identity(note) in facts),
             ]
             for step, note in self.steps.notes
-            if not note.is_transport
+            if not note.is_transport and not (self.recorded and is_adapter_call(note))
         ]
 
     def _faults(self) -> list[list[Any]]:

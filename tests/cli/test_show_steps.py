@@ -389,7 +389,7 @@ def test_steps_of_a_crdt_are_in_the_adapter_and_its_installed_library(upheld, mo
     summary = upheld("show", "latest").out
     assert set(re.findall(r"(\w+\.py):\d", summary)) == {"likes.py"}
     assert ("after row" in summary, "after step" in summary, "Want(" in summary) == (True, False, False)
-    merge = re.findall(r"(\d+)  .* Offer.*\n +total: \d+ -> \d+ +likes.py:15", summary)[-1]
+    merge = re.findall(r"(\d+)  .* calls merge\(n\d as of step \d+\).*\n +total: \d+ -> \d+ +likes.py:15", summary)[-1]
     step = upheld("show", "latest", "--step", merge).out
     assert set(re.findall(r"(\w+\.py):\d", step)) == {"likes.py", "summing.py"}
     assert re.search(r"> \S*likes.py\(\d+\)", debug(upheld, "continue\n", "--debug").err.partition("(Pdb)")[0])
