@@ -31,7 +31,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         time_ns, text: The time and the description.
-        kind: `operation`, `fault`, `lifecycle`, `output`, `connection`, `data`, `arrival` or `framing`.
+        kind: `operation`, `fault`, `lifecycle`, `output`, `connection`, `data`, `arrival`, `framing` or `folded`.
         machine, to: The machine or sender, and the receiver. Each is empty if there is none.
         connection: The number of the TCP connection, or None.
         arrived_ns: When the traffic arrived, or None.
@@ -43,7 +43,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     time_ns: int
-    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival", "framing"]
+    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival", "framing", "folded"]
     text: str
     machine: str = ""
     to: str = ""

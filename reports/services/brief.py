@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import groupby
 from typing import Final
 
 from .account import Entry
@@ -53,3 +54,26 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
             continue
         ranked.append((rank, min(abs(index - anchor) for anchor in anchors), -index))
     return [entries[index] for index in sorted(-index for *_, index in sorted(ranked)[:ENTRIES_MAX])]
+
+
+def fold_repeats(account: Sequence[Entry]) -> Iterator[Entry]:
+    """Yield the account with one entry for each stretch of traffic that only repeats, as heartbeats do.
+
+    A service's state is unknown, so the text must be the same, with no operation, fault or restart since then.
+    """
+    seen: Counter[object] = Counter()
+
+    def is_repeat(entry: Entry) -> bool:
+        if entry.kind in {"operation", "fault", "lifecycle"}:
+            seen.clear()
+        key = entry.machine, entry.to, entry.text, entry.losses
+        seen[key] += 1
+        return entry.kind in {"connection", "data"} and seen[key] > 1
+
+    for repeats, consecutive in groupby(account, is_repeat):
+        entries = list(consecutive)
+        if repeats and len(entries) > REPEATS_MAX:
+            text = f"... {len(entries):,} repeats of the traffic above (--time lists them)"
+            yield Entry(time_ns=entries[0].time_ns, kind="folded", text=text)
+        else:
+            yield from entries

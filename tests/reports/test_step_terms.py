@@ -11,6 +11,8 @@ from upheld.histories.steps import Change, Effect, Step, StepRecord
 from upheld.histories.trace import Trace
 from upheld.reports.idle_steps import find_idle_steps
 from upheld.reports.inputs import load_run
+from upheld.reports.services.account import Entry
+from upheld.reports.services.brief import fold_repeats
 from upheld.reports.step_listing import listing_rows
 from upheld.reports.step_terms import reword_steps
 from upheld.reports.step_text import format_change
@@ -60,3 +62,9 @@ def test_values_of_a_lab_are_shown_as_in_go() -> None:
     assert describe(StoredJson(b'"AwQABA=="')) == "<4 bytes of gob>"
     assert describe(StoredJson(b'"Ajax"')) == "'Ajax'"
     assert format_change(Change((".log.*.Term", "[2]"), "1", "2")) == "log[2].Term: 1 -> 2"
+
+
+def test_repeated_traffic_of_a_service_is_folded_until_something_happens() -> None:
+    ping = Entry(time_ns=0, kind="data", text="ping", machine="n1", to="n2")
+    crash = Entry(time_ns=0, kind="lifecycle", text="crash", machine="n2")
+    assert [each.kind for each in fold_repeats([*[ping] * 20, crash, ping])] == ["data", "folded", "lifecycle", "data"]
