@@ -223,7 +223,8 @@ class _Assessor:
             with time_limit(self.question.timeout_s):
                 self._decide()
                 self._account_for_initial_state()
-                self._confirm_counterexamples()
+                if not self.question.is_summary or self._has_ambiguous_events():
+                    self._confirm_counterexamples()
                 self._find_weakest_violated()
         except TimeUp:
             self._mark_undecided(f"the time limit of {self.question.timeout_s:g} s ran out; raise it with --timeout")
@@ -239,6 +240,10 @@ class _Assessor:
 
             close_explanations(self.assessment, self.recorded)
         return self.assessment
+
+    def _has_ambiguous_events(self) -> bool:
+        """Return whether a verdict may depend on the context that is added to its counterexample."""
+        return any(entry.ambiguous_events for verdict in self.assessment.verdicts for entry in verdict.coverage)
 
     def _has_requested_verdicts(self) -> bool:
         implied = self.models.conclusions() if self.is_about_isolation else {}
@@ -410,6 +415,7 @@ class _Assessor:
             engine=question.engine,
             outside=question.outside,
             explains=not self.is_part,
+            advises=not question.is_summary,
         )
         return (
             checker.decide(history)

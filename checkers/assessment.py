@@ -45,6 +45,7 @@ class Question:
         is_frontier_brief: Whether the isolation levels that only `frontier` needs get a small share of the steps.
         weakest: Whether to name one weak consistency model that a refuted history also violates. This is much cheaper
             than `frontier`.
+        is_summary: Whether the caller needs only each verdict and the first line of its explanation or reason.
         actions: The standard name of each recorded action, where it is not detected: `{"addFirst": "push-front"}`.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
         settle_ns: The time that the system needs to converge. Reads that begin this long after the last heal and the
@@ -66,6 +67,7 @@ class Question:
     frontier: bool = False
     is_frontier_brief: bool = False
     weakest: bool = False
+    is_summary: bool = False
     actions: Mapping[str, str] = field(default_factory=dict, hash=False)
     accept: Collection[str] = ()
     settle_ns: int | None = None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
@@ -190,11 +190,14 @@ class _Session:
         """Read and check one history, and record its verdicts before printing them. It may consist of `joined` files."""
         from ..checkers.assess import assess
 
+        question = self.question
+        if self.is_batch and not self.details and not self.output.json:
+            question = replace(question, is_summary=True, weakest=False)
         try:
             run = _run_of(Path(path)) if is_in_folder else None
             with report_model_errors(self.question.model):
                 history = self.reading.read(joined or path, self.question.actions)
-                result = assess(history, self.question) if run is None else self._recheck(run, history)
+                result = assess(history, question) if run is None else self._recheck(run, history)
             report = {**_to_json(result), "jepsen": None if joined else self._jepsen(path)}
         except UpheldError as error:
             self.report_error(path, error)

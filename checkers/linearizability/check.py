@@ -46,6 +46,7 @@ class Linearizable:
         outside: What the history may omit: `nothing`, the `start` state of each object, or `anything`, including writes
             by other clients. The history is refuted only if no such omission explains it.
         explains: Whether to build a counterexample for a refutation. This takes longer than finding the verdict.
+        advises: Whether an explained verdict notes that another meaning of null reads would change it.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
     """
 
@@ -58,11 +59,12 @@ class Linearizable:
         engine: Literal["native", "pure"] | None = None,
         outside: Outside = "nothing",
         explains: bool = True,
+        advises: bool = True,
         accept: Collection[str] = (),
     ) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
         self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
-        self.memory_max, self.accept = memory_max, accept
+        self.memory_max, self.advises, self.accept = memory_max, advises, accept
 
     def check(self, history: History, /) -> Verdict:
         """Return the verdict on `history`, with its coverage. It is deterministic, on every platform.
@@ -96,7 +98,7 @@ class Linearizable:
         checked = without_unknown_reads(history)
         decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
         verdict = confirm_session_order(checked, decide(checked), decide)
-        advice = self._null_read_advice(history, model, verdict, options)
+        advice = self._null_read_advice(history, model, verdict, options) if self.advises else ()
         notes = (*verdict.notes, *(each.text for each in advice))
         return replace(verdict, notes=notes, advice=(*verdict.advice, *advice))
 
