@@ -1,12 +1,16 @@
 """Measure the CPU time and peak memory of `upheld check` as a whole command, at two sizes ten times apart.
 
-    python benchmarks/check_costs.py [--operations 300000] [--repeat 3] [--against PYTHON] [PART ...]
+    python benchmarks/check_costs.py [--operations 300000] [--repeat 3] [--against PYTHON] [--directory DIR] [PART ...]
 
 small         A history of 20 operations. Nearly all of its time is start-up. With --against, the ratio to the upheld
               of another Python environment, which should have the same other packages and compiled bytecode.
 json          An isolation check with and without --json, at the smaller size and a third of the larger one.
 refuted       A refuted history against the upheld one that differs in a single result, early or late.
 causal        --consistency causal, with fixed processes and with a new process after each timeout, as in Jepsen.
+keys          Ten times the keys, with 10 or 300 operations on each. A tail lacks the first half of its history, so that
+              many keys are refuted unless an option allows for that.
+clients       Ten times the clients, with 3,000 operations each, on 1,000 keys.
+against       With --against, the ratio on kv with 1,000 keys, and on a --directory that has a refuted history.
 follow        --follow on a pipe, for objects whose state grows with the history.
 unrecognized  The refusal of a file that is no history.
 
@@ -39,6 +43,17 @@ WORKLOADS = {
 }
 """The options of `upheld generate` for each model."""
 
+SCALED = {
+    "kv": {"whole": 0, "tail": 1, "tail --initial unknown": None, "tail --excerpt": 0},
+    "register": {"whole": 0, "tail": 1, "whole --consistency causal": 0, "whole --consistency session": 0},
+    "queue": {"whole": 0},
+    "set": {"whole": 0},
+}
+"""For each model, the checks whose keys and clients are scaled: a file and options, with the expected exit status.
+
+None allows both verdicts: a tail also lacks the writes that were under way at its start.
+"""
+
 POSITIONS = {"early": 0.05, "late": 0.95}
 """The fraction of a history that precedes its wrong result."""
 
@@ -70,30 +85,42 @@ class Cost(NamedTuple):
 
 
 class Bench(NamedTuple):
-    """The folder for the input files, the two numbers of operations, the runs of each command, and another Python."""
+    """The folder for the input files, the two numbers of operations, the runs of each command, and what to compare."""
 
     folder: Path
     sizes: tuple[int, int]
     repeat: int
     against: str | None = None
+    directory: Path | None = None
 
-    def generate(self, operations: int, *options: str) -> Path:
+    def generate(self, operations: int, *options: str, clients: int = CLIENTS) -> Path:
         """Return a file with a generated history that has no header and no peeks, so that its model is inferred."""
         path = self.folder / "upheld.jsonl"
-        command = [*UPHELD, "generate", "-", "--operations", str(operations), "--processes", str(CLIENTS), *options]
+        command = [*UPHELD, "generate", "-", "--operations", str(operations), "--processes", str(clients), *options]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as process, path.open("wb") as file:
             assert process.stdout is not None
             process.stdout.readline()
             file.writelines(line for line in process.stdout if b'"peek"' not in line)
         return path
 
-    def check(self, path: Path, *options: str, status: int) -> Cost:
+    def check(self, path: Path, *options: str, status: int | None) -> Cost:
         """Return the cost of checking a file. With `--follow`, the file is passed as standard input."""
         command = [*UPHELD, "check", "-" if "--follow" in options else str(path), *options]
         return measure(command, path, status=status, repeat=self.repeat)
 
+    def compare(self, path: Path, *, status: int) -> str:
+        """Format the cost of a check, beside that of the other installation. Their runs alternate, to share the noise."""
+        pythons = [sys.executable, *filter(None, [self.against])]
+        commands = [(python, "-P", *UPHELD[1:], "check", str(path)) for python in pythons]
+        rounds = [
+            [measure(each, Path(os.devnull), status=status, repeat=1) for each in commands] for _ in range(self.repeat)
+        ]
+        own, *others = map(min, zip(*rounds, strict=True))
+        comparison = "".join(f"  other{each}  {own.seconds / each.seconds:6.2f}x time" for each in others)
+        return f"{own.seconds:7.3f} s{own.megabytes:6.0f} MB{comparison}"
 
-def measure(command: Sequence[str], path: Path, *, status: int, repeat: int) -> Cost:
+
+def measure(command: Sequence[str], path: Path, *, status: int | None, repeat: int) -> Cost:
     """Return the least cost of several runs of a command, which has `path` as its input and must exit with `status`."""
     costs = []
     for _ in range(repeat):
@@ -101,7 +128,7 @@ def measure(command: Sequence[str], path: Path, *, status: int, repeat: int) -> 
             process = subprocess.Popen(command, stdin=file, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             _, result, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(result)
-        if process.returncode != status:
+        if process.returncode not in ({0, 1} if status is None else {status}):
             sys.exit(f"{' '.join(command)} exited with {process.returncode}, not {status}")
         units_per_megabyte = 2**20 if sys.platform == "darwin" else 2**10
         costs.append(Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / units_per_megabyte))
@@ -146,18 +173,13 @@ def growth(name: str, bench: Bench, costs: Sequence[Cost]) -> str:
 
 
 def measure_small(bench: Bench) -> Iterator[str]:
-    """Yield the cost of small upheld and refuted files. Runs of two installations alternate, to share the noise."""
-    pythons = [sys.executable, *filter(None, [bench.against])]
+    """Yield the cost of small upheld and refuted files."""
     for verdict, status, options in (("upheld", 0, ()), ("refuted", 1, ("--anomaly", "stale-read"))):
         source = bench.generate(20, *options)
         for suffix in ("jsonl", "edn", "csv"):
             path = bench.folder / f"small.{suffix}"
             subprocess.run([*UPHELD, "convert", source, path], check=True, capture_output=True)
-            commands = [(python, "-P", *UPHELD[1:], "check", str(path)) for python in pythons]
-            rounds = [[measure(each, path, status=status, repeat=1) for each in commands] for _ in range(bench.repeat)]
-            own, *others = map(min, zip(*rounds, strict=True))
-            comparison = "".join(f"  other{each}  {own.seconds / each.seconds:6.2f}x time" for each in others)
-            yield f"{verdict:13}{suffix:13}{own.seconds:7.3f} s{own.megabytes:6.0f} MB{comparison}"
+            yield f"{verdict:13}{suffix:13}{bench.compare(path, status=status)}"
 
 
 def snapshot_events(transactions: int) -> Iterator[dict[str, Any]]:
@@ -216,6 +238,55 @@ def measure_causal(bench: Bench) -> Iterator[str]:
         yield growth(name, bench, [bench.check(path, "--consistency", "causal", status=0) for path in paths])
 
 
+def without_first_half(path: Path) -> Path:
+    """Return a copy of a history with only the operations that are invoked in its second half."""
+    copy, start, started = path.with_name("tail.jsonl"), path.stat().st_size // 2, set[int]()
+    with path.open("rb") as source, copy.open("wb") as target:
+        source.seek(start)
+        source.readline()
+        for line in source:
+            event = json.loads(line)
+            if event["type"] == "invoke":
+                started.add(event["process"])
+            if event["process"] in started:
+                target.write(line)
+    return copy
+
+
+def measure_shapes(bench: Bench, label: str, shapes: Sequence[tuple[int, int]]) -> Iterator[str]:
+    """Yield the growth of each check in `SCALED`, given the numbers of keys and clients at both sizes."""
+    for model, checks in SCALED.items():
+        costs: dict[str, list[Cost]] = {name: [] for name in checks}
+        for size, (keys, clients) in zip(bench.sizes, shapes, strict=True):
+            whole = bench.generate(size, "--model", model, "--keys", str(keys), clients=clients)
+            files = {"whole": whole, "tail": without_first_half(whole)}
+            for name, status in checks.items():
+                file, *options = name.split()
+                costs[name].append(bench.check(files[file], *options, status=status))
+        for name, pair in costs.items():
+            yield growth(f"{label}{model:9}{name:31}", bench, pair)
+
+
+def measure_keys(bench: Bench) -> Iterator[str]:
+    """Yield the growth of costs with the keys. Short keys go to the search first, and long ones to order repair."""
+    for length in (10, 300):
+        shapes = [(max(size // length, 1), CLIENTS) for size in bench.sizes]
+        yield from measure_shapes(bench, f"{length:3} each  ", shapes)
+
+
+def measure_clients(bench: Bench) -> Iterator[str]:
+    """Yield the growth of costs with the clients."""
+    return measure_shapes(bench, "", [(1000, max(size // 3000, 1)) for size in bench.sizes])
+
+
+def measure_against(bench: Bench) -> Iterator[str]:
+    """Yield the costs of a history with many keys and of a directory, beside those of the other installation."""
+    if bench.against:
+        yield f"{'kv':26}{bench.compare(bench.generate(bench.sizes[1], *WORKLOADS['kv']), status=0)}"
+    if bench.directory:
+        yield f"{'directory':26}{bench.compare(bench.directory, status=1)}"
+
+
 def measure_follow(bench: Bench) -> Iterator[str]:
     """Yield the growth of the cost of following each model whose state grows."""
     path = bench.folder / "growing.jsonl"
@@ -243,6 +314,9 @@ PARTS = {
     "json": measure_json,
     "refuted": measure_refuted,
     "causal": measure_causal,
+    "keys": measure_keys,
+    "clients": measure_clients,
+    "against": measure_against,
     "follow": measure_follow,
     "unrecognized": measure_unrecognized,
 }
@@ -253,13 +327,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--operations", type=int, default=300_000, help="the larger size")
     parser.add_argument("--repeat", type=int, default=3, help="the number of runs of each command")
-    parser.add_argument("--against", metavar="PYTHON", help="the Python of another installation, for `small`")
+    parser.add_argument("--against", metavar="PYTHON", help="the Python of another installation")
+    parser.add_argument("--directory", type=Path, metavar="DIR", help="recorded histories, for `against`")
     parser.add_argument("parts", nargs="*", default=PARTS, metavar="PART", help=", ".join(PARTS))
     options = parser.parse_args()
     if unknown := [part for part in options.parts if part not in PARTS]:
         parser.error(f"there is no part {unknown[0]!r}; choose from {', '.join(PARTS)}")
     with tempfile.TemporaryDirectory() as folder:
-        bench = Bench(Path(folder), (options.operations // 10, options.operations), options.repeat, options.against)
+        sizes = options.operations // 10, options.operations
+        bench = Bench(Path(folder), sizes, options.repeat, options.against, options.directory)
         for part in options.parts:
             for line in PARTS[part](bench):
                 print(f"{part:14}{line}", flush=True)

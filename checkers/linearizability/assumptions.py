@@ -80,12 +80,13 @@ def find_outside_values(model: Model[Any], calls: Iterable[tuple[Call, Value | M
     written = {identity(value) for call in writes for value in put_by(model, call)}
     suffixes = {str(call.argument) for call, _ in calls_and_results if call.action in append_actions(model)} - {""}
     worklist = [value for value in mentioned.values() if isinstance(value, str)] if suffixes else []
+    sizes = sorted({*map(len, suffixes)})
     while worklist:
         value = worklist.pop()
-        for suffix in suffixes:
-            if value.endswith(suffix):
+        for size in sizes:
+            if value[-size:] in suffixes:
                 written.add(identity(value))
-                prefix = value[: -len(suffix)]
+                prefix = value[:-size]
                 if identity(prefix) not in mentioned:
                     mentioned[identity(prefix)] = prefix
                     worklist.append(prefix)
@@ -202,12 +203,12 @@ class AssumptionSearch:
     def _search_widened(self, part: Subhistory, outside: Outside, step: Any, starts: Sequence[int]) -> StrategyResult:
         from .progress import Progress, Widened  # noqa: PLC0415  # only when needed
 
-        widened = Widened(outside, step, starts, step.pure() if isinstance(step, _ExternalWrites) else None)
+        widened = Widened(outside, step, starts, step.pure(part) if isinstance(step, _ExternalWrites) else None)
         return self._decide(Progress(part, self._signatures, self._backend, step_limit(part, self._steps_max), widened))
 
     def _search_with(self, step: _ExternalWrites, subhistory: Subhistory, starts: Sequence[int]) -> StrategyResult:
         steps_max = step_limit(subhistory, self._steps_max)
-        return self._backend.search_by(step, starts, subhistory, steps_max=steps_max, pure=step.pure())
+        return self._backend.search_by(step, starts, subhistory, steps_max=steps_max, pure=step.pure(subhistory))
 
     def _format_value_read(self, signature: OpSignature) -> str:
         values = (
@@ -263,11 +264,10 @@ class _ExternalWrites:
             self._cache[signature] = states
         return states
 
-    def pure(self) -> list[bool]:
-        """Return which signatures never change the state, even with external writes."""
-        return [
-            pure and not self.after_external_write(signature) for signature, pure in enumerate(self._signatures.pure)
-        ]
+    def pure(self, subhistory: Subhistory) -> dict[int, bool]:
+        """Return which signatures of the subhistory never change the state, even with external writes."""
+        pure = self._signatures.pure
+        return {code: pure[code] and not self.after_external_write(code) for code in subhistory.signature.tolist()}
 
     def count_external_writes(self, order: Iterable[int], subhistory: Subhistory) -> int:
         """Return how many operations in `order` need an external write."""

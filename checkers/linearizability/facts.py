@@ -7,9 +7,11 @@ An object is either a deque or a set of *cells*, each of which holds one value, 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property
 from itertools import chain
 from operator import attrgetter
-from typing import Any, Final, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -40,9 +42,32 @@ ADDS, TAKES, SEES, EMPTY, FULL, PENDING_TAKE, PENDING_PEEK, VANISHES = range(8)
 """Kinds of facts about a deque: add, take, peek, found empty, found full, pending take, pending peek, and the removal
 of an element by a pending take (which order repair adds)."""
 
-NO_JOINS: Final = np.zeros((0, 3), dtype=np.int64)
-
 Join: TypeAlias = tuple[int, int, int]
+
+
+@dataclass(frozen=True)
+class Joins:
+    """Triples of a previous value, an appended part and the resulting value, with indexes that all objects share."""
+
+    triples: Sequence[Join] = ()
+
+    @cached_property
+    def table(self) -> Integers:
+        """The triples as an array."""
+        return np.array(self.triples, dtype=np.int64).reshape(-1, 3)
+
+    @cached_property
+    def results(self) -> dict[tuple[int, int], int]:
+        """The resulting value for each previous value and part."""
+        return {(before, part): whole for before, part, whole in self.triples}
+
+    @cached_property
+    def origins(self) -> dict[int, list[tuple[int, int]]]:
+        """The previous values and parts for each resulting value."""
+        origins: dict[int, list[tuple[int, int]]] = {}
+        for before, part, whole in self.triples:
+            origins.setdefault(whole, []).append((before, part))
+        return origins
 
 
 class Facts(NamedTuple):
@@ -54,7 +79,7 @@ class Facts(NamedTuple):
         starts: The first row of each signature, followed by the number of rows.
         optional: Which signatures may have no effect although they complete.
         is_exact: Whether the facts describe the model exactly. Otherwise they allow more behaviors.
-        joins: Triples of a previous value, an appended part and the resulting value.
+        joins: The appends that lead to an observed value.
         start: The initial value of all cells.
         capacity: The maximum number of cells or elements, or 0 if unbounded.
         reach: How many elements from its end a take may choose from.
@@ -65,7 +90,7 @@ class Facts(NamedTuple):
     starts: Integers
     optional: npt.NDArray[np.bool_]
     is_exact: bool
-    joins: Integers = NO_JOINS
+    joins: Joins = Joins()
     start: int = 0
     capacity: int = 0
     reach: int = 1
@@ -73,6 +98,13 @@ class Facts(NamedTuple):
     def of(self, signature: int) -> list[list[int]]:
         """Return the facts of one signature."""
         return [*self.table[self.starts[signature] : self.starts[signature + 1]].tolist()]
+
+    def gather(self, signatures: Integers) -> tuple[Integers, Integers]:
+        """Return the facts of these signatures in sequence, and the position in `signatures` that each belongs to."""
+        starts = self.starts[signatures]
+        sizes = self.starts[signatures + 1] - starts
+        owners = np.repeat(np.arange(len(signatures)), sizes)
+        return self.table[np.arange(len(owners)) + (starts - np.cumsum(sizes) + sizes)[owners]], owners
 
     @property
     def evicts(self) -> bool:
@@ -140,11 +172,9 @@ def _cell_facts(model: Any, signatures: Sequence[OpSignature], outside: Outside)
         (APPENDS, appends, written),
     )
     table, starts = _build_table(len(signatures), owners, Table().codes(names), kinds)
-    joined, optional = (
-        np.array(joins, dtype=np.int64).reshape(-1, 3),
-        np.array([signature.optional for signature in signatures], dtype=np.bool_),
-    )
-    return Facts("cells", table, starts, optional, is_exact, joined, start if outside == "nothing" else ANY, capacity)
+    optional = np.array([signature.optional for signature in signatures], dtype=np.bool_)
+    start = start if outside == "nothing" else ANY
+    return Facts("cells", table, starts, optional, is_exact, Joins(joins), start, capacity)
 
 
 def _joins(values: Table, appended: set[int], observed: set[int]) -> Iterator[Join]:

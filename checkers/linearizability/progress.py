@@ -18,7 +18,7 @@ from .replay import is_valid_replay
 from .result import NOT_RUN, Segment, StrategyResult
 from .search.backend import Backend
 from .subhistory import Integers, Subhistory
-from .transitions import START, Transition
+from .transitions import START, Purity, Transition
 
 EXPLAIN_OPERATIONS_MAX: Final = 40
 """A refuted subhistory of up to this many operations is explained directly, without looking for a refuted segment."""
@@ -36,7 +36,7 @@ class Widened(NamedTuple):
     outside: Outside
     step: Transition
     starts: Sequence[int]
-    pure: Sequence[bool] | None = None
+    pure: Purity | None = None
 
 
 def _short_step_limit(subhistory: Subhistory) -> int:

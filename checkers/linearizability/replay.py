@@ -6,17 +6,14 @@ from collections import OrderedDict
 from collections.abc import Iterable
 from itertools import islice
 
-import numpy as np
-
 from .facts import ADDS, APPENDS, EMPTY, FINDS, FULL, LEAVES, MISSES, OTHER, PENDING_TAKE, SEES, TAKES, Facts
 from .subhistory import Integers
 
 
 def is_valid_replay(facts: Facts, signatures: Integers) -> bool:
     """Return whether operations with these signatures are possible in sequence."""
-    sizes = np.diff(facts.starts)[signatures]
-    rows = np.arange(sizes.sum()) + np.repeat(facts.starts[signatures] - np.cumsum(sizes) + sizes, sizes)
-    columns = facts.table[rows].T.tolist()
+    table, _ = facts.gather(signatures)
+    columns = table.T.tolist()
     if facts.kind == "row":
         return _replay_deque(facts, *columns)
     return (_replay_cache if facts.capacity else _replay_cells)(facts, zip(*columns, strict=True))
@@ -24,7 +21,7 @@ def is_valid_replay(facts: Facts, signatures: Integers) -> bool:
 
 def _replay_cells(facts: Facts, rows: Iterable[tuple[int, ...]]) -> bool:
     contents, start = dict[int, int](), facts.start
-    append_results = {(before, part): whole for before, part, whole in facts.joins.tolist()}
+    append_results = facts.joins.results
     for kind, cell, value in rows:
         if kind == LEAVES:
             contents[cell] = value

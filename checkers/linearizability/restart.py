@@ -64,7 +64,8 @@ def _segments(
 
     From each range, choose the anchor that overlaps the fewest updates, because each of them adds a choice.
     """
-    updates = subhistory.only(~np.array(signatures.pure)[subhistory.signature] & (subhistory.ended != NEVER))
+    is_pure = np.array([signatures.pure[code] for code in subhistory.signature.tolist()])
+    updates = subhistory.only(~is_pure & (subhistory.ended != NEVER))
     ends, anchors = np.sort(updates.ended), _anchors(subhistory, stuck, signatures, transitions)
 
     def overlaps(anchor: int) -> int:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sized
+from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
 from typing import Any, Final
 
 from ...histories.event import Missing
@@ -12,6 +12,9 @@ from .prepare import BARRIER, OpSignature, SignatureTable
 
 Transition = Callable[[int, int], tuple[int, ...]]
 """Maps a state code and a signature code to the codes of the possible next states."""
+
+Purity = Sequence[bool] | Mapping[int, bool]
+"""Maps the code of each signature in a search to whether it never changes the state."""
 
 START: Final = (0,)
 """The default start states of a search: only the initial state, whose code is 0."""

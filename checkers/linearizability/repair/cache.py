@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..facts import FINDS, LEAVES
+from ..facts import FINDS, LEAVES, Joins
 from .cells import CellsReplay
 from .clause import Clause
 from .index import OperationIndex
@@ -15,7 +15,7 @@ class CacheReplay(CellsReplay):
     """An LRU cache during replay. Each operation has one fact: finding the initial value is a miss, anything else a use."""
 
     def __init__(self, facts: Sequence[list[list[int]]], spans: Sequence[Times], start: int, capacity: int) -> None:
-        super().__init__(facts, spans, start, ())
+        super().__init__(facts, spans, start, Joins())
         self._cell = [cell for ((_, cell, _),) in facts]
         self._is_use = [(kind, value) != (FINDS, start) for ((kind, _, value),) in facts]
         users = (each for each, is_use in enumerate(self._is_use) if is_use)

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from typing import Final
 
-from ..facts import ANY, APPENDS, FINDS, LEAVES, MISSES, OTHER
+from ..facts import ANY, APPENDS, FINDS, LEAVES, MISSES, OTHER, Joins
 from .clause import Clause
 from .index import OperationIndex
 from .order import NONE, CandidateOrder, Times
@@ -29,14 +29,9 @@ AGE_COST_MAX: Final = 400
 class CellsReplay:
     """Cells during replay. Each cell has a list of its writes: the writer, the new value, and the appended part if any."""
 
-    def __init__(
-        self, facts: Sequence[list[list[int]]], spans: Sequence[Times], start: int, joins: Sequence[Sequence[int]]
-    ) -> None:
+    def __init__(self, facts: Sequence[list[list[int]]], spans: Sequence[Times], start: int, joins: Joins) -> None:
         self._facts = facts
-        self._whole = {(before, part): whole for before, part, whole in joins}
-        self._parts: dict[int, list[tuple[int, int]]] = defaultdict(list)
-        for before, part, whole in joins:
-            self._parts[whole].append((before, part))
+        self._whole, self._parts = joins.results, joins.origins
         self._writes: dict[int, list[tuple[int, int, int | None]]] = defaultdict(lambda: [(NONE, start, None)])
         writing = (
             (fact, each) for each, operation_facts in enumerate(facts) for fact in operation_facts if fact[0] >= LEAVES

@@ -43,11 +43,7 @@ class _Origins:
         self.subhistory, self.facts, self.selected = subhistory, facts, {*result.proof}
         self.positions = np.full(len(subhistory), NEVER)
         self.positions[np.asarray(result.prefix, dtype=np.int64)] = np.arange(len(result.prefix))
-        sizes = np.diff(facts.starts)[subhistory.signature]
-        owners = np.repeat(np.arange(len(subhistory)), sizes)
-        table = facts.table[
-            np.arange(len(owners)) + (facts.starts[subhistory.signature] - np.cumsum(sizes) + sizes)[owners]
-        ]
+        table, owners = facts.gather(subhistory.signature)
         by_value = np.flatnonzero(table[:, 0] >= LEAVES)
         by_value = by_value[np.argsort(table[by_value, 2], kind="stable")]
         self.writer, (self.kind, self.cell, self.value) = owners[by_value], table[by_value].T.copy()
@@ -80,12 +76,13 @@ class _Origins:
 
     def select_writer(self, reader: int, kind: int, cell: int, value: int) -> Iterator[tuple[int, ...]]:
         """Select a writer for this read, and yield the reads that the writer depends on."""
+        options: list[tuple[Integers, int | None]]
         if kind == MISSES:
             others = self.writer[(self.cell == cell) & (self.value != value)]
             options = [(others[self.positions[others] < self.positions[reader]], None)]
         else:
-            joins = self.facts.joins[self.facts.joins[:, 2] == value].tolist()
-            options = [(self.writers(APPENDS, cell, part), before) for before, part, _ in joins]
+            origins = self.facts.joins.origins.get(value, ())
+            options = [(self.writers(APPENDS, cell, part), before) for before, part in origins]
             options.append((self.writers(LEAVES, cell, value), None))
         for writers, before in options:
             if len(candidates := writers[writers != reader]):

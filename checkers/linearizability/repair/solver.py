@@ -64,7 +64,7 @@ def repair(subhistory: Subhistory, facts: Facts, steps_max: int) -> StrategyResu
     elif facts.capacity:
         replay = CacheReplay(operation_facts, spans, facts.start, facts.capacity)
     else:
-        replay = CellsReplay(operation_facts, spans, facts.start, facts.joins.tolist())
+        replay = CellsReplay(operation_facts, spans, facts.start, facts.joins)
     return _Solver(replay, CandidateOrder(spans, facts.optional[subhistory.signature].tolist())).run(steps_max)
 
 

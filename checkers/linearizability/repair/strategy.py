@@ -25,7 +25,7 @@ def repair_orders(
         return [repair(subhistory, facts, steps) for subhistory, steps in jobs]
     columns = [subhistory.for_core(steps) for subhistory, steps in jobs]
     table, settings = (facts.table, facts.starts, facts.optional.tolist()), (facts.start, facts.capacity, facts.reach)
-    return [to_result(*each) for each in core.repair_orders(facts.kind, columns, table, facts.joins, settings)]
+    return [to_result(*each) for each in core.repair_orders(facts.kind, columns, table, facts.joins.table, settings)]
 
 
 def repair_objects(facts: Facts, jobs: Sequence[tuple[Progress, Subhistory]]) -> None:

@@ -38,7 +38,7 @@ import numpy as np
 from ....specs.consistency.lattice import Contradiction
 from ..result import StrategyResult
 from ..subhistory import NEVER, Subhistory
-from ..transitions import Transition
+from ..transitions import Purity, Transition
 
 INVALID_ORDER: Final = "the search found an order that the model rejects"
 
@@ -105,7 +105,7 @@ class _Choices(NamedTuple):
 
 def search(
     subhistory: Subhistory,
-    pure: Sequence[bool],
+    pure: Purity,
     step: Transition,
     starts: Sequence[int],
     *,
@@ -216,7 +216,7 @@ class _OutOfSteps(Exception):
 
 
 class _Search:
-    def __init__(self, subhistory: Subhistory, pure: Sequence[bool], step: Transition, steps_max: int) -> None:
+    def __init__(self, subhistory: Subhistory, pure: Purity, step: Transition, steps_max: int) -> None:
         self.signature: list[int] = subhistory.signature.tolist()
         self.subhistory, self.pure, self.step, self.steps_max = subhistory, pure, step, steps_max
         self.window = OpenOperations(subhistory)

@@ -8,15 +8,17 @@ from contextlib import suppress
 from types import ModuleType
 from typing import Any
 
+import numpy as np
 from msgspec.structs import replace
 
 from .... import native
+from ....histories.columnar.columns import distinct_numbers
 from ....histories.errors import UsageError
 from ....specs.consistency.lattice import Contradiction
 from ..prepare import Prepared, SignatureTable
 from ..result import StrategyResult
 from ..subhistory import Subhistory, step_limit
-from ..transitions import ENTRY_BYTES, MEMORY_MAX, START, Transition, Transitions
+from ..transitions import ENTRY_BYTES, MEMORY_MAX, START, Purity, Transition, Transitions
 from .algorithm import INVALID_ORDER, search
 from .cells import OP_KINDS, Cells
 
@@ -65,7 +67,7 @@ class Backend(ABC):
         subhistory: Subhistory,
         *,
         steps_max: int,
-        pure: Sequence[bool] | None = None,
+        pure: Purity | None = None,
     ) -> StrategyResult:
         """Search with custom transitions, from any of the state codes `starts`.
 
@@ -77,15 +79,13 @@ class Backend(ABC):
         return _undecided_if_full(result, self.transitions)
 
     @abstractmethod
-    def _run(
-        self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Sequence[bool]
-    ) -> list[StrategyResult]: ...
+    def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Purity) -> list[StrategyResult]: ...
 
 
 class PythonBackend(Backend):
     """The search in Python."""
 
-    def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Sequence[bool]) -> list[StrategyResult]:
+    def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Purity) -> list[StrategyResult]:
         return [search(subhistory, pure, step, starts, steps_max=steps_max) for subhistory, steps_max in jobs]
 
 
@@ -111,9 +111,17 @@ class RustBackend(Backend):
                     return [_to_result(each) for each in self.core.search_sums(*arguments, *sums)]
         return super().search_within(jobs)
 
-    def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Sequence[bool]) -> list[StrategyResult]:
-        columns = [subhistory.for_core(steps) for subhistory, steps in jobs]
-        return [_to_result(each) for each in self.core.search_model(columns, pure, starts, step)]
+    def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Purity) -> list[StrategyResult]:
+        """Pass only the signatures of these jobs to the core, so that the cost is independent of other objects."""
+        if not jobs:
+            return []
+        used = distinct_numbers(np.concatenate([part.signature for part, _ in jobs]))
+        columns = [(used.searchsorted(part.signature), part.began, part.ended, steps) for part, steps in jobs]
+        codes = used.tolist()
+        outputs = self.core.search_model(
+            columns, [pure[code] for code in codes], starts, lambda state, at: step(state, codes[at])
+        )
+        return [_to_result(each) for each in outputs]
 
 
 def _to_result(output: tuple[Any, ...]) -> StrategyResult:
