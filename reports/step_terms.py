@@ -100,6 +100,8 @@ def _name_adapter_calls(record: StepRecord, notes: dict[int, Note]) -> None:
         if calls:
             text = REPLICA_STATE.sub(lambda state: f"as of step {numbers.get(state[1], '?')}", "; ".join(calls))
             step.action = f"calls {text}"
+            if step.message is not None:
+                record.messages[step.message].kind = text.partition("(")[0]
         elif step.message is not None:
             step.action = f"receives {record.messages[step.message].text} from {record.messages[step.message].sender}"
         elif step.kind == "invoke":

@@ -101,4 +101,4 @@ def test_calibration_shows_progress_and_can_be_stopped(
     control = RunControl(time_limit_s=limit_s)
     row = run(control=control, progress=reports.append)
     assert (row.verdict, control.stopped_by, KNOWN) == ("undecided", stopped_by, {})
-    assert reports[0].doing == "calibrating the fault schedules for cell reference"
+    assert reports[0].doing == "calibrating the fault schedules for cell"

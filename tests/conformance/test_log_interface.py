@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import sys
 from collections.abc import Iterator
@@ -296,3 +297,17 @@ def test_the_debugger_shows_the_faulty_step(conform, upheld, monkeypatch):
     monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 10)
     assert conform(PROGRAM.replace("first_index=", "term=0, first_index="), "--claim", "term_grows").status == 1
     assert "reported['term']: 1 -> 0" in upheld("show", "latest", "--all").out
+
+
+@pytest.mark.slow
+def test_only_the_effects_of_the_core_have_its_lines(upheld, tmp_path):
+    tutorial = (Path(__file__).parents[2] / "docs" / "tutorial.md").read_text()
+    core = tmp_path / "election.py"
+    core.write_text(tutorial.partition('title="election.py"\n')[2].partition("```")[0])
+    assert upheld("conform", "raft", core, "--claim", "election_safety", "-x", "--store", tmp_path).status == 1
+    former_name = f"reference-{next(tmp_path.glob('election-as-raft/raft.*')).name}"
+    lines = upheld("show", former_name, "--all", "--store", tmp_path).out
+    send = core.read_text().partition("out.send(")[0].count("\n") + 1
+    assert set(re.findall(r"sends to .* election.py:(\d+)", lines)) == {str(send)}
+    assert "notes restored" in lines
+    assert not re.search(r"(notes restored|reported\[).*election.py", lines)
