@@ -243,7 +243,8 @@ class _Assessor:
 
     def _has_ambiguous_events(self) -> bool:
         """Return whether a verdict may depend on the context that is added to its counterexample."""
-        return any(entry.ambiguous_events for verdict in self.assessment.verdicts for entry in verdict.coverage)
+        sources = (self.assessment, self.assessment.own, *self.models.found.values())
+        return any(entry.ambiguous_events for each in sources if each is not None for entry in each.coverage)
 
     def _has_requested_verdicts(self) -> bool:
         implied = self.models.conclusions() if self.is_about_isolation else {}
@@ -415,7 +416,7 @@ class _Assessor:
             engine=question.engine,
             outside=question.outside,
             explains=not self.is_part,
-            advises=not question.is_summary,
+            is_summary=question.is_summary,
         )
         return (
             checker.decide(history)

@@ -118,7 +118,8 @@ class ConsistencyCheck:
         if self.isolation is not None and LEVELS.keys() >= {*requested}:
             return
         self._search(requested)
-        related = self._related(requested)
+        if not (related := self._related(requested)):
+            return
         self.ask(name for name in self.applicable() if name in related - {LINEARIZABLE})
         if requested != [LINEARIZABLE]:
             self._search(related, for_sake_of=requested)

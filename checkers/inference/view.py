@@ -9,6 +9,7 @@ A *code* is an index into the table of distinct values, and a *mask* selects ope
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import compress
 from typing import Any, Final, TypeAlias
 
 import msgspec
@@ -188,9 +189,9 @@ class OperationView:
             occurs = np.zeros((len(self._action_names), len(self._types)), dtype=np.bool_)
             occurs[self._columns["action"][rows], indices[self._columns[column][rows]]] = True
             self._profile[column] = {
-                action: frozenset(self._types[index] for index in np.flatnonzero(row))
-                for action, row in zip(self._action_names, occurs, strict=True)
-                if row.any()
+                action: frozenset(compress(self._types, row))
+                for action, row in zip(self._action_names, occurs.tolist(), strict=True)
+                if any(row)
             }
         return self._profile[column]
 

@@ -46,7 +46,7 @@ class Linearizable:
         outside: What the history may omit: `nothing`, the `start` state of each object, or `anything`, including writes
             by other clients. The history is refuted only if no such omission explains it.
         explains: Whether to build a counterexample for a refutation. This takes longer than finding the verdict.
-        advises: Whether an explained verdict notes that another meaning of null reads would change it.
+        is_summary: Whether the first sentence of an explanation suffices, without the advice on null reads.
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
     """
 
@@ -59,12 +59,12 @@ class Linearizable:
         engine: Literal["native", "pure"] | None = None,
         outside: Outside = "nothing",
         explains: bool = True,
-        advises: bool = True,
+        is_summary: bool = False,
         accept: Collection[str] = (),
     ) -> None:
         self.model: Model[Any] | None = model_named(model) if isinstance(model, str) else model
         self.steps_max, self.engine, self.outside, self.explains = steps_max, engine, outside, explains
-        self.memory_max, self.advises, self.accept = memory_max, advises, accept
+        self.memory_max, self.is_summary, self.accept = memory_max, is_summary, accept
 
     def check(self, history: History, /) -> Verdict:
         """Return the verdict on `history`, with its coverage. It is deterministic, on every platform.
@@ -94,11 +94,11 @@ class Linearizable:
                 notes=history.remarks,
             )
         model, notes = self._model_for(history)
-        options = Options(self.steps_max, self.memory_max, self.engine, self.outside, self.explains)
+        options = Options(self.steps_max, self.memory_max, self.engine, self.outside, self.explains, self.is_summary)
         checked = without_unknown_reads(history)
         decide = partial(check_history, model=model, options=options, notes=(*history.remarks, *notes))
         verdict = confirm_session_order(checked, decide(checked), decide)
-        advice = self._null_read_advice(history, model, verdict, options) if self.advises else ()
+        advice = () if self.is_summary else self._null_read_advice(history, model, verdict, options)
         notes = (*verdict.notes, *(each.text for each in advice))
         return replace(verdict, notes=notes, advice=(*verdict.advice, *advice))
 

@@ -73,6 +73,7 @@ class Options(NamedTuple):
     engine: Literal["native", "pure"] | None = None
     outside: Outside = "nothing"
     explains: bool = True
+    is_summary: bool = False
 
 
 @dataclass
@@ -392,7 +393,9 @@ def _build_verdict(run: Run, monitor: MonitorRun | None, notes: tuple[str, ...])
     from .explain.explanation import Whole, explanations
 
     whole = Whole(builder.whole, None if monitor is None or monitor.refuted is None else monitor.refuted_mask)
-    for each in explanations(run.history, run.case, results, run.backend, assumed.starts, whole):
+    for each in explanations(
+        run.history, run.case, results, run.backend, assumed.starts, whole, is_summary=run.options.is_summary
+    ):
         if each.anomaly.history is not None and _is_refuted_alone(each.anomaly.history, run):
             return builder.refuted(each.anomaly, each.event, each.left_out)
     return builder.refuted(replace(each.anomaly, history=run.history), each.event, each.left_out)

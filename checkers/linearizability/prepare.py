@@ -110,7 +110,9 @@ class SignatureTable:
 
     def pending(self, code: int) -> int:
         """Return the code of the same call with an unknown result."""
-        return self.code(OpSignature(self._signatures[code].call, MISSING))
+        signature = self._signatures[code]
+        is_pending = signature.result is MISSING and not signature.optional
+        return code if is_pending else self.code(OpSignature(signature.call, MISSING))
 
     def optional(self, code: int) -> int:
         """Return the code of the same call as an optional operation."""

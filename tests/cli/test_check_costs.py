@@ -10,6 +10,7 @@ import pytest
 
 from upheld import Linearizable, Upheld, native, read_history
 from upheld.checkers.linearizability import certificates
+from upheld.histories.columnar.columns import SHORT_COLUMN_MAX
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
 
@@ -35,7 +36,7 @@ def test_a_directory_confirms_counterexamples_but_adds_notes_only_if_they_are_pr
 def test_the_search_of_a_key_gets_only_its_own_signatures(outside, tmp_path) -> None:
     events = (
         {"process": 0, "type": kind, "f": "get", "key": key, "value": value}
-        for key in range(20)
+        for key in range(SHORT_COLUMN_MAX + 1)
         for kind, value in (("invoke", None), ("ok", f"earlier {key}"))
     )
     path = tmp_path / "tail.jsonl"

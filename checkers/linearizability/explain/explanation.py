@@ -80,6 +80,8 @@ def explanations(
     backend: Backend,
     starts: Mapping[int, Sequence[int]],
     whole: Whole,
+    *,
+    is_summary: bool,
 ) -> Iterator[Explanation]:
     """Yield a minimal counterexample for the earliest impossible event, then the unshrunk one as a fallback.
 
@@ -100,7 +102,7 @@ def explanations(
     if smallest.is_anchored:
         part = smallest.prefix.subhistory([*smallest.others, smallest.last])
         confirm_anchored_counterexample([*map(backend.transitions.state, smallest.starts)], part, case.signatures)
-    build = partial(_build_explanation, history, case, backend, whole, is_assumed=is_assumed)
+    build = partial(_build_explanation, history, case, backend, whole, is_assumed=is_assumed, is_summary=is_summary)
     yield build(smallest, shrinker.order(smallest))
     everything = shrinker.unshrink(smallest)
     yield build(everything, shrinker.order(everything))
@@ -139,6 +141,7 @@ def _build_explanation(
     order: tuple[Operation, ...],
     *,
     is_assumed: bool,
+    is_summary: bool,
 ) -> Explanation:
     position, event = example.prefix.failures_until, example.event.operation.completion
     assert event is not None
@@ -148,9 +151,10 @@ def _build_explanation(
     operations = {part.operation.invocation: part.operation for part in example.selected}
     related = (*(part.operation for part in background.parts), *(() if rejected is None else (rejected,)))
     beside = tuple(each for each in related if each.invocation not in operations)
+    lines = describe_counterexample(history, case.model, example, forced, background, rejected)
     anomaly = Anomaly(
         kind="not-linearizable",
-        explanation=describe_counterexample(history, case.model, example, forced, background, rejected),
+        explanation=(next(lines),) if is_summary else tuple(lines),
         operations=tuple(sorted((*operations.values(), *beside), key=lambda each: each.began)),
         history=_excerpt(history, example),
         beside=beside,

@@ -64,8 +64,8 @@ def describe_counterexample(
     forced: Forced,
     background: Background,
     rejected: Operation | None,
-) -> tuple[str, ...]:
-    """Return the summary sentence, the table of operations, and any conclusion.
+) -> Iterator[str]:
+    """Yield the summary sentence, the table of operations, and any conclusion.
 
     The summary names the allowed results only if the operations that are not listed allow no others.
 
@@ -87,13 +87,13 @@ def describe_counterexample(
     else:
         by_listed = forced.allowed_by_listed()
         summary, reason = text.format_impossible(by_listed), [*text.reason(by_listed)]
+    yield _capitalize(summary)
     folded = text.folded_writers()
     operations = {part.operation.invocation: part.operation for part in (*example.selected, *background.parts)}
     operations |= {} if rejected is None else {rejected.invocation: rejected}
     listing = OperationListing([each for index, each in operations.items() if index not in folded], model)
     remarks = format_row_remarks(model, example, forced, background)
-    return (
-        _capitalize(summary),
+    yield from (
         *([f"  {len(folded):,} operations that wrote what was read, and"] if folded else []),
         *listing.lines(history, remarks, summary=" ".join((*text.focus, summary))),
         *reason,

@@ -8,11 +8,10 @@ from contextlib import suppress
 from types import ModuleType
 from typing import Any
 
-import numpy as np
 from msgspec.structs import replace
 
 from .... import native
-from ....histories.columnar.columns import distinct_numbers
+from ....histories.columnar.columns import SHORT_COLUMN_MAX, distinct_numbers
 from ....histories.errors import UsageError
 from ....specs.consistency.lattice import Contradiction
 from ..prepare import Prepared, SignatureTable
@@ -112,11 +111,13 @@ class RustBackend(Backend):
         return super().search_within(jobs)
 
     def _run(self, step: Transition, starts: Sequence[int], jobs: Jobs, pure: Purity) -> list[StrategyResult]:
-        """Pass only the signatures of these jobs to the core, so that the cost is independent of other objects."""
-        if not jobs:
-            return []
-        used = distinct_numbers(np.concatenate([part.signature for part, _ in jobs]))
-        columns = [(used.searchsorted(part.signature), part.began, part.ended, steps) for part, steps in jobs]
+        if isinstance(pure, list) and (len(jobs) != 1 or len(pure) <= SHORT_COLUMN_MAX):
+            columns = [subhistory.for_core(steps) for subhistory, steps in jobs]
+            return [_to_result(each) for each in self.core.search_model(columns, pure, starts, step)]
+        # The core copies `pure`, so the search of one object passes only that object's signatures.
+        ((part, steps),) = jobs
+        used = distinct_numbers(part.signature)
+        columns = [(used.searchsorted(part.signature), part.began, part.ended, steps)]
         codes = used.tolist()
         outputs = self.core.search_model(
             columns, [pure[code] for code in codes], starts, lambda state, at: step(state, codes[at])
