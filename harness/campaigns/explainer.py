@@ -69,7 +69,7 @@ class Explainer:
         def announce(progress: ShrinkProgress) -> None:
             self._save(failing, progress)
             if group.saved_plans and not is_under_test:  # a known finding, which the summary shows
-                self._control.notify(f"{group.subject} violates {claim}")
+                self._control.notify(f"expected finding: {group.subject} violates {claim}")
             elif original := failing.shrunk:
                 subject = claim if is_under_test else f"{claim} ({group.variant})"
                 summary = next(iter(original.story), failing.kind)

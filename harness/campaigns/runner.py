@@ -49,6 +49,9 @@ GROUPS_PER_CHECK: Final = 24
 CHECK_TIMEOUT_FACTOR: Final = 6
 """Timeout for checking one group alone, as a multiple of the timeout of one run. It makes four runs and starts a process."""
 
+CAMPAIGNS_PER_ROUND: Final = 12
+"""Number of campaigns beyond which a round takes no further system, so that systems finish one after another."""
+
 SHRUNK_MAX: Final = 5
 """Maximum number of distinct failures that a command shrinks. The others are saved as they were found."""
 
@@ -61,6 +64,9 @@ NO_SUCCESS: Final = (
 
 OnFailure: TypeAlias = Callable[[Campaign, FailingRun], None]
 """Called with the first failing run of each claim and anomaly kind."""
+
+OnRound: TypeAlias = Callable[[Sequence[Campaign]], None]
+"""Called before each round of seeds, with its campaigns."""
 
 UNDIGESTED: Final = (
     "{} is found only during a run, so --results would not notice an edit to it; import it at the top of a module"
@@ -169,7 +175,9 @@ class Runner:
             work = partial(_check_determinism, batch, hash_seeds.PINNED)
             submit(key, work, self.options.seed, self._first_digests.update)
 
-    def run(self, campaigns: Sequence[Campaign], *, saves_each_claim: bool = True) -> None:
+    def run(
+        self, campaigns: Sequence[Campaign], *, saves_each_claim: bool = True, on_round: OnRound = lambda _: None
+    ) -> None:
         """Run until each campaign is over. Shrink the distinct failures, or else each claim's first failure.
 
         With `saves_each_claim`, witnesses are shrunk too, and a claim that fails only as a consequence gets a saved run.
@@ -180,7 +188,7 @@ class Runner:
                 self._shrink(failing)
 
         self._begin(campaigns, _one_per_built_in(each for each in campaigns if not each.group.saved_plans))
-        self._run_rounds(campaigns, on_failure)
+        self._run_rounds(campaigns, on_failure, on_round=on_round)
         self._shrink_later_failures()
         for failing in _failures(campaigns) if saves_each_claim and self._distinct and not self._stop_reason else ():
             if all(each.claim != failing.claim for each in self._explainer.reported):
@@ -325,6 +333,7 @@ class Runner:
         campaigns: Sequence[Campaign],
         on_failure: OnFailure = lambda *_: None,
         should_end: Callable[[], bool] = lambda: False,
+        on_round: OnRound = lambda _: None,
     ) -> None:
         """Run rounds of seeds until all campaigns are over. The plans that failed in a calibration follow its round."""
         rounds = self._choose_rounds(campaigns)
@@ -332,6 +341,7 @@ class Runner:
             if any(each.untried for each in campaigns):
                 self._run_extra_plans(campaigns, RunGroup.result, on_failure)
             elif active := next(rounds, None):
+                on_round(active)
                 share = ceil(ROUND_MIN / len(active))
                 self.calibrate(active, partial(Campaign.next_seeds, share=share))
                 self._run_round(campaigns, {each: each.next_round(share) for each in active}, on_failure)
@@ -339,7 +349,7 @@ class Runner:
                 return
 
     def _choose_rounds(self, campaigns: Sequence[Campaign]) -> Iterator[list[Campaign]]:
-        """Yield the campaigns of each round: all that are not over, or one at a time in a timed search."""
+        """Yield the campaigns of each round: those of the next systems, or one at a time in a timed search."""
         duration_s, seed = self.options.search_s, self.options.seed
         if duration_s is not None and any(each.is_timed for each in campaigns):
             repeat = f"to try the same seeds again, pass --seed {seed} (in pytest, seed={seed})"
@@ -349,7 +359,7 @@ class Runner:
             self.finish()  # before the clock starts, so that the time goes to seeds
             yield from ([each] for each in take_turns(campaigns, duration_s))
             return
-        while active := [each for each in campaigns if not each.is_over]:
+        while active := _choose_next_systems(campaigns):
             yield active
 
     def _run_round(
@@ -561,6 +571,15 @@ class Runner:
             planned = sum(campaign.planned for campaign in campaigns)
             self._progress = msgspec.structs.replace(self._progress, done=taken, planned=planned, failures=failures)
         self._report(self._progress)
+
+
+def _choose_next_systems(campaigns: Sequence[Campaign]) -> list[Campaign]:
+    """Return the unfinished campaigns of the first systems that have any."""
+    chosen: list[Campaign] = []
+    for system in dict.fromkeys(each.group.system.name for each in campaigns):
+        if len(chosen) < CAMPAIGNS_PER_ROUND:
+            chosen += [each for each in campaigns if each.group.system.name == system and not each.is_over]
+    return chosen
 
 
 def _one_per_built_in(campaigns: Iterable[Campaign]) -> list[Campaign]:
