@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from math import ceil
@@ -11,7 +11,6 @@ from typing import Final
 
 from msgspec import structs
 
-from ..checkers.verdict import Verdict
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailures
 from ..harness.campaigns.options import Options
@@ -28,16 +27,17 @@ from ..harness.system import System
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.errors import UsageError
 from .applicability import find_not_applicable, lacks_feature
-from .claim import Claim, Examination, Trials
+from .claim import Claim, Trials
 from .conformance.exceptions import exception_claim
 from .conformance.timers import check_timers, has_elections
-from .groups import corpus_groups, examine, run_groups
+from .groups import corpus_groups, run_groups
 from .outcomes import SEEDS_PER_RUN, Outcomes
 from .provenance import provenance
 from .registry import Registry, variant_to_run
 from .replay import replay as replay  # noqa: PLC0414  # it was defined here in earlier releases
 from .results import ClaimResult, SystemResult
 from .state_coverage import state_coverage, with_state_coverage
+from .system_progress import SystemProgress
 
 RUNS: Final = 1000
 """Default number of seeds per run group."""
@@ -64,6 +64,7 @@ def verify_claims(
     *,
     groups_failures: bool = False,
     saves_each_claim: bool = True,
+    on_system: Callable[[SystemResult], None] | None = None,
 ) -> SystemResult:
     """Test each claim on each of the variants that it applies to.
 
@@ -75,6 +76,7 @@ def verify_claims(
         groups_failures: Whether to report the distinct failures of one system, and not the first failure of each
             claim. `options.known` implies it. The corpus is then not run.
         saves_each_claim: Whether witnesses, and the consequences of distinct failures, also get saved runs.
+        on_system: Receives the results of each system as soon as it is done.
 
     Returns:
         One result per claim and variant, ordered by claim and then by variant, and one per run group. Results do not
@@ -96,23 +98,28 @@ def verify_claims(
     create = partial(_campaign_until_decided, options=options, distinct=distinct, notes=defaultdict(set))
     regressions = [] if options.faults or distinct else list(map(_corpus_campaign, corpus_groups(groups)))
     campaigns = [create(group, set()) for group in groups]
-    examined: dict[tuple[str, str], Verdict] = {}
+
+    def report(system: str) -> None:
+        if on_system and (own := [claim for claim in claims if registry.system_of(claim) == system]):
+            ended = [each for each in (*regressions, *campaigns) if each.group.system.name == system]
+            on_system(Outcomes(runner, registry, ended, progress.examined).summarize(own, variants))
+
+    progress = SystemProgress(by_variant, registry, report)
     with running(options) as runner:
         _check_timers(runner, groups)
-        for claim, tested in ((claim, variant) for variant in by_variant for claim in by_variant[variant]):
-            if isinstance(claim.by, Examination):
-                work = partial(examine, registry.origin_of_claim(claim.id), claim.id, tested, tuple(options.mutants))
-                then = partial(examined.__setitem__, (claim.id, tested))
-                runner.jobs.submit(f"examining {claim.id} ({tested})", work, 0, then, is_needed=True)
-        runner.run(regressions)
+        runner.run(sorted(regressions, key=lambda each: each.group.variant == "reference"))  # findings come soonest
         failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
         if not options.keeps_going:
             broken = {(each.group.origin, each.group.variant) for each in regressions if each.refuted}
             campaigns = [create(group, failed, is_broken=(group.origin, group.variant) in broken) for group in groups]
-        runner.run(campaigns, saves_each_claim=saves_each_claim)
+        if options.search_s is not None:  # the time of a search is for seeds only
+            progress.start_examinations(runner)
+        runner.run(campaigns, saves_each_claim=saves_each_claim, on_round=partial(progress.advance, runner, campaigns))
+        progress.start_examinations(runner)
         runner.finish_checks(campaigns)
+        progress.advance(runner, campaigns)
     _note_unknown_accepts(runner, campaigns)
-    return Outcomes(runner, registry, [*regressions, *campaigns], examined).summarize(claims, variants)
+    return Outcomes(runner, registry, [*regressions, *campaigns], progress.examined).summarize(claims, variants)
 
 
 def _check_timers(runner: Runner, groups: Sequence[RunGroup]) -> None:

@@ -11,7 +11,7 @@ from upheld.claims import verification
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.replay import replay
 from upheld.claims.results import ClaimResult
-from upheld.claims.verification import run_system, verify
+from upheld.claims.verification import run_system, verify, verify_claims
 from upheld.harness.campaigns.executors import Executor, Local
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.store import Store
@@ -172,3 +172,17 @@ def test_its_history_is_kept_beside_it(rows: dict[tuple[str, str], ClaimResult])
 def test_what_does_not_exist_is_named_with_what_does(counters: Registry, named: dict[str, Any], message: str) -> None:
     with pytest.raises(UsageError, match=message):
         run_system("counter", counters, Options(**named))
+
+
+@pytest.mark.slow
+def test_the_corpus_runs_first_and_a_system_is_reported_before_the_next_starts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("upheld.harness.campaigns.runner.CAMPAIGNS_PER_ROUND", 1)
+    registry, activities, reports = open_registry(), [], []
+    result = verify_claims(
+        registry.select(["bank.total", "chat.no_duplicates", "cap.experiment.chat"]),
+        registry,
+        Options(runs=1, accept=["all"], progress=lambda progress: activities.append(progress.doing)),
+        on_system=lambda system: reports.append((system.claims, any("examining" in each for each in activities))),
+    )
+    assert activities[0].startswith("running bank")
+    assert reports == [(result.claims[:1], False), (result.claims[1:], True)]
