@@ -119,12 +119,12 @@ class Output:
             self.line.clear()
         print_error(message)
 
-    def print_note(self, message: str) -> None:
+    def print_note(self, message: str, *, prefix: str = "note") -> None:
         """Print a message about the running test to standard error, unless `--quiet` was given."""
         if self.line is not None:
             self.line.clear()
         if not self.quiet:
-            print_error(message, prefix="note")
+            print_error(message, prefix=prefix)
 
     def conclude(self, verdict: str, result: Mapping[str, Any], *, may_pass_at_limit: bool = False) -> Status:
         """Print the JSON of a command that tests something, with its overall verdict, and return the exit status."""

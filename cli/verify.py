@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
@@ -15,7 +16,8 @@ from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
 
 if TYPE_CHECKING:
-    from ..claims.results import ClaimResult
+    from ..claims.results import ClaimResult, SystemResult
+    from ..reports.systems import SystemTable
 
 VARIANTS: Final = ("reference", "as-written", "as-meant", "as-stated")
 
@@ -60,8 +62,9 @@ def verify(
     from ..harness.campaigns.store import Store
     from ..histories.errors import UsageError
     from ..reports.overview import overview
-    from ..reports.summaries import render_verify
+    from ..reports.systems import build_table
     from ..reports.text import unwrapped
+    from ..reports.verification import render_verify
 
     one_of("--variant", variant, (*VARIANTS, "all"))
     registry = registry_of(names or ())
@@ -73,23 +76,33 @@ def verify(
         settings = options.to_options(output, shared, line)
         claims = registry.select(names or ())
         require_features(claims, names or ())
-        verified = verification.verify_claims(claims, registry, settings, variants)
+        has_several = len({registry.system_of(claim) for claim in claims}) > 1
+        on_system = partial(_announce, output) if has_several else None
+        verified = verification.verify_claims(claims, registry, settings, variants, on_system=on_system)
     report_not_applicable(verified, names or ())
     results = verified.claims
     with output.control.stoppable(enforces_limit=False):
         results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
-    output.show(lambda: render_verify(results))
+    table = build_table(results, verified.groups, registry)
+    output.show(lambda: render_verify(results, table, has_details=options.details))
     show_extra_runs(output, verified.groups, shared)
     if options.details:
         output.show(lambda: overview(results))
-    path = _report(output, results, shared.store)
+    path = _report(output, results, table, shared.store)
     if path:
         output.show(lambda: unwrapped(f"report: {path}"))
     verdicts = [row.verdict for row in results if row.variant == "reference" and row.required]
     return conclude(output, verdicts, {"claims": results, "report": path and str(path.absolute())})
 
 
-def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | None:
+def _announce(output: Output, system: SystemResult) -> None:
+    from ..reports.verification import format_finished_system
+
+    if system.claims:
+        output.print_note(format_finished_system(system.claims), prefix="done")
+
+
+def _report(output: Output, results: list[ClaimResult], table: SystemTable, store: Path) -> Path | None:
     """Write the HTML report and return its path, or None on failure. A failure does not affect the verdicts."""
     from ..harness.guards.garbage import collector_paused
     from ..histories.errors import UpheldError
@@ -100,7 +113,7 @@ def _report(output: Output, results: list[ClaimResult], store: Path) -> Path | N
     path = store / "report.html"
     try:
         with collector_paused():  # the recorded steps are many small objects without cycles
-            save(path, report_on_claims(results, load_runs(results)))
+            save(path, report_on_claims(results, load_runs(results), table))
     except UpheldError as error:
         output.print_error(f"cannot write the report: {error}")
         return None

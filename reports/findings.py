@@ -1,6 +1,6 @@
 """Selection of the findings with which `upheld verify` and its HTML report open.
 
-Refuted claims about reference implementations come first, because they are errors. Then follows one finding for each
+Refuted claims about reference implementations are errors. Of the other refutations, there is one finding for each
 topic of the guide and for each other system. All of them are taken from the verdicts of the run.
 """
 
@@ -11,12 +11,11 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import Final
 
-from ..checkers.verdict import most_severe_name
 from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.claim import Claim
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
-from .text import tally
+from .text import subject
 
 OTHER_SYSTEMS_MAX: Final = 5
 """Maximum number of findings about systems that belong to no topic."""
@@ -24,8 +23,6 @@ OTHER_SYSTEMS_MAX: Final = 5
 SENTENCES_MAX: Final = 4
 QUOTED_MAX: Final = 3
 """Limits of a short counterexample: its sentences, and the operations or notes that it quotes."""
-
-GUIDE_NOTE: Final = "The guide is a distributed systems primer; as-written is a port of its Go code."
 
 VARIANTS: Final = {
     "reference": "an implementation that must satisfy every required claim; only its failures are errors",
@@ -72,46 +69,42 @@ class Finding:
 
     Attributes:
         topic: The title of the topic, or "" for a system that belongs to none.
-        row: The refuted claim, or None if the topic has none.
-        verdicts: The verdicts of all claims that it was chosen from.
+        row: The refuted claim.
     """
 
     topic: str
-    row: ClaimResult | None
-    verdicts: tuple[str, ...]
+    row: ClaimResult
 
     @property
     def headline(self) -> str:
         """For example, `Raft: raft-kv as-written violates raft.election_safety`."""
-        text = f"no violation found ({tally(self.verdicts)})" if self.row is None else violation(self.row)
-        return f"{self.topic}: {text}" if self.topic else text
-
-    @property
-    def verdict(self) -> str:
-        """The most severe of the verdicts."""
-        return most_severe_name(self.verdicts)
+        return f"{self.topic}: {violation(self.row)}" if self.topic else violation(self.row)
 
 
 def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
-    """Return a finding for each topic that was tested, then one for each other system with a refuted claim.
-
-    A topic is omitted if its only refutations are `failures`, which are reported separately.
-    """
+    """Return a finding for each topic with a refuted claim, then for each other system. `failures` are not findings."""
     errors = failures(results)
-    findings = []
-    for topic in TOPICS:
-        rows = [row for row in results if topic.includes(row)]
-        best = _best_refutation([row for row in rows if row not in errors], topic.preferred)
-        if best or (rows and not any(row in errors for row in rows)):
-            findings.append(Finding(topic.title, best, tuple(row.verdict for row in rows)))
-    others = [row for row in results if row not in errors and not any(topic.includes(row) for topic in TOPICS)]
-    if any(finding.row for finding in findings):  # a claim about several systems would repeat one of its premises
+    rows = [row for row in results if row not in errors]
+    findings = [
+        Finding(topic.title, best)
+        for topic in TOPICS
+        if (best := _best_refutation(filter(topic.includes, rows), topic.preferred))
+    ]
+    others = [row for row in rows if not any(topic.includes(row) for topic in TOPICS)]
+    if findings:  # a claim about several systems would repeat one of its premises
         others = [row for row in others if row.system]
     by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
-    other_findings = [
-        Finding("", best, tuple(row.verdict for row in rows)) for rows in by_system if (best := _best_refutation(rows))
-    ]
+    other_findings = [Finding("", best) for each in by_system if (best := _best_refutation(each))]
     return findings + other_findings[:OTHER_SYSTEMS_MAX]
+
+
+def findings_heading(results: Sequence[ClaimResult]) -> str:
+    """Return the heading of the findings, which says why they are not errors."""
+    if all(each.topic and each.row.variant != "reference" for each in leading_findings(results)) and cites_guide(
+        results
+    ):
+        return "Expected findings in the guide, a primer (as-written is a port of its Go code)"
+    return "Findings that do not affect the exit status"
 
 
 def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ()) -> ClaimResult | None:
@@ -128,7 +121,7 @@ def violation(row: ClaimResult) -> str:
     """Return a sentence that names the system, the variant and the claim that it violates."""
     if row.variant == AS_STATED:
         return f"{row.id} is too strong as stated ({row.system or 'a'} reference violates it)"
-    return f"{row.system} {row.variant} violates {row.id}" if row.system else f"{row.variant} code violates {row.id}"
+    return f"{subject(row.system or 'the code', row.variant, ())} violates {row.id}"
 
 
 def reproduce_command(row: ClaimResult) -> str:

@@ -10,7 +10,7 @@ from ..claims.cap.classes import CLAIM_PREFIX, PARTITIONS
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 
-CAPTION: Final = f"During a partition (write on one side, read on the other; {PARTITIONS} partitions)"
+CAPTION: Final = f"CAP during a partition (write on one side, read on the other; {PARTITIONS} partitions)"
 NOTE: Final = "These results apply to this experiment only, not to other workloads or faults."
 
 OUTCOMES: Final = ("preserved", "given up", "undecided", "not tested")

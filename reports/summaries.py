@@ -1,4 +1,4 @@
-"""The default output of `upheld run`, `verify` and `replay`: the verdict, the main failures and the next command."""
+"""The default output of `upheld run` and `replay`: the verdict, the main failures and the next command."""
 
 from __future__ import annotations
 
@@ -8,50 +8,30 @@ from typing import Final
 
 from msgspec.structs import replace
 from rich.console import Group, RenderableType
-from rich.table import Table
 from rich.text import Text
 
-from ..checkers.verdict import Refuted, most_severe_name
+from ..checkers.verdict import Refuted
 from ..claims.replay import ReplayResult
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..harness.campaigns.nearby import NearbyResult
 from ..harness.plan import Plan
-from ..harness.system import AS_STATED
-from ..histories.coverage import Coverage
 from ..histories.text import counted, escape
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_lines
 from .findings import (
-    GUIDE_NOTE,
-    TOPICS,
-    Finding,
-    cites_guide,
     failure_rank,
-    failures,
     group_by_reason,
-    leading_findings,
-    other_variants_label,
-    reproduce_command,
-    short_counterexample,
-    undecided_references,
-    violation,
 )
-from .partitions import CAPTION, NOTE, partition_rows
 from .run_coverage import first_screen_lines
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
-from .stored import stored_searches
-from .text import SIGNS, STYLES, WORD_WIDTH, Headed, command_line, indented, quote_claim, subject, tally, verdict_word
+from .text import Headed, command_line, indented, quote_claim, subject, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10
 """Maximum number of lines shown of an explanation. The saved run has all of them."""
-
-REASONS_MAX: Final = 4
-CLAIMS_PER_REASON_MAX: Final = 3
-"""Maximum number of reasons shown for undecided claims about references, and of claims named per reason."""
 
 NAMED_MAX: Final = 12
 """Maximum number of further refuted or undecided claims that are named."""
@@ -90,19 +70,6 @@ def render_run(result: SystemResult, *, has_details: bool = False) -> Renderable
     text = f"{counted(len(result.claims), 'claim')} about {_subject(result)}, in {runs}"
     unreached = [indented(lines, "yellow")] if (lines := unreached_lines(result.code, result.groups)) else []
     return Group(Text.assemble(verdict_word("upheld"), "  ", text), *_caveats(result.claims), *unreached)
-
-
-def render_verify(results: Sequence[ClaimResult]) -> RenderableType:
-    """Render the result of `upheld verify`. References come first, because they determine the exit status."""
-    return Group(
-        *_summary(results),
-        *_render_failures(failures(results)),
-        *_render_undecided(undecided_references(results)),
-        *_findings(results),
-        *_caveats([_without_details(row) for row in results], names_systems=True),
-        *_partition_table(results),
-        *stored_searches(results),
-    )
 
 
 def render_replay(replayed: ReplayResult) -> RenderableType:
@@ -198,17 +165,9 @@ def replay_command(result: ClaimResult | FailureResult) -> str:
 # --- parts of the output
 
 
-def _caveats(rows: Sequence[ClaimResult], *, names_systems: bool = False) -> list[RenderableType]:
-    lines = first_screen_lines(rows, names_systems=names_systems)
+def _caveats(rows: Sequence[ClaimResult]) -> list[RenderableType]:
+    lines = first_screen_lines(rows)
     return [indented(lines, "yellow")] if lines else []
-
-
-def _without_details(row: ClaimResult) -> ClaimResult:
-    """Leave to `--details` what a claim of the guide did not reach in a specification, and exceptions in the guide's code."""
-    if not any(topic.chapter == row.chapter for topic in TOPICS):
-        return row
-    omitted = {"action", "field"} if row.variant == "reference" else {"action", "field", "exception"}
-    return replace(row, coverage=Coverage(tuple(each for each in row.coverage if each.kind not in omitted)))
 
 
 def _subject(result: SystemResult) -> str:
@@ -283,78 +242,3 @@ def format_names(names: Iterable[str], limit: int = NAMED_MAX) -> str:
 def _reasons(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for reason, matching in list(group_by_reason(rows).items())[:NAMED_MAX]:
         yield indented([f"{format_names(row.id for row in matching)}: {reason}"])
-
-
-def _summary(results: Sequence[ClaimResult]) -> Iterator[Text]:
-    """Yield a line of verdict counts for the references, for the other code, and for the literal readings."""
-    references = [row.verdict for row in results if row.variant == "reference"]
-    if references:
-        yield verdict_word(most_severe_name(references)).append(f"  references: {tally(references)}", "default")
-    indent = " " * (WORD_WIDTH + 2) if references else ""
-    for title, verdicts in (
-        (
-            other_variants_label(results),
-            [row.verdict for row in results if row.variant not in {"reference", AS_STATED}],
-        ),
-        ("literal readings (as-stated)", [row.verdict for row in results if row.variant == AS_STATED]),
-    ):
-        if verdicts:
-            yield Text(f"{indent}{title}: {tally(verdicts)}")
-    if not results:
-        yield Text("no claim was tested; see `upheld list claims` for the variants that each applies to")
-
-
-def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    for row in rows:
-        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {violation(row)}")
-        yield indented([quote_claim(row.statement)])
-        yield from render_failure(row) if row.story else [indented([row.reason])]
-        yield from failure_kinds(row)
-
-
-def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
-    for reason, rows in reasons[:REASONS_MAX]:
-        sign = (SIGNS["undecided"], STYLES["undecided"])
-        first, *rest = reason.split("\n")
-        yield Text.assemble(sign, f" {format_names((row.id for row in rows), CLAIMS_PER_REASON_MAX)}: {escape(first)}")
-        yield from [indented(rest)] if rest else ()
-    if omitted := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
-        yield Text(f"  {counted(omitted, 'more claim')} undecided for other reasons; --details lists them", style="dim")
-
-
-def _findings(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    findings = leading_findings(results)
-    if cites_guide(results) and any(each.row and each.row.variant == "as-written" for each in findings):
-        yield Text(GUIDE_NOTE, style="dim")
-    if findings:
-        yield Text()
-    for finding in findings:
-        yield from _finding(finding)
-    refuted = sum(row.verdict == "refuted" for row in results) - len(failures(results))
-    if (shown := sum(finding.row is not None for finding in findings)) < refuted:
-        yield Text(
-            f"Showing {shown} of {refuted} refutations that do not affect the exit status; see --details.", "dim"
-        )
-
-
-def _finding(finding: Finding) -> Iterator[RenderableType]:
-    yield Text.assemble((SIGNS[finding.verdict], STYLES[finding.verdict]), " ", (escape(finding.headline), "bold"))
-    if row := finding.row:
-        yield indented([quote_claim(row.statement)], "dim")
-        yield indented(short_counterexample(row))
-        if command := replay_command(row) or reproduce_command(row):
-            yield command_line(command)
-
-
-def _partition_table(results: Sequence[ClaimResult]) -> Iterator[RenderableType]:
-    rows = partition_rows(results)
-    if not rows:
-        return
-    table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="")
-    table.add_column("consistency", no_wrap=True)
-    table.add_column("availability", no_wrap=True)
-    table.add_column("systems")
-    for row in rows:
-        systems = (f"{variant}: {', '.join(names)}" for variant, names in row.systems.items())
-        table.add_row(row.consistency, row.availability, Text("\n".join(map(escape, systems))))
-    yield from (Text(), Text(f"{CAPTION}:", style="bold"), table, Text(NOTE, style="dim"))

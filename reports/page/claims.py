@@ -1,4 +1,4 @@
-"""The claims table of the HTML report: rows by chapter and claim, each with a sparkline of its runs."""
+"""The claims table of the HTML report: rows by system and claim, each with a sparkline of its runs."""
 
 from __future__ import annotations
 
@@ -10,30 +10,36 @@ from ...claims.failure_rate import RATE_SCOPE
 from ...claims.results import ClaimResult
 from ...histories.text import counted
 from ..stored import kills_label, kills_note, stored_search_lines
+from ..systems import Cell, SystemTable
 from ..text import format_counts, whole_ms
-
-HEADINGS: Final = {"cap": "CAP"}
 
 BAR_WIDTH: Final = 3
 BAR_HEIGHT_MAX: Final = 18
 
 
-def chapters_of(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> list[tuple[str, list[dict[str, Any]]]]:
-    """Return the claims of each chapter, each with its statement and one row per variant.
+def systems_of(table: SystemTable, cases: Mapping[str, str]) -> list[dict[str, Any]]:
+    """Return the cells and the claims of each system. A claim has its statement and one row per variant.
 
     Args:
-        results: All results.
+        table: The table of systems.
         cases: The anchors of the runs in the page, by history path.
     """
-    order = list(dict.fromkeys(row.chapter for row in results))
-    ordered = sorted(results, key=lambda row: order.index(row.chapter))
     return [
-        (
-            HEADINGS.get(chapter, chapter.capitalize()),
-            [_claim(list(same), cases) for _, same in groupby(rows, key=lambda row: row.id)],
-        )
-        for chapter, rows in groupby(ordered, key=lambda row: row.chapter)
+        {
+            "id": f"system-{number}",
+            "name": system.name,
+            "chapter": system.chapter,
+            "cells": [_cell(cell, system.results) for cell in system.cells],
+            "claims": [_claim(list(same), cases) for _, same in groupby(system.results, key=lambda row: row.id)],
+        }
+        for number, system in enumerate(table.rows, start=1)
     ]
+
+
+def _cell(cell: Cell, results: Sequence[ClaimResult]) -> dict[str, str]:
+    """Return a cell with the positions of its rows among those of the system."""
+    positions = (str(at) for at, row in enumerate(results) if row in cell.rows)
+    return {"text": cell.text, "tone": cell.tone, "rows": " ".join(positions)}
 
 
 def _claim(rows: Sequence[ClaimResult], cases: Mapping[str, str]) -> dict[str, Any]:

@@ -78,8 +78,9 @@ function linkActivities(article, picture) {
 function arrive() {
   const asked = document.querySelector("body.single .case") || document.getElementById(decodeURIComponent(location.hash.slice(1)));
   const isCase = asked?.classList.contains("case");
-  if (asked?.hidden) {
-    finder.reset();
+  if (asked?.closest(".chapter")) {
+    if (asked.hidden) finder.reset();
+    asked.closest(".chapter").open = true;
     asked.scrollIntoView();
   }
   document.title = isCase ? asked.querySelector("h1").textContent : title;
@@ -112,7 +113,18 @@ class Finder {
     form.hidden = false;
     form.addEventListener("input", () => this.find());
     form.addEventListener("submit", (event) => event.preventDefault());
+    for (const link of document.querySelectorAll(".verified a, .failures a")) link.addEventListener("click", () => this.follow(link));
     this.find();
+  }
+
+  // Replaces the filters with the rows that a cell of the table of systems counts. Any other link clears them.
+  follow(link) {
+    const target = document.getElementById(link.getAttribute("href").slice(1));
+    const rows = target.querySelectorAll("tbody tr");
+    this.cell = link.dataset.rows && { title: link.title, rows: link.dataset.rows.split(" ").map((at) => rows[at]) };
+    this.form.reset();
+    this.find();
+    target.closest(".chapter")?.setAttribute("open", "");
   }
 
   // The active filters, each with its name, its label and its predicate.
@@ -122,6 +134,7 @@ class Finder {
     return [
       { name: "text", label: `the words “${wanted.text.trim()}”`, isOn: words.length > 0, fits: (row, text) => words.every((word) => `${text} ${[...row.querySelectorAll("td")].map((cell) => cell.textContent).join(" ")}`.toLowerCase().includes(word)) },
       ...["verdict", "variant"].map((name) => ({ name, label: `the ${name} ${wanted[name]}`, isOn: !!wanted[name], fits: (row) => row.dataset[name] === wanted[name] })),
+      { name: "cell", label: `the cell “${this.cell?.title}”`, isOn: !!this.cell, fits: (row) => this.cell.rows.includes(row) },
     ].filter(({ isOn }) => isOn);
   }
 
@@ -137,7 +150,10 @@ class Finder {
       count += left.length;
       all += rows.length;
     }
-    for (const chapter of document.querySelectorAll(".chapter")) chapter.hidden = !chapter.querySelector("tbody:not([hidden])");
+    for (const chapter of document.querySelectorAll(".chapter")) {
+      chapter.hidden = !chapter.querySelector("tbody:not([hidden])");
+      chapter.open = asked.length > 0 && !chapter.hidden;
+    }
     this.updateStatus(asked, count, all);
   }
 
@@ -151,12 +167,14 @@ class Finder {
   }
 
   drop(name) {
-    this.form.elements[name].value = "";
+    if (name === "cell") this.cell = null;
+    else this.form.elements[name].value = "";
     this.find();
-    this.form.elements[name].focus();
+    (this.form.elements[name] ?? this.form.elements.text).focus();
   }
 
   reset() {
+    this.cell = null;
     this.form.reset();
     this.find();
     this.form.elements.text.focus();

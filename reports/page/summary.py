@@ -9,12 +9,11 @@ from typing import Any
 from ...claims.results import ClaimResult
 from ...histories.text import counted
 from ..findings import (
-    GUIDE_NOTE,
     VARIANTS,
     Finding,
-    cites_guide,
     describe_variant,
     failures,
+    findings_heading,
     leading_findings,
     other_variants_label,
     reproduce_command,
@@ -25,8 +24,8 @@ from ..summaries import short_replay
 from ..text import tally
 
 
-def headline(results: Sequence[ClaimResult]) -> str:
-    """Return the title of the report. It is about the references, if any were tested."""
+def headline(results: Sequence[ClaimResult], own_code: str) -> str:
+    """Return the title of the report. It is about the references or `own_code`, if any were tested."""
     references = [row for row in results if row.variant == "reference" and row.required]
     if not results:
         return "No claim was tested"
@@ -35,11 +34,13 @@ def headline(results: Sequence[ClaimResult]) -> str:
         return f"Refuted: {refuted} of {counted(len(results), 'claim')} about {other_variants_label(results)}"
     total = counted(len(references), "claim")
     refuted, undecided = (sum(row.verdict == word for row in references) for word in ("refuted", "undecided"))
+    violate = f"{own_code} violates" if own_code else "References violate"
+    satisfy = f"{own_code} satisfies" if own_code else "References satisfy"
     if refuted:
-        return f"References violate {refuted} of {total}"
+        return f"{violate} {refuted} of {total}"
     if undecided:
-        return f"References satisfy {len(references) - undecided} of {total}; {undecided} undecided"
-    return f"References satisfy {total}"
+        return f"{satisfy} {len(references) - undecided} of {total}; {undecided} undecided"
+    return f"{satisfy} {total}"
 
 
 def variant_legend(results: Sequence[ClaimResult]) -> list[dict[str, str]]:
@@ -58,40 +59,25 @@ def _variants(results: Sequence[ClaimResult]) -> list[str]:
     return sorted({row.variant for row in results}, key=lambda name: ([*VARIANTS, name].index(name), name))
 
 
-def finding_sections(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> list[dict[str, Any]]:
-    """Return the section on violations in references and the section of findings, omitting empty ones.
+def finding_sections(results: Sequence[ClaimResult], cases: Mapping[str, str]) -> dict[str, Any]:
+    """Return the template fields for the violations in references, and for the findings.
 
     Args:
         results: All results.
         cases: The anchors of the runs in the page, by history path.
     """
-    sections = (
-        ("Violations in references", [Finding("", row, (row.verdict,)) for row in failures(results)]),
-        ("Findings", leading_findings(results)),
-    )
-    return [_section(heading, findings, results, cases) for heading, findings in sections if findings]
-
-
-def _section(
-    heading: str, findings: Sequence[Finding], results: Sequence[ClaimResult], cases: Mapping[str, str]
-) -> dict[str, Any]:
-    rows = [each.row for each in findings if each.row and each.row.variant != "reference"]
     return {
-        "heading": heading,
-        "note": GUIDE_NOTE if rows and cites_guide(results) else "",
-        "variants": [{"name": name, "means": describe_variant(name, results)} for name in _variants(rows)],
-        "findings": [_finding(each, cases) for each in findings],
+        "violations": [_finding(Finding("", row), cases) for row in failures(results)],
+        "findings": [_finding(each, cases) for each in leading_findings(results)],
+        "findings_heading": findings_heading(results),
     }
 
 
 def _finding(finding: Finding, cases: Mapping[str, str]) -> dict[str, Any]:
-    fields = {"verdict": finding.verdict, "headline": finding.headline}
     row = finding.row
-    if row is None:
-        return fields
     case = cases.get(row.history or "")
     return {
-        **fields,
+        "headline": finding.headline,
         "statement": row.statement,
         "lines": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in short_counterexample(row)],
         "command": short_replay(Path(row.plan).parent) if row.plan else reproduce_command(row),

@@ -15,9 +15,10 @@ from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ..inputs import ReportInput
 from ..partitions import CAPTION, NOTE, partition_rows
+from ..systems import HEADINGS, SystemTable, build_table
 from ..text import SIGNS, tally
 from .cases import Case, cases_of
-from .claims import chapters_of
+from .claims import systems_of
 from .escaping import exact, finalize_value
 from .summary import finding_sections, headline, undecided_section, variant_legend
 
@@ -39,10 +40,13 @@ SCRIPTS: Final = (
 """The scripts, which are concatenated in this order. Each uses only definitions from earlier ones."""
 
 
-def report_on_claims(results: Sequence[ClaimResult], inputs: Sequence[ReportInput]) -> bytes:
+def report_on_claims(
+    results: Sequence[ClaimResult], inputs: Sequence[ReportInput], table: SystemTable | None = None
+) -> bytes:
     """Return the report of `upheld verify`: its results and their shrunk runs."""
     claims_by_id = {row.id: row for row in results}
-    return _page(headline(results), cases_of(inputs, claims_by_id), results)
+    table = table or build_table(results)
+    return _page(headline(results, table.own_code), cases_of(inputs, claims_by_id), results, table)
 
 
 def report_on(inputs: Sequence[ReportInput], claims: Mapping[str, Claim] | None = None) -> bytes:
@@ -54,7 +58,7 @@ def report_on(inputs: Sequence[ReportInput], claims: Mapping[str, Claim] | None 
     """
     cases = cases_of(inputs, claims or {})
     title = cases[0].headline if len(cases) == 1 else f"{len(cases)} histories"
-    return _page(title, cases, ())
+    return _page(title, cases, (), build_table(()))
 
 
 @cache
@@ -72,18 +76,20 @@ def _template() -> Template:
     return environment.get_template("page.html")
 
 
-def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult]) -> bytes:
+def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult], table: SystemTable) -> bytes:
     anchors = {case.path: case.id for case in cases}
     text = _template().render(
         title=title,
         summary=tally(case.word for case in cases),
         cases=cases,
-        sections=finding_sections(results, anchors),
+        **finding_sections(results, anchors),
         undecided=undecided_section(results),
         partition_caption=CAPTION,
         partition_note=NOTE,
         partitions=partition_rows(results),
-        chapters=chapters_of(results, anchors),
+        table=table,
+        headings=HEADINGS,
+        systems=systems_of(table, anchors),
         variants=variant_legend(results),
         signs=SIGNS,
         style=(HERE / "style.css").read_text(encoding="utf-8"),

@@ -40,3 +40,9 @@ def specification(name: str) -> Specification:
         raise no_such("protocol", name, PROTOCOL_MODULES)
     spec: Specification = import_module(f".{PROTOCOL_MODULES[name]}", __package__).SPEC
     return spec
+
+
+def protocol_name(protocol: type) -> str:
+    """Return the name of a built-in protocol, or the class name of any other."""
+    names = {f"{__package__}.{module}": name for name, module in PROTOCOL_MODULES.items()}
+    return names.get(protocol.__module__, protocol.__name__)

@@ -60,6 +60,7 @@ def test_the_anomaly_is_in_sight_when_a_run_is_opened_by_its_address(visit: Visi
 
 def test_the_slider_steps_through_the_run_and_says_what_happens(visit: Visit, claims: Path) -> None:
     browser = visit(claims)
+    one(browser, ".systems a").click()
     one(browser, ".evidence a").click()
     slider = one(browser, ".stepper input")
     said = []
@@ -88,6 +89,7 @@ def test_each_row_of_a_counterexample_leads_to_its_operation(visit: Visit, hebre
 
 def test_a_message_shows_its_body_under_the_mouse(visit: Visit, claims: Path) -> None:
     browser = visit(claims)
+    one(browser, ".systems a").click()
     one(browser, ".evidence a").click()
     webdriver.ActionChains(browser).move_to_element(one(browser, ".message .tip")).perform()
     assert "body" in one(browser, ".card").text
@@ -108,6 +110,8 @@ def test_everything_can_be_done_with_keys_alone(visit: Visit, claims: Path) -> N
                 return
         raise AssertionError(f"no way to {selector}")
 
+    tab_to(".systems a")
+    press(Keys.ENTER)
     tab_to(".evidence a")
     press(Keys.ENTER)
     tab_to(".stepper input")
@@ -133,7 +137,7 @@ def test_a_filter_shows_what_it_says_and_says_what_it_hides(width: int, visit: V
         return [row.text for row in browser.find_elements(By.CSS_SELECTOR, ".chapter tbody tr") if row.is_displayed()]
 
     told = one(browser, ".filters output")
-    assert (told.text, len(left())) == ("2 rows", 2)
+    assert (told.text, len(left())) == ("2 rows", 0)
     one(browser, "select[name=variant]").send_keys("as-written")
     assert told.text == "1 of 2 rows; the others are hidden by the variant as-written. Show all"
     assert ["bank.all_or_none" in row for row in left()] == [True]
@@ -143,7 +147,21 @@ def test_a_filter_shows_what_it_says_and_says_what_it_hides(width: int, visit: V
     told.find_elements(By.TAG_NAME, "button")[1].click()
     assert ["raft.durable" in row for row in left()] == [True]
     told.find_elements(By.TAG_NAME, "button")[-1].click()
+    for summary in browser.find_elements(By.CSS_SELECTOR, ".chapter > summary"):
+        summary.click()
     assert len(left()) == 2
+
+
+def test_a_cell_unfolds_its_claims_and_a_run_leads_back_to_them(visit: Visit, claims: Path) -> None:
+    browser = visit(claims)
+    for cell, claim in ((".finding", "bank.all_or_none"), (".refuted", "raft.durable"), (".refuted", "raft.durable")):
+        one(browser, f".systems {cell}").click()
+        assert one(browser, ".chapter code").text == claim
+        assert one(browser, ".statement").text.startswith("Refuted for ")
+        assert one(browser, ".filters output").text.startswith("1 of 2 rows; the others are hidden by the cell")
+    browser = visit(claims, anchor="#case-1")
+    one(browser, ".back").click()
+    WebDriverWait(browser, 5).until(lambda _: browser.find_element(By.ID, "raft.durable").is_displayed())
 
 
 def test_messages_are_named_on_their_arrows(visit: Visit, claims: Path) -> None:

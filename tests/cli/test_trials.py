@@ -35,10 +35,8 @@ def refuted(upheld: Callable[..., Any]) -> dict[str, Any]:
 def test_verifying_says_what_came_of_references_first_and_then_what_others_do(upheld: Callable[..., Any]) -> None:
     result = upheld("verify", CELL, "--runs", "10", *INLINE)
     assert result.status == 0, result.err
-    assert result.out.startswith("✓ upheld     references: 1 upheld\n             other variants: 1 refuted\n")
-    finding = (
-        r"^✗ .*cell as-written violates cell.linearizable\n +Refuted claim: .The register is linearizable.*\n.* must return "
-    )
+    assert result.out.startswith("✓ upheld     cell: 1 upheld\n             other variants: 1 refuted\n")
+    finding = r"^- .*cell as-written violates cell.linearizable\n +Refuted claim: .The register is linearizable.*\n.* must return "
     assert re.search(finding, result.out, re.MULTILINE)
     assert re.search(r"^    upheld replay cell/as-written-cell.linearizable-\d+$", result.out, re.MULTILINE)
     assert result.out.endswith(f"\nreport: {Path('runs/report.html')}\n")

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 from upheld.claims.results import ClaimResult, FailureResult, GroupResult, SystemResult
-from upheld.reports.summaries import render_run, render_verify
+from upheld.reports.summaries import render_run
+from upheld.reports.verification import render_verify
 
 LINES_MAX = 40
 

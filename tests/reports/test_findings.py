@@ -8,13 +8,14 @@ from typing import Any
 import pytest
 
 from upheld.claims.registry import open_registry
-from upheld.claims.results import ClaimResult
+from upheld.claims.results import ClaimResult, GroupResult
 from upheld.histories.coverage import Coverage, CoverageEntry
 from upheld.reports.findings import TOPICS, leading_findings, short_counterexample
 from upheld.reports.overview import Overview
 from upheld.reports.page.write import report_on_claims
 from upheld.reports.partitions import partition_rows
-from upheld.reports.summaries import render_verify
+from upheld.reports.systems import build_table
+from upheld.reports.verification import render_verify
 from upheld.testing.campaign import render_text
 
 REGISTRY = open_registry()
@@ -47,12 +48,10 @@ def test_each_topic_leads_with_its_best_actual_refutation() -> None:
     ) == [
         "CAP: bank as-written violates bank.recovers",
         "Raft: raft-kv as-written violates raft.linearizable",
-        "Sharding: no violation found (1 upheld)",
-        "Causality: no violation found (1 undecided)",
     ]
 
 
-def test_a_topic_whose_reference_fails_is_not_called_free_of_violations() -> None:
+def test_a_violation_in_a_reference_is_not_an_expected_finding() -> None:
     assert headlines(row("raft.durable", "reference", "refuted"), row("raft.linearizable", "reference", "upheld")) == []
 
 
@@ -104,5 +103,44 @@ def test_undecided_and_untested_are_never_shown_as_preserved(drawn: Callable[...
         ("not tested", "not tested", {"reference": ["transactions"]}),
     ]
     assert "not tested" in drawn(render_verify(results), width=80)
-    assert "<td>preserved</td><td>given up</td>" in report_on_claims(results, []).decode()
+    page = report_on_claims(results, []).decode()
+    assert '<h3>Consistent</h3><p><a href="#cap.experiment.bank">bank</a></p>\n</div>' in page
+    assert "<h3>Consistency undecided, availability given up</h3>" in page
     assert partition_rows(results[-1:]) == []
+
+
+@pytest.mark.parametrize(
+    ("verdict", "claims", "sign"), [("upheld", "✓ 2", "✓"), ("undecided", "? 1/2", "?"), ("refuted", "✗ 1/2", "✗")]
+)
+def test_the_row_of_a_system_counts_shared_runs_and_claims_once(verdict: str, claims: str, sign: str) -> None:
+    results = [
+        row("bank.total", "reference", "upheld", runs=9),
+        row("bank.total", "as-written", "refuted"),
+        row("bank.total", "as-meant", "refuted"),
+        row("bank.refines", "reference", verdict, runs=9),
+    ]
+    groups = [
+        GroupResult(system="bank", variant=variant, workload="", profile="", runs=9, completed=9, faults=faults)
+        for variant, faults in (("reference", {"crash": 5, "loss": 0}), ("as-written", {"pause": 1}))
+    ]
+    (bank,) = build_table(results, groups, REGISTRY).rows
+    assert [cell.text for cell in bank.cells] == [claims, "9", "1", "1", f"{sign} consistent-register"]
+
+
+def test_an_undecided_variant_is_not_shown_as_free_of_bugs() -> None:
+    (bank,) = build_table([row("bank.total", "as-written", "undecided")]).rows
+    assert [cell.text for cell in bank.cells] == ["-", "-", "-", "?", "-"]
+
+
+@pytest.mark.slow
+def test_all_systems_fit_one_page_that_ends_with_what_needs_attention(drawn: Callable[..., str]) -> None:
+    results = [
+        row(name, "reference", "undecided" if name == "bank.total" else "upheld", reason="too few runs")
+        for name in REGISTRY.claims
+    ]
+    results += [row(topic.preferred[0], "as-written", "refuted") for topic in TOPICS]
+    text = drawn(render_verify(results, build_table(results, (), REGISTRY)), width=80)
+    lines = text.splitlines()
+    assert len(lines) <= 45
+    assert "✗" not in text
+    assert lines[-2:] == ["? bank.total: too few runs", lines[0]]

@@ -1,0 +1,184 @@
+"""The terminal output of `upheld verify`: the table of systems, the CAP table, the findings, and any errors."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from typing import Final
+
+from msgspec.structs import replace
+from rich.console import Group, RenderableType
+from rich.table import Table
+from rich.text import Text
+
+from ..checkers.verdict import most_severe_name
+from ..claims.results import ClaimResult
+from ..harness.system import AS_STATED
+from ..histories.coverage import Coverage
+from ..histories.text import counted, escape
+from .findings import (
+    TOPICS,
+    Finding,
+    failures,
+    findings_heading,
+    leading_findings,
+    other_variants_label,
+    reproduce_command,
+    short_counterexample,
+    undecided_references,
+    violation,
+)
+from .partitions import CAPTION, NOTE, partition_rows
+from .run_coverage import first_screen_lines
+from .stored import stored_searches
+from .summaries import failure_kinds, format_names, render_failure, replay_command
+from .systems import HEADINGS, SystemTable, build_table
+from .text import SIGNS, STYLES, WORD_WIDTH, cell_text, command_line, indented, quote_claim, tally, verdict_word
+
+REASONS_MAX: Final = 4
+CLAIMS_PER_REASON_MAX: Final = 3
+"""Maximum number of reasons shown for undecided claims about references, and of claims named per reason."""
+
+TONES: Final = {**STYLES, "finding": "magenta", "": ""}
+OUTCOME_STYLES: Final = {"preserved": STYLES["upheld"], "undecided": STYLES["undecided"], "not tested": "dim"}
+
+
+def render_verify(
+    results: Sequence[ClaimResult], table: SystemTable | None = None, *, has_details: bool = False
+) -> RenderableType:
+    """Render the result of `upheld verify`. For several systems, it is brief unless `has_details` is set.
+
+    Errors come last and a long output repeats its verdict, because a short terminal shows only the end.
+    """
+    table = table or build_table(results)
+    has_several = len(table.rows) > 1
+    is_brief = has_several and not has_details
+    summary = list(_summary(results, table.own_code or "references"))
+    caveats = first_screen_lines([_without_details(row) for row in results], names_systems=True)
+    problems = [*_render_failures(failures(results)), *_render_undecided(undecided_references(results))]
+    return Group(
+        *summary,
+        *_system_table(table),
+        *_partition_table(results, is_brief=is_brief),
+        *_findings(results, is_brief=is_brief),
+        *stored_searches([row for row in results if not is_brief or _has_stored_error(row)]),
+        *([Text()] if caveats or problems or has_several else []),
+        *([indented(caveats, "yellow")] if caveats else []),
+        *problems,
+        *(summary[:1] if has_several else []),
+    )
+
+
+def format_finished_system(results: Sequence[ClaimResult]) -> str:
+    """Return the progress line of a system, such as `✓ bank: 10 upheld (2 findings in other variants)`."""
+    system = escape(results[0].system)
+    references = [row.verdict for row in results if row.variant == "reference"]
+    if not references:
+        return f"{system}: {tally(row.verdict for row in results)}"
+    line = f"{SIGNS[most_severe_name(references)]} {system}: {tally(references)}"
+    findings = sum(row.verdict == "refuted" for row in results if row.variant != "reference")
+    return f"{line} ({counted(findings, 'finding')} in other variants)" if findings else line
+
+
+def _has_stored_error(row: ClaimResult) -> bool:
+    return row.variant == "reference" and row.evidence.get("exhaustive", {}).get("verdict") == "refuted"
+
+
+def _without_details(row: ClaimResult) -> ClaimResult:
+    """Leave to `--details` what a claim of the guide did not reach in a specification, and exceptions in the guide's code."""
+    if not any(topic.chapter == row.chapter for topic in TOPICS):
+        return row
+    omitted = {"action", "field"} if row.variant == "reference" else {"action", "field", "exception"}
+    return replace(row, coverage=Coverage(tuple(each for each in row.coverage if each.kind not in omitted)))
+
+
+def _summary(results: Sequence[ClaimResult], name: str) -> Iterator[Text]:
+    """Yield a line of verdict counts for the references, for the other code, and for the literal readings."""
+    references = [row.verdict for row in results if row.variant == "reference"]
+    if references:
+        yield verdict_word(most_severe_name(references)).append(f"  {escape(name)}: {tally(references)}", "default")
+    indent = " " * (WORD_WIDTH + 2) if references else ""
+    for title, verdicts in (
+        (
+            other_variants_label(results),
+            [row.verdict for row in results if row.variant not in {"reference", AS_STATED}],
+        ),
+        ("literal readings (as-stated)", [row.verdict for row in results if row.variant == AS_STATED]),
+    ):
+        if verdicts:
+            yield Text(f"{indent}{title}: {tally(verdicts)}")
+    if not results:
+        yield Text("no claim was tested; see `upheld list claims` for the variants that each applies to")
+
+
+def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+    for row in rows:
+        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {violation(row)}")
+        yield indented([quote_claim(row.statement)])
+        yield from render_failure(row) if row.story else [indented([row.reason])]
+        yield from failure_kinds(row)
+
+
+def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> Iterator[RenderableType]:
+    for reason, rows in reasons[:REASONS_MAX]:
+        sign = (SIGNS["undecided"], STYLES["undecided"])
+        first, *rest = reason.split("\n")
+        yield Text.assemble(sign, f" {format_names((row.id for row in rows), CLAIMS_PER_REASON_MAX)}: {escape(first)}")
+        yield from [indented(rest)] if rest else ()
+    if omitted := sum(len(rows) for _, rows in reasons[REASONS_MAX:]):
+        yield Text(f"  {counted(omitted, 'more claim')} undecided for other reasons; --details lists them", style="dim")
+
+
+def _system_table(table: SystemTable) -> Iterator[RenderableType]:
+    if not any(row.results[0].system for row in table.rows):
+        return
+    grid = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
+    for heading in HEADINGS:
+        is_figure = heading in {"runs", "faults", "bugs"}
+        grid.add_column(heading, justify="right" if is_figure else "left", overflow="fold")
+    for chapter, rows in groupby(table.rows, key=lambda row: row.chapter):
+        for position, row in enumerate(rows):
+            cells = (Text(cell_text(cell.text), TONES[cell.tone]) for cell in row.cells)
+            grid.add_row(Text("" if position else cell_text(chapter)), Text(cell_text(row.name)), *cells)
+    yield from (Text(), grid, Text(table.legend, "dim"))
+
+
+def _findings(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[RenderableType]:
+    if findings := leading_findings(results):
+        yield from (Text(), Text(f"{findings_heading(results)}:", "bold"))
+    for finding in findings:
+        yield Text.assemble(("- ", TONES["finding"]), escape(finding.headline))
+        if not is_brief:
+            yield from _explain(finding)
+    refuted = sum(row.verdict == "refuted" for row in results) - len(failures(results))
+    if findings and (is_brief or len(findings) < refuted):
+        yield Text(
+            f"Showing {len(findings)} of {refuted}; the report and --details have all, with replay commands.", "dim"
+        )
+
+
+def _explain(finding: Finding) -> Iterator[RenderableType]:
+    yield indented([quote_claim(finding.row.statement)], "dim")
+    yield indented(short_counterexample(finding.row))
+    if command := replay_command(finding.row) or reproduce_command(finding.row):
+        yield command_line(command)
+
+
+def _partition_table(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[RenderableType]:
+    """Yield the CAP table. The brief one has only the references, if they were tested."""
+    references = partition_rows([row for row in results if row.variant == "reference"]) if is_brief else []
+    rows = references or partition_rows(results)
+    if not rows:
+        return
+    table = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="")
+    table.add_column("consistency", no_wrap=True)
+    table.add_column("availability", no_wrap=True)
+    table.add_column("systems")
+    for row in rows:
+        lines = [
+            ("" if variant == "reference" else f"{variant}: ") + ", ".join(names)
+            for variant, names in row.systems.items()
+        ]
+        outcomes = (Text(each, OUTCOME_STYLES.get(each, "")) for each in (row.consistency, row.availability))
+        table.add_row(*outcomes, Text("\n".join(map(escape, lines))))
+    yield from (Text(), Text(f"{CAPTION}:", style="bold"), table, Text(NOTE, style="dim"))
