@@ -17,10 +17,12 @@ from ..harness.steps.simulated import record_steps, run_to_step
 from ..harness.system import System
 from ..histories.errors import UsageError
 from ..histories.event import Kind, Operation
-from ..histories.steps import Step, StepRecord
+from ..histories.steps import Step, StepRecord, Suspect
 from ..histories.text import escape
 from ..reports.services.account import build_account, client_of, format_call
+from ..reports.step_terms import reword_steps
 from ..reports.step_text import format_step
+from ..reports.suspect import format_suspect
 from .options import parse_nanoseconds
 from .step_debugger import StepDebugger
 
@@ -28,7 +30,7 @@ STEP_DIGITS_MAX: Final = 9
 
 
 def debug_steps(replayed: ReplayResult, system: System, text: str | None, announce: Callable[[str], object]) -> None:
-    """Run the plan of a replay once more, and stop in pdb at the step with the number `text`, or at the most relevant one.
+    """Run the plan of a replay once more, and stop in pdb at the step with the number `text`, or at the suspect.
 
     Raises:
         UsageError: There is no such handler call.
@@ -39,9 +41,17 @@ def debug_steps(replayed: ReplayResult, system: System, text: str | None, announ
     record = record_run(replayed.cited_run, system, replayed.verdicts)
     if record is None or not record.steps:
         raise UsageError(f"cannot stop in a handler: {record.limitation if record else 'the nodes are processes'}")
-    step = _most_relevant_step(record) if text is None else _parse_step(text, record)
+    reword_steps(record, replayed.cited_run.evidence.trace)
+    line = None
+    if text is None:
+        suspect = _find_suspect(record)
+        step, line = record.step(suspect.step), suspect.line
+        announce(escape(format_suspect(suspect)))
+    else:
+        step = _parse_step(text, record)
     announce(escape(f"stopping in step {step.number}, where {format_step(record, step)}"))
-    debugger = StepDebugger(system.variant(plan.variant, plan.mutants))
+    target = (record.functions[line.function], line.number) if line else None
+    debugger = StepDebugger(system.variant(plan.variant, plan.mutants), target)
     stop, tracer = Breakpoint.at(record, step, debugger.enter), sys.gettrace()
     try:
         if isinstance(plan, ScheduledPlan):
@@ -56,10 +66,10 @@ def debug_steps(replayed: ReplayResult, system: System, text: str | None, announ
         )
 
 
-def _most_relevant_step(record: StepRecord) -> Step:
-    steps = (record.step(key.step) for selection in record.selections.values() for key in selection.steps)
-    if step := next((each for each in steps if each.handler), None):
-        return step
+def _find_suspect(record: StepRecord) -> Suspect:
+    for selection in record.selections.values():
+        if selection.suspect and (selection.suspect.line or record.step(selection.suspect.step).handler):
+            return selection.suspect
     problem = (
         "this run is too long to select a step"
         if record.is_cut

@@ -60,6 +60,9 @@ def show(
     step: Annotated[
         int | None, Option(min=1, metavar="N", help="Show step N with the node's state and source.")
     ] = None,
+    details: Annotated[
+        bool, Option("--details", help="List all selected steps of a simulated failure, with its faults.")
+    ] = False,
     timeline: Annotated[bool, Option("--timeline", help="Draw the timeline of a simulated failure.")] = False,
     model: ModelOption = None,
     consistency: ConsistencyOption = None,
@@ -74,7 +77,7 @@ def show(
 ) -> Status:
     """Show the steps of a failure, or a history as a timeline.
 
-    For a failure of simulated nodes, the default is the violation and the handler calls that lead to it. In a timeline,
+    For a failure of simulated nodes, the default is the violation and the source of its suspected cause. In a timeline,
     time runs down, with one column per process. Faults span all columns, the operations of the counterexample have bold
     lines, and pending operations have an open end. A transaction shows its micro-operations at its invocation, and its
     reads at its completion. A run of `stress` also shows its source lines, and a run of a service its traffic and
@@ -111,7 +114,11 @@ def show(
     if step is not None or message:
         rows = _select_steps(report_input, view, step, message or ())
         output.show(lambda: rows)
-    elif view == View() and not timeline and (summary := render_key_steps(report_input, shell.quote(subject))):
+    elif (
+        view == View()
+        and not timeline
+        and (summary := render_key_steps(report_input, shell.quote(subject), has_details=details))
+    ):
         output.show(lambda: summary)
     else:
         has_steps = all or (view != View() and not timeline)

@@ -27,6 +27,9 @@ ERASED: Final = "<erased>"
 DAMAGED: Final = "<damaged>"
 """The synced value of a key that a torn write or bit rot has made unreadable."""
 
+HELPERS: Final = "upheld/impl/conformance/"
+"""The folder of the suites' helpers, such as `RaftNotes`."""
+
 CALLS: Final = frozenset({"start", "message", "timer", "invoke", "timeout"})
 """The kinds of step that are handler calls. A `start` includes the constructor."""
 
@@ -258,6 +261,28 @@ class KeyStep(msgspec.Struct, frozen=True, omit_defaults=True):
     related: int | None = None
 
 
+class Suspect(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The suspected cause of a violation, at which `show`, the report and the debugger open.
+
+    Attributes:
+        kind: One of the following.
+
+            - `raised`: the call raised the exception `subject`.
+            - `lost-write`: it wrote the field or key `subject`, which the crash in step `related` lost.
+            - `repeated`: it changed `subject` for a message that step `related` had already handled.
+            - `stopped`: it handled the last timer of its node, and set no other.
+            - `last-write`: it was the last to write `subject`, which has the wrong value. Step `related`, if any, read it.
+            - `acted`: no write is suspected, and this call acted or failed to act.
+        line: The line of the write or action, or None if no lines were recorded.
+    """
+
+    step: int
+    kind: Literal["raised", "lost-write", "repeated", "stopped", "last-write", "acted"]
+    line: Line | None = None
+    subject: str = ""
+    related: int | None = None
+
+
 class Selection(msgspec.Struct, frozen=True):
     """The steps that matter for one refuted claim.
 
@@ -265,10 +290,12 @@ class Selection(msgspec.Struct, frozen=True):
         violation: The last step that the counterexample cites. It is the last step of the run if it cites none, or if it
             is a liveness failure in which no cited operation failed or timed out.
         steps: At most ten calls, the most relevant first.
+        suspect: The suspicion about the first of them. Older records have none; see `StepRecord.suspect_of`.
     """
 
     violation: int
     steps: tuple[KeyStep, ...]
+    suspect: Suspect | None = None
 
 
 class NodeState(msgspec.Struct):
@@ -353,6 +380,13 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
     def lines_of(self, step: Step) -> tuple[Line, ...]:
         """Return the user's lines that ran in a step, each once, in the order in which they first ran."""
         return () if step.ran is None else self.line_lists[step.ran]
+
+    def suspect_of(self, selection: Selection) -> Suspect | None:
+        """Return the suspect of a selection, or its first call if it was saved without one. None if it has no calls."""
+        if selection.suspect or not selection.steps:
+            return selection.suspect
+        step = self.step(selection.steps[0].step)
+        return Suspect(step.number, "acted", step.raised.line if step.raised else step.handler)
 
     def first_delivery(self, step: Step) -> Step | None:
         """Return the call that first handled the message of a step, or None unless the step handles a duplicate."""
@@ -448,6 +482,9 @@ def _validate(record: StepRecord) -> None:
     steps += [number for effect in effects for number in (effect.applied, effect.discarded)]
     steps += [number for key in keys for number in (key.step, key.related)]
     steps += [number for each in record.messages for number in (each.step, each.left, each.gone, *each.deliveries)]
+    for suspect in filter(None, (each.suspect for each in record.selections.values())):
+        steps += [suspect.step, suspect.related]
+        lines.append(suspect.line)
     for step in record.steps:
         lines += [step.handler, step.raised.line if step.raised else None, *(change.line for change in step.changes)]
     messages = [step.message for step in record.steps] + [effect.message for effect in effects]

@@ -1,4 +1,4 @@
-"""The first screen of `upheld show` for a simulated failure: the calls that lead to the violation."""
+"""The first screen of `upheld show` for a simulated failure: the suspected cause, and the calls around it."""
 
 from __future__ import annotations
 
@@ -8,18 +8,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
 from textwrap import wrap
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
-from ..histories.steps import Change, Effect, KeyStep, Raised, Selection, Step, StepRecord
+from ..histories.steps import Change, Effect, KeyStep, Raised, Selection, Step, StepRecord, Suspect
+from ..histories.text import counted
 from ..usercode.ownership import display_path
 from .final_activity import final_activity, is_liveness_failure
 from .inputs import ReportInput
 from .step_rows import INDENT, Row, StepRows, change_row, effect_row, exception_row, heading_row, loss_rows, place_of
 from .summaries import explanation_lines, format_names, short_replay
-from .text import Indented, Passage, Prose, subject, tally, unwrapped
+from .suspect import format_suspect, source_rows
+from .text import TEXT_MIN, Indented, Passage, Prose, subject, tally, unwrapped
 from .verdicts import render_verdict
 
-SCREEN_LINES: Final = 40
+SCREEN_LINES: Final = 23
+"""The height of the default view, which leaves a row of the terminal for the prompt."""
+DETAILS_LINES: Final = 40
+OTHER_CALLS_MIN: Final = 2
 SCREEN_COLUMNS: Final = 80
 FAULTS_MAX: Final = 4
 ACTIVITIES_MAX: Final = 7
@@ -32,8 +37,11 @@ MARK: Final = INDENT[:-2] + "▶ "
 """The prefix of the change or effect for which a call was selected."""
 
 
-def render_key_steps(report_input: ReportInput, run: str) -> Prose | None:
-    """Render the first refuted claim of the run named `run`, or return None if no steps were selected for one."""
+def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool = False) -> Prose | None:
+    """Render the first refuted claim of the run named `run`, or return None if no steps were selected for one.
+
+    With `has_details`, all selected calls, the faults and the final activity replace the suspect's source.
+    """
     record, plan = report_input.steps, report_input.plan
     if record is None or plan is None:
         return None
@@ -42,17 +50,67 @@ def render_key_steps(report_input: ReportInput, run: str) -> Prose | None:
         return None
     verdict, *others = refuted
     selection, explanation = record.selections[verdict["claim"]], explanation_lines(verdict["anomaly"]["story"])
-    verdict = {**verdict, "anomaly": {"story": explanation}}
-    head = render_verdict(verdict["claim"], verdict, f"about {subject(plan.system, plan.variant, plan.mutants)}")
-    ending = [Row(""), *_activity_rows(record)] if is_liveness_failure(refuted[0]) else []
+    about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
+    head = render_verdict(verdict["claim"], {**verdict, "anomaly": {"story": explanation}}, about)
     notes = [f"also refuted: {format_names(each['claim'] for each in others)}"] if others else []
     notes += [f"note: {record.limitation}"] if record.limitation else []
+    if not has_details and (suspect := record.suspect_of(selection)):
+        violation = "" if suspect.step == selection.violation else f" (violation: {selection.violation})"
+        notes.append(f"next: `upheld show {run} --step {suspect.step}`{violation}, --details or --all")
+        return _render_suspect(record, selection, suspect, verdict, about=about, notes=notes)
+    ending = [Row(""), *_activity_rows(record)] if is_liveness_failure(verdict) else []
     first = selection.steps[0].step if selection.steps else selection.violation
     notes.append(f"next: `upheld show {run} --step {first}` (state and source), or --all")
-    used = sum(len(line) // SCREEN_COLUMNS + 1 for line in (*head.unbroken(), *notes)) + len(ending) + 2
-    rows = [Row(""), *_key_step_rows(record, selection, SCREEN_LINES - used), *ending]
+    used = _height([*head.unbroken(), *notes]) + len(ending) + 2
+    rows = [Row(""), *_key_step_rows(record, selection, DETAILS_LINES - used), *ending]
     totals = unwrapped(f"{display_path(report_input.path)}: {tally(each['verdict'] for each in report_input.verdicts)}")
     return Passage(head, StepRows(rows, is_shortened=True), totals, Indented(notes, "dim", by=0))
+
+
+def _render_suspect(
+    record: StepRecord,
+    selection: Selection,
+    suspect: Suspect,
+    verdict: Mapping[str, Any],
+    *,
+    about: str,
+    notes: list[str],
+) -> Prose:
+    """Render the verdict, the suspect with its source, and as many of the next calls as fit on the screen."""
+    first, *others = (_brief_rows(record, key) for key in selection.steps)
+    sentence = wrap(format_suspect(suspect), SCREEN_COLUMNS, max_lines=2, placeholder="...")
+    rows = [Row(""), *(Row(each, style="bold yellow") for each in sentence), *first, *source_rows(record, suspect)]
+    rows += [Row("Related steps, the most relevant first:")] if others else []
+    rows += [row for call in others[:OTHER_CALLS_MIN] for row in call]
+    free = SCREEN_LINES - len(rows) - _height(notes)
+    head = _fit_verdict(verdict, about, free)
+    free -= _height([*head.unbroken()])
+    rows += [row for call in others[OTHER_CALLS_MIN:][: max(free, 0) // len(first)] for row in call]
+    return Passage(head, StepRows(rows, is_shortened=True), Indented(notes, "dim", by=0))
+
+
+def _brief_rows(record: StepRecord, key: KeyStep) -> tuple[Row, Row]:
+    return heading_row(record, record.step(key.step), is_compact=True), _ranked_details(record, key)[0].row
+
+
+def _fit_verdict(verdict: Mapping[str, Any], about: str, height: int) -> Prose:
+    """Render a verdict in this many rows, or else with only the first line of its explanation."""
+    lines = "\n".join([*verdict["anomaly"]["story"], *(f"note: {note}" for note in verdict["notes"])]).split("\n")
+    for count in range(min(len(lines), max(height, 1)), 0, -1):
+        omitted = [f"... and {counted(len(lines) - count, 'more line')} (--details)"] if count < len(lines) else []
+        shown = {**verdict, "anomaly": {"story": [*lines[:count], *omitted]}, "notes": [], "coverage": None}
+        head = render_verdict(verdict["claim"], shown, about)
+        if _height([*head.unbroken()]) <= height:
+            break
+    return head
+
+
+def _height(lines: Sequence[str]) -> int:
+    """Return the number of rows that lines take on the screen, where they wrap at their indentation."""
+    widths = (max(SCREEN_COLUMNS - len(line) + len(line.lstrip()), TEXT_MIN) for line in lines)
+    return sum(
+        len(wrap(line.lstrip(), width, break_on_hyphens=False)) or 1 for line, width in zip(lines, widths, strict=True)
+    )
 
 
 def explain_missing_steps(run: ReportInput, command: str) -> str:

@@ -8,14 +8,12 @@ from typing import Final
 
 from ..histories.errors import UsageError
 from ..histories.history import History
-from ..histories.steps import Branch, Function, Step, StepRecord, format_tree
+from ..histories.steps import HELPERS, Branch, Function, Step, StepRecord, format_tree
 from .idle_steps import find_idle_steps, format_idle_steps
 from .step_rows import INDENT, Row, detail_rows, heading_row, place_of
 from .step_text import VALUE_WIDTH_MAX, format_reason, format_time
 from .timeline import NEAR_EVENT, View
 
-HELPERS: Final = "upheld/impl/conformance/"
-"""The folder of the suites' helpers, such as `RaftNotes`."""
 UNFOLDED_MAX: Final = 4
 
 

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left
-from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping
 from itertools import islice
 from typing import Final, NamedTuple, TypeAlias
 
@@ -33,10 +33,12 @@ FOLLOWED_MAX: Final = 300
 """How many calls are followed forward from one call."""
 SEARCHED_WIDTH_MAX: Final = 2_000
 
-WORD: Final = re.compile(r"\w+")
+DISK: Final = re.compile(r"stored|disk|storage")
+"""`Context.stored`, and the usual names of a variable that holds it."""
+WORD: Final = re.compile(r"-\d+|\w+")
 
-Field: TypeAlias = frozenset[str]
-"""The attributes in the path of a change. A call reads the field if it names all of them."""
+Field: TypeAlias = tuple[str, ...]
+"""The attributes in the path of a change."""
 
 
 class Candidate(NamedTuple):
@@ -63,6 +65,9 @@ class Dependencies:
         self._starts: defaultdict[str, list[int]] = defaultdict(list)
         self._crashes: dict[int, Step] = {}
         self._deliveries: defaultdict[int, list[Step]] = defaultdict(list)
+        self.calls_by_function: Counter[int] = Counter()
+        for ran, calls in Counter(step.ran for step in record.steps if step.ran is not None).items():
+            self.calls_by_function.update({line.function: calls for line in record.line_lists[ran]})
         last_crash: dict[str, Step] = {}
         for step in record.steps:
             if step.kind == "crash" and step.changes:
@@ -74,7 +79,7 @@ class Dependencies:
                 if step.node in last_crash:
                     self._crashes[step.number] = last_crash[step.node]
             for change in step.changes:
-                if field := frozenset(part for part in change.path if part.startswith(".")):
+                if field := _field_of(change):
                     self._writes[step.node].setdefault(field, []).append(Write(step.number, change))
 
     def causes(self, step: Step, line: Line | None) -> Iterator[Candidate]:
@@ -91,10 +96,53 @@ class Dependencies:
         distances, words = self._reads(step, line), self._words(step)
         is_restored = step.kind == "start" and step.number in self._crashes
         for field, writes in self._writes[step.node].items():
-            if is_restored or field <= distances.keys():
+            if is_restored or self._is_named(field, distances, step.node):
                 factor = DISTANCE ** max(distances.get(name, len(distances)) for name in field)
                 for each in self._writers(step, writes, words):
                     yield each._replace(weight=each.weight * factor)
+
+    def _is_named(self, field: Field, names: Collection[str], node: str) -> bool:
+        """Return whether a call that reads these attributes reads the field, by itself or with the whole object.
+
+        An object counts as read whole if the call names it but none of its fields.
+        """
+        depth = next((at for at, name in enumerate(field) if name not in names), len(field))
+        if depth in {0, len(field)}:
+            return depth > 0
+        siblings = (each[depth] for each in self._writes[node] if len(each) > depth and each[:depth] == field[:depth])
+        return not any(name in names for name in siblings)
+
+    def is_read(self, change: Change, reader: Step, *, only: Line | None = None) -> bool:
+        """Return whether a call, or only one of its lines, names the outermost field of a change.
+
+        The call of a program has no lines, and may read anything.
+        """
+        lines = [only] if only else self._record.lines_of(reader)
+        return bool(change.path) and (not lines or any(change.path[0] in self._attributes[line] for line in lines))
+
+    def is_node(self, address: str) -> bool:
+        return bool(self._starts.get(address))
+
+    def _next_start(self, step: Step) -> int:
+        return next((each for each in self._starts.get(step.node, ()) if each > step.number), 0)
+
+    def next_crash(self, step: Step) -> Step | None:
+        """Return the first crash of a call's node after that call, or None unless the node restarts from one."""
+        return self._crashes.get(self._next_start(step))
+
+    def lost_changes(self, step: Step) -> Iterator[Change]:
+        """Yield the changes of a call that lasted until the next crash, and are gone after the restart."""
+        if crash := self.next_crash(step):
+            for change in step.changes:
+                has_lasted = find_subtree(crash.changes[0].old, change.path) == change.new
+                if has_lasted and self._is_lost(change, self._next_start(step)):
+                    yield change
+
+    def is_restored(self, change: Change, step: Step) -> bool:
+        """Return whether the restart after a call sets the changed field in a line that reads the disk."""
+        start = self._record.step(self._next_start(step))
+        lines = (each.line for each in start.changes if each.path[:1] == change.path[:1])
+        return any(line and DISK.search(self._record.source(line)) for line in lines)
 
     def _reads(self, step: Step, line: Line | None) -> dict[str, int]:
         """Return the attributes that a call read up to a line, each with its distance from that line."""
@@ -109,11 +157,11 @@ class Dependencies:
 
     def _writers(self, reader: Step, writes: list[Write], words: set[str]) -> Iterator[Candidate]:
         """Yield the last writer of a field, and the last writer of an item whose key is among `words`."""
-        starts = self._starts[reader.node]
+        starts = self._starts.get(reader.node, [])
         start = starts[position - 1] if (position := bisect_left(starts, reader.number + 1)) else 0
         end = bisect_left(writes, reader.number, key=lambda write: write.step)
         earlier = writes[max(0, end - WRITES_SEARCHED) : end][::-1]
-        named = next((each for each in earlier if (key := _key_words(each.change)) and key <= words), None)
+        named = next((each for each in earlier if (key := key_words(each.change)) and key <= words), None)
         before_start = next((each for each in earlier if each.step != start), None)
         for weight, write in ((STRONG, named), (NORMAL, before_start)):
             if write is None or self._record.step(write.step).kind == "start":
@@ -183,5 +231,15 @@ def _is_blank(value: Tree | None, node: str) -> bool:
     return not value.items if isinstance(value, Branch) else value in {None, "None", "False", "0", "()", repr(node)}
 
 
-def _key_words(change: Change) -> set[str]:
+def _field_of(change: Change) -> Field:
+    return tuple(part for part in change.path if part.startswith("."))
+
+
+def words_of(value: Tree | None) -> set[str]:
+    """Return the names and numbers in a value."""
+    return set(WORD.findall(format_tree(value or "", SEARCHED_WIDTH_MAX)))
+
+
+def key_words(change: Change) -> set[str]:
+    """Return the words of the keys and indices in the path of a change."""
     return set(WORD.findall("".join(part for part in change.path if not part.startswith("."))))

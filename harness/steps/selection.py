@@ -4,6 +4,7 @@ The selection starts at the calls that emitted what the counterexample cites, an
 weights along a path are multiplied. It also starts at the calls that received a cited value. If something failed to
 happen, it adds the calls where the consequences of the cited ones ended, and the last calls of each node. A call counts
 less if it ran no line that the calls selected before it did not run, so that ten calls are not ten heartbeats.
+The first call is the suspected cause; see `suspects.py`.
 """
 
 from __future__ import annotations
@@ -16,20 +17,23 @@ from typing import Final
 from ...checkers.verdict import Anomaly, Refuted
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
-from ...histories.steps import KeyStep, Line, Selection, Step, StepRecord
+from ...histories.steps import KeyStep, Line, Selection, Step, StepRecord, Suspect
 from ...usercode.ownership import PACKAGE
 from .dependencies import NORMAL, STRONG, WEAK, Candidate, Dependencies
+from .suspects import SuspectSearch
 
 SELECTED_MAX: Final = 10
+LEADING: Final = 3
+"""The number of calls that the first screen always has."""
 CITED_MAX: Final = 5
-"""The number of cited calls that are selected before any other."""
+"""The number of cited calls that follow them, whatever their worth."""
 CANDIDATES_MAX: Final = 100
 REPEATED: Final = 0.6
 """The factor for a call that ran no new line."""
 OMISSION: Final = 0.55
 """The factor for lost messages and last timer calls in a safety failure. A stale read may be due to a missing retry."""
-CLIENT: Final = 0.7
-"""The factor for a call of a client, which usually only passes requests and replies on."""
+RELAY: Final = 0.7
+"""The factor for a call that only passes a request or reply on, as those of a client usually do."""
 WORTH_MIN: Final = 0.25
 
 LIVENESS_KINDS: Final = frozenset(
@@ -76,7 +80,25 @@ def select_steps(
     )
     is_about_end = is_liveness(anomaly.kind, verdict.evidence) and not has_failed_operation
     violation = cited_steps[-1] if cited_steps and not is_about_end else len(record.steps)
-    return Selection(violation, tuple(_choose(record, _slice(record, graph, starts), is_hosted=is_hosted)))
+    for step in reversed(record.steps[:violation]) if is_hosted else ():  # the host's copies leave no dependencies
+        if step.kind == "message" and step.changes:
+            starts.append(Candidate(WEAK, KeyStep(step.number, "wrote", step.changes[0].name, violation)))
+    candidates = _without_upheld(record, _slice(record, graph, starts), is_hosted=is_hosted)
+    if not candidates:
+        return Selection(violation, ())
+    search = SuspectSearch(record, graph, anomaly, candidates, violation)
+    suspect = search.find(is_liveness=is_liveness(anomaly.kind, verdict.evidence))
+    first = _key_of(suspect, candidates)
+    return Selection(violation, (first, *_choose(record, candidates, first)), suspect)
+
+
+def _key_of(suspect: Suspect, candidates: list[Candidate]) -> KeyStep:
+    """Return the suspect as a selected call."""
+    if suspect.kind == "lost-write":
+        return KeyStep(suspect.step, "unsynced", suspect.subject, suspect.related)
+    if suspect.kind == "last-write" and suspect.related:
+        return KeyStep(suspect.step, "wrote", suspect.subject, suspect.related)
+    return next(each.key for each in candidates if each.key.step == suspect.step)
 
 
 def _cited(record: StepRecord, anomaly: Anomaly, evidence: Evidence) -> tuple[list[Candidate], list[int]]:
@@ -120,26 +142,37 @@ def _slice(record: StepRecord, graph: Dependencies, starts: list[Candidate]) -> 
     return [each for each in reached.values() if each.weight >= WORTH_MIN]
 
 
-def _choose(record: StepRecord, candidates: list[Candidate], *, is_hosted: bool) -> Iterator[KeyStep]:
-    """Yield the cited calls, and then the others by their worth, which depends on those already chosen."""
+def _without_upheld(record: StepRecord, candidates: list[Candidate], *, is_hosted: bool) -> list[Candidate]:
+    """Leave out the calls of upheld's own client or host, in a run of the user's code."""
     nodes = {step.node for step in record.steps if step.kind == "start"}
-    shown: set[Line] = set()
     own = {index for index, function in enumerate(record.functions) if not function.file.startswith(f"{PACKAGE}/")}
+    is_program = all(step.ran is None for step in record.steps if step.node in nodes)
+
+    def is_hidden(step: Step) -> bool:
+        functions = {line.function for line in record.lines_of(step)}
+        is_uphelds = step.node not in nodes or (not is_program and (is_hosted or not functions))
+        return (is_program or bool(own)) and own.isdisjoint(functions) and is_uphelds and not step.raised
+
+    return [each for each in candidates if not is_hidden(record.step(each.key.step))]
+
+
+def _choose(record: StepRecord, candidates: list[Candidate], first: KeyStep) -> Iterator[KeyStep]:
+    """Yield the calls that follow the first one by their worth, which depends on those already chosen."""
+    nodes = {step.node for step in record.steps if step.kind == "start"}
+    shown = set(record.lines_of(record.step(first.step)))
 
     def worth(candidate: Candidate) -> float:
         step, reason = record.step(candidate.key.step), candidate.key.reason
-        is_repeated = reason not in {"unsynced", "duplicated"} and shown.issuperset(record.lines_of(step))
-        return candidate.weight * (REPEATED if is_repeated else 1) * (1 if step.node in nodes else CLIENT)
+        new, novelty = set(record.lines_of(step)) - shown, 1.0
+        if reason != "duplicated" and functions.issuperset(line.function for line in new):
+            novelty = NORMAL if new else REPEATED
+        is_relay = step.node not in nodes or (reason == "sent" and not step.changes)
+        return candidate.weight * novelty * (RELAY if is_relay else 1)
 
-    def is_hidden(step: Step) -> bool:
-        """Return whether this is a call of upheld's own client or host in a run of the user's code."""
-        functions = {line.function for line in record.lines_of(step)}
-        is_uphelds = step.node not in nodes or (is_hosted and not functions)
-        return bool(own) and own.isdisjoint(functions) and is_uphelds and not step.raised
-
-    candidates = [each for each in candidates if not is_hidden(record.step(each.key.step))]
-    for position in range(min(SELECTED_MAX, len(candidates))):
-        is_cited = position < CITED_MAX and candidates[0].weight == 1
+    candidates = [each for each in candidates if each.key.step != first.step]
+    for position in range(1, min(SELECTED_MAX, len(candidates) + 1)):
+        functions = {line.function for line in shown}
+        is_cited = LEADING <= position < LEADING + CITED_MAX and candidates[0].weight == 1
         best = candidates[0] if is_cited else max(candidates, key=worth)
         if worth(best) < WORTH_MIN:
             return

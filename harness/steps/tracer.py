@@ -14,6 +14,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
+from traceback import walk_stack
 from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any, Final, NamedTuple, TypeAlias
 
@@ -288,7 +289,7 @@ class Tracer:
                 return None
             return on_event
 
-        if self.handler is None:
+        if self.handler is None and not (self._sources.adapter and is_copying(frame)):
             self.handler = Line(function, frame.f_lineno or code.co_firstlineno)
         self._stack.append((traced, frame))
         if self._snapshot is None and (self._adapter or code.co_name == "__init__") and code.co_argcount:
@@ -389,6 +390,13 @@ class TracingSuspended:
     def __exit__(self, *_: object) -> None:
         if self._is_ours:
             sys.settrace(self._trace)
+
+
+def is_copying(frame: FrameType) -> bool:
+    """Return whether a frame runs because a CRDT suite copies a replica, as opposed to restarting it."""
+    callers = (each for each, _ in walk_stack(frame) if str(each.f_globals.get("__name__")).startswith(HOST))
+    names = {each.f_code.co_qualname for each in callers}
+    return "Library.restore" in names and "Replica.on_start" not in names
 
 
 def _may_change_memory(frame: FrameType) -> bool:

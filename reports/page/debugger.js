@@ -3,7 +3,7 @@
 
 const DRAWN_STEPS_MAX = 300;
 const UNFOLDED_MAX = 50;
-const KEYS = [["← →", "step"], ["Shift ← →", "same node"], ["p n", "key step"], ["v", "violation"], ["b", "back from a link"]];
+const KEYS = [["← →", "step"], ["Shift ← →", "same node"], ["p n", "key step"], ["c", "suspected cause"], ["v", "violation"], ["b", "back from a link"]];
 
 class Debugger extends Picture {
   constructor(model, place, record) {
@@ -23,7 +23,7 @@ class Debugger extends Picture {
     this.expanded = new Map();
     this.visited = [];
     this.addControls();
-    this.select((record.violation ?? record.steps.length) - 1);
+    this.select((record.suspect?.step ?? record.violation ?? record.steps.length) - 1);
   }
 
   addControls() {
@@ -33,6 +33,7 @@ class Debugger extends Picture {
     this.onward.replaceWith(
       button("‹ key step", "Previous key step", () => this.move(-1, (step) => this.matters(step))),
       button("key step ›", "Next key step", () => this.move(1, (step) => this.matters(step))),
+      ...(this.record.suspect ? [button("cause", "Go to the suspected cause", () => this.jump(this.record.suspect.step))] : []),
       button("violation", "Go to the violation", () => this.jump(this.record.violation)));
     const keys = html("p", { class: "keys" }, ...KEYS.map(([key, meaning]) => html("span", {}, html("kbd", {}, key), ` ${meaning}`)));
     this.range = html("p", { class: "keys" });
@@ -64,6 +65,7 @@ class Debugger extends Picture {
       ArrowRight: () => this.move(1, isWanted),
       p: () => this.move(-1, (step) => this.matters(step)),
       n: () => this.move(1, (step) => this.matters(step)),
+      c: () => this.jump(this.record.suspect?.step ?? this.current.number),
       v: () => this.jump(this.record.violation ?? this.events.length),
       b: () => this.select(this.visited.pop() ?? this.at),
     }[event.key];
@@ -160,7 +162,7 @@ class Debugger extends Picture {
     this.render();
     this.panels.step.scrollTop = 0;
     scrollInside(this.panels.list, this.panels.list.querySelector("[aria-current]"));
-    scrollInside(this.panels.source, this.panels.source.querySelector(".acts"));
+    scrollInside(this.panels.source, this.panels.source.querySelector(".suspected") ?? this.panels.source.querySelector(".acts"));
     for (const part of this.panels.nodes.querySelectorAll(".current > div")) scrollInside(part, part.querySelector(".changed"));
   }
 
@@ -216,6 +218,7 @@ class Debugger extends Picture {
     const isViolation = number === this.record.violation;
     const attributes = { type: "button", "aria-current": step === this.current && "step", "data-key": `row ${number}`, onclick: () => this.jump(number) };
     const labels = [...reasons.map((reason) => html("small", {}, reason)), ...(isViolation ? [html("small", { class: "violation" }, "violation")] : [])];
+    if (number === this.record.suspect?.step) labels.push(html("small", { class: "suspicion" }, "suspected cause"));
     return html("li", { class: this.matters(step) ? "matters" : step.isCall ? null : "world" },
       html("button", attributes, html("b", {}, `${number}`), html("span", {}, text, ...labels)));
   }

@@ -16,6 +16,7 @@ from ..idle_steps import find_idle_steps
 from ..inputs import ReportInput
 from ..key_steps import latest_faults
 from ..step_text import format_change, format_effect, format_fate, format_outcome, format_reason, format_step
+from ..suspect import format_suspect
 from .escaping import is_all_visible, visible
 from .steps import Lanes
 
@@ -31,9 +32,11 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
     """
     claims = [verdict.get("claim") for verdict in item.verdicts]
     selection = next((record.selections[claim] for claim in claims if claim in record.selections), None)
+    suspect = record.suspect_of(selection) if selection else None
     data = {
         "isTimed": record.is_timed,
         "violation": selection.violation if selection else None,
+        "suspect": {"step": suspect.step, "line": suspect.line, "text": format_suspect(suspect)} if suspect else None,
         "keySteps": [[key.step, format_reason(key)] for key in selection.steps] if selection else [],
         "faults": [step.number for step in latest_faults(record, selection)] if selection else [],
         "steps": [

@@ -41,6 +41,7 @@ function stepPanel(view, step) {
   ];
   return [
     html("h3", {}, `${step.number}. ${step.text}`),
+    ...(step.number === record.suspect?.step ? [html("p", { class: "suspicion" }, record.suspect.text)] : []),
     ...step.reasons.map((reason) => html("p", { class: "reason" }, `This call ${reason}.`)),
     ...(step.number === record.violation ? [html("p", { class: "violation" }, "The counterexample ends here.")] : []),
     ...(input.length ? titled("Input", html("p", {}, ...input)) : []),
@@ -71,6 +72,8 @@ function sourcePanel(view, step) {
   const changes = step.kind === "start" && step.effects ? [] : step.changes ?? []; // a start's many changes would hide its effects
   for (const { line, isGuess, path = ["self"] } of changes) mark(line, `${isGuess ? "may change" : "changes"} ${path[0].replace(/^\./, "")}`);
   for (const { line, kind } of step.effects ?? []) mark(line, kind.replace("_", " "));
+  const suspected = step.number === record.suspect?.step ? record.suspect.line : null;
+  mark(suspected, "suspected cause");
   const lines = record.lineLists[step.ran] ?? [];
   const ran = new Set(lines.map(String));
   if (!lines.length) return [html("p", { class: "outcome" }, step.isCall ? "No source lines were recorded for this call." : "This step is not a handler call.")];
@@ -86,6 +89,7 @@ function sourcePanel(view, step) {
       return html("div", { class: marks.has(key) ? "line ran acts" : ran.has(key) ? "line ran" : "line", "data-line": key },
         html("span", {}, `${first + offset}`), code);
     });
+    rows.find((row) => row.dataset.line === `${suspected}`)?.classList.add("suspected");
     const open = !marks.size || rows.some((row) => row.classList.contains("acts"));
     return html("details", { open }, html("summary", {}, html("b", {}, name), ` ${file}:${first}`), ...rows);
   });

@@ -24,6 +24,7 @@ from upheld.histories.steps import (
     SentMessage,
     Step,
     StepRecord,
+    Suspect,
     format_tree,
 )
 from upheld.histories.trace import Note, Trace
@@ -141,7 +142,18 @@ def page(open_run: Callable[[ReportInput], Page]) -> Page:
     return open_run(ping_pong(40))
 
 
-def test_the_report_opens_at_the_violation_with_the_other_steps_folded(page: Page) -> None:
+def test_the_report_opens_at_the_suspected_line(open_run: Callable[[ReportInput], Page]) -> None:
+    run = ping_pong(40)
+    assert run.steps is not None
+    suspect = Suspect(10, "last-write", Line(0, 13), "count", 20)
+    run.steps.selections["c"] = Selection(35, run.steps.selections["c"].steps[::-1], suspect)
+    page = open_run(run)
+    assert (page.number, page.texts(".line.suspected > span")) == (10, ["13"])
+    assert page.texts(".call .suspicion") == ["Suspected cause: step 10 is the last to write count."]
+    assert [page.press(key) for key in "vc"] == [35, 10]
+
+
+def test_an_old_record_opens_at_its_first_key_step_with_the_other_steps_folded(page: Page) -> None:
     assert page.number == 35
     assert page.texts(".step-list .matters b") == ["10", "35"]
     assert page.texts(".step-list .fold span") == ["9 other steps", "24 other steps", "5 other steps"]
@@ -254,7 +266,8 @@ def test_the_state_of_a_real_run_agrees_with_its_record(
 ) -> None:
     page, record = Page(visit(recorded)), recorded_run.steps
     assert record is not None
-    assert page.number == record.selections["raft.durable"].violation
+    assert page.number == record.selections["raft.durable"].steps[0].step
+    assert page.press("v") == record.selections["raft.durable"].violation
     assert any(".sync()" in line or ".note(" in line for line in page.texts(".line.acts"))
     for number in [*range(len(record.steps), 0, -9), *range(1, len(record.steps), 13)]:
         page.slide(number)

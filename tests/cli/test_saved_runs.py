@@ -87,7 +87,7 @@ def test_a_run_is_saved_listed_shown_reported_checked_and_replayed(upheld, monke
 
     (listed,) = [each for each in json.loads(upheld("runs", "--json").out)["runs"] if each["run"] == run.folder.name]
     assert set(listed["verdicts"].values()) == {VERDICTS[status]}
-    shown = upheld("show", "latest")
+    shown = upheld("show", "latest", "--details")
     assert (shown.status, f"1 {VERDICTS[status]}" in shown.out) == (0, True), shown
     assert upheld("report", name, "-o", "page.html").status == 0
     assert VERDICTS[status] in Path("page.html").read_text()

@@ -142,6 +142,32 @@ def test_views_of_a_failure(upheld, copy_step) -> None:
     assert re.search(rf"\n  +{FAULTY_LINE + 3} +if not", step)
 
 
+def test_views_open_at_the_same_suspected_line(upheld, copy_step) -> None:
+    suspicion = f"Suspected cause: step {copy_step} is the last to write values"
+    summary, stopped = upheld("show", "latest").out, debug(upheld, "continue\n", "--debug").err
+    upheld("report", "latest", "-o", "report.html")
+    assert all(suspicion in text for text in (summary, stopped, Path("report.html").read_text(encoding="utf-8")))
+    assert re.search(rf"{FAULTY_LINE - 1} │ .*\n +> +{FAULTY_LINE} │ +self.values.*\n +{FAULTY_LINE + 1} │", summary)
+    assert f"relay.py({FAULTY_LINE})handle()" in stopped
+
+
+def test_record_without_a_suspect_opens_at_its_first_call(upheld, copy_step) -> None:
+    path = Path(json.loads(upheld("show", "latest", "--json").out)["path"]).with_name("steps.json")
+    record = json.loads(path.read_bytes())
+    del record["selections"]["relay.linearizable"]["suspect"]
+    path.write_text(json.dumps(record))
+    assert f"Suspected cause: step {copy_step} " in upheld("show", "latest").out
+
+
+def test_write_to_a_field_counts_when_its_object_is_read_whole(upheld, copy_step) -> None:
+    source = Path("relay.py").read_text().replace("values = {}", "values = types.SimpleNamespace(x=None)")
+    source = source.replace("values[message.key]", "values.x").replace("self.values.get", "vars(self.values).get")
+    Path("boxed.py").write_text(f"import types\n{source}")
+    Path("plan.json").write_text(Path("plan.json").read_text().replace("relay.py", "boxed.py"))
+    assert upheld("replay", "plan.json").status == 1
+    assert f"step {copy_step} is the last to write values.x" in upheld("show", "latest").out
+
+
 def test_values_and_source_stay_text(upheld, copy_step, monkeypatch) -> None:
     monkeypatch.setenv("FORCE_COLOR", "1")
     for options in ((), ("--all",), ("--step", str(copy_step))):
@@ -181,7 +207,7 @@ def test_damaged_steps_leave_the_run_readable(upheld, copy_step) -> None:
 
 def test_debugger(upheld, copy_step) -> None:
     stopped = debug(upheld, "p type(message).__name__\nimport time; time.time()\ncontinue\n", "--debug")
-    assert (stopped.status, "'Get'" in stopped.err, "(Pdb)" in stopped.out) == (1, True, False)
+    assert (stopped.status, "'CopyValue'" in stopped.err, "(Pdb)" in stopped.out) == (1, True, False)
     commands = "next\np message.key in self.values\nnext\np message.key in self.values\nquit\n"
     stepped = debug(upheld, commands, "--debug-at", str(copy_step))
     assert stepped.status == 3
@@ -196,7 +222,7 @@ def test_crash_of_a_schedule_is_at_its_place(upheld) -> None:
     write_relay(0, "crash")
     assert "upheld show latest" in upheld("exhaust", "relay.py").out
     assert re.search(r"(?s)┏ put.*▶ n2 crash.*┗ ok null from n2", upheld("show", "latest", "--timeline").out)
-    assert re.search(r"(?s)n2 ← n1 CopyValue.*n2 crashes.*n2 ← c0 Get", upheld("show", "latest").out)
+    assert re.search(r"(?s)n2 ← n1 CopyValue.*n2 crashes.*n2 ← c0 Get", upheld("show", "latest", "--details").out)
     steps = json.loads(upheld("show", "latest", "--json").out)["steps"]["steps"]
     crash = next(step["number"] for step in steps if step["kind"] == "crash")
     assert f"none of your handlers runs in step {crash} (n2 crashes)" in debug(upheld, "", "--debug-at", str(crash)).err
@@ -212,7 +238,7 @@ def test_interrupt_during_the_recording_keeps_the_failing_schedule(upheld, monke
     write_relay(1000, "delay")
     result = upheld("exhaust", "relay.py")
     assert (result.status, "refuted" in result.out) == (130, True)
-    assert "saved without its steps" in upheld("show", "latest").out
+    assert "saved without its steps" in upheld("show", "latest", "--details").out
 
 
 @pytest.mark.parametrize(
@@ -227,10 +253,11 @@ def test_summary_fits_one_screen(upheld, plan: str, expected: str) -> None:
     assert upheld("replay", CORPUS / f"{plan}.plan.json").status == 1
     run = load_run(Path(json.loads(upheld("show", "latest", "--json").out)["path"]).parent)
     console = Console(width=80, file=io.StringIO())
-    console.print(render_key_steps(run, "latest"))
+    console.print(render_key_steps(run, "latest", has_details=True))
     out = console.file.getvalue()
     assert re.search(expected, out)
     assert len(out.splitlines()) <= 41
+    assert len(console.render_lines(render_key_steps(run, "latest"))) < 24
     assert max(len(line) for line in out.splitlines() if "history.jsonl" not in line) <= 80
 
 
@@ -243,7 +270,7 @@ def test_message_that_stays_in_a_buffer_is_shown(upheld) -> None:
                 self.deliver(message, out)"""
     Path("chat.py").write_text(skeleton.replace("self.deliver(message, out)", hold_back), encoding="utf-8")
     assert upheld("conform", "causal-broadcast", "chat.py", "--claim", "broadcast.delivered").status == 1
-    summary = upheld("show", "latest").out
+    summary = upheld("show", "latest", "--details").out
     missing = re.findall(r'has not delivered "(\w+)"', summary)[0]
     assert re.search(rf"buffer = Post\(text='{missing}'.*chat.py:\d+", summary)
     assert "At the end of the run" in summary
@@ -349,9 +376,9 @@ def test_first_screen_follows_a_write_that_a_crash_loses(upheld) -> None:
     }
     Path("plan.json").write_text(json.dumps(plan))
     assert upheld("replay", "plan.json").status == 1
-    summary = upheld("show", "latest").out
+    summary = upheld("show", "latest", "--details").out
     written = re.findall(r"was not synced \(written in step (\d+)\) +node.py:\d+", summary)[0]
-    assert re.search(rf"\n +{written}  .*\n +▶ .* node.py:\d+", summary)
+    assert re.search(rf"\n +{written}  .*\n.*\n +▶ .* node.py:\d+", summary)
     assert "store.py" not in summary
     upheld("report", "latest", "-o", "report.html")
     assert not re.search(r"<h2>.*\d operation", Path("report.html").read_text(encoding="utf-8"))
@@ -386,20 +413,23 @@ def test_steps_of_a_crdt_are_in_the_adapter_and_its_installed_library(upheld, mo
     monkeypatch.syspath_prepend(Path("site-packages").absolute())
     Path("likes.py").write_text(LIKES)
     assert upheld("conform", "crdt-counter", "likes.py", "--claim", "exactly_once", "--runs", "20").status == 1
-    summary = upheld("show", "latest").out
+    summary = upheld("show", "latest", "--details").out
     assert set(re.findall(r"(\w+\.py):\d", summary)) == {"likes.py"}
     assert ("after row" in summary, "after step" in summary, "Want(" in summary) == (True, False, False)
     merge = re.findall(r"(\d+)  .* calls merge\(n\d as of step \d+\).*\n +total: \d+ -> \d+ +likes.py:15", summary)[-1]
     step = upheld("show", "latest", "--step", merge).out
     assert set(re.findall(r"(\w+\.py):\d", step)) == {"likes.py", "summing.py"}
-    assert re.search(r"> \S*likes.py\(\d+\)", debug(upheld, "continue\n", "--debug").err.partition("(Pdb)")[0])
+    for options in (("--debug",), ("--debug-at", merge)):
+        assert "likes.py(15)merge()" in debug(upheld, "continue\n", *options).err.partition("(Pdb)")[0]
 
 
 def test_call_without_a_located_change_or_effect_names_its_functions(upheld, copy_step) -> None:
     run = load_run(Path(json.loads(upheld("show", "latest", "--json").out)["path"]).parent)
     step = run.steps.step(copy_step)
     step.changes, step.effects = (), (Effect("note", "received", applied=copy_step),)
-    assert re.search(r"runs Relay.handle +relay.py:\d+", "\n".join(render_key_steps(run, "latest").unbroken()))
+    assert re.search(
+        r"runs Relay.handle +relay.py:\d+", "\n".join(render_key_steps(run, "latest", has_details=True).unbroken())
+    )
 
 
 @pytest.mark.slow
@@ -417,7 +447,7 @@ def test_duplicate_is_marked_and_its_first_delivery_is_selected(upheld, copy_ste
         assert upheld("replay", "again.json").status == 1
     else:
         assert re.search(r"schedule has \d+ moves", upheld("exhaust", "again.py", "--bounds", "duplicates=1").out)
-    summary = upheld("show", "latest").out
+    summary = upheld("show", "latest", "--details").out
     again, first = re.findall(r"(\d+)  .*\(again; first in step (\d+)\)", summary)[0]
     assert re.search(rf"\n +{first}  (move \d+|[\d.]+ ms)  n\d ← ", summary)
     upheld("report", "latest", "-o", "report.html")
@@ -431,7 +461,7 @@ def test_change_that_a_crash_lost_is_not_called_a_dependency(upheld, copy_step) 
     changed = run.steps.step(copy_step).changes[0].name
     keys = (KeyStep(copy_step, "unsynced", changed, copy_step + 1),)
     run.steps.selections["relay.linearizable"] = Selection(copy_step, keys)
-    assert f"(lost in step {copy_step + 1})" in "".join(render_key_steps(run, "latest").unbroken())
+    assert f"(lost in step {copy_step + 1})" in "".join(render_key_steps(run, "latest", has_details=True).unbroken())
 
 
 def test_message_in_flight_is_not_lost() -> None:

@@ -487,7 +487,8 @@ def test_selection_finds_the_change_that_a_crash_lost() -> None:
     record = record_steps(run, system, {"claim": Refuted(Anomaly("lost", "text", facts=(restored,)))})
     assert record is not None
     selection = record.selections["claim"]
-    noted, lost = selection.steps[:2]
+    lost, noted = selection.steps[:2]
+    assert (selection.suspect.step, selection.suspect.kind) == (lost.step, "lost-write")
     assert (noted.reason, noted.step) == ("noted", selection.violation)
     assert (lost.reason, lost.subject, lost.related) == ("unsynced", "total", first(record, "crash").number)
     assert record.step(lost.step).name == "add"
