@@ -245,9 +245,10 @@ class _RoundWriter:
         shift_ns = self._now_ns - draft.heal_ns
         draft.faults = [fault for fault in self._faults if fault.fault in draft.kinds]
         draft.operations += [replace(each, at_ns=each.at_ns + shift_ns) for each in self._later]
+        delay = Delay(min_ns=hop_ns * 9 // 10, max_ns=hop_ns)
         draft.plan = replace(
             draft.plan,
-            links={"*": replace(self._link, delay=Delay(min_ns=hop_ns * 9 // 10, max_ns=hop_ns))},
+            links={name: replace(link, delay=delay) for name, link in {"*": self._link, **draft.plan.links}.items()},
             disks={"*": Disk(sync_ns=hop_ns // SYNCS_PER_HOP)},
             phases=Phases(*(at_ns + shift_ns for at_ns in astuple(draft.plan.phases))),
         )

@@ -94,6 +94,17 @@ def test_ordered_links_deliver_in_order_and_once(size: Any) -> None:
         assert all(numbers == sorted(set(numbers)) for numbers in received(draw(system, seed), system))
 
 
+def test_the_links_that_a_workload_orders_stay_ordered() -> None:
+    class OneOrderedLink(toys.Adding):
+        def adjust(self, plan: Plan, _kinds: Any, /) -> Plan:
+            return replace(plan, links={"n1>n2": Link(fifo=True)})
+
+    variant = dataclasses.replace(PINGERS.variant("reference"), workloads={"adding": OneOrderedLink()})
+    plan = draw(dataclasses.replace(PINGERS, variants={"reference": variant}), 0, nodes=3)
+    assert plan.style == "rounds"
+    assert plan.links["n1>n2"].fifo
+
+
 def test_the_fault_budget_holds(size: Any) -> None:
     budget = Budget(faults=frozenset({"partition", "crash", "loss"}), crashed_max="minority")
     system = dataclasses.replace(PINGERS, budget=budget)
