@@ -17,13 +17,18 @@ from .timeline import NEAR_EVENT, View
 UNFOLDED_MAX: Final = 4
 
 
-def filter_steps(record: StepRecord, history: History, view: View, kinds: Collection[str]) -> list[Step]:
+def filter_steps(
+    record: StepRecord, history: History, view: View, kinds: Collection[str], *, saved: StepRecord | None = None
+) -> list[Step]:
     """Return the steps in the view that send or handle a message of one of these kinds, or of any kind if none is given.
+
+    A message also has its kind in `saved`, the record before it was reworded.
 
     Raises:
         UsageError: The run has no message of one of the kinds.
     """
-    known = {_fold(each.kind): each.kind for each in record.messages}
+    messages = [*enumerate(record.messages), *enumerate(saved.messages if saved else ())]
+    known = {_fold(each.kind): each.kind for _, each in messages}
     if unknown := [kind for kind in kinds if _fold(kind) not in known]:
         advice = f"use one of {', '.join(sorted(known.values()))}" if known else "it has no messages"
         raise UsageError(f"--message: the run has no message of the kind {unknown[0]!r}; {advice}")
@@ -37,7 +42,7 @@ def filter_steps(record: StepRecord, history: History, view: View, kinds: Collec
         steps = [step for step in steps if not step.node or {step.node, step.node.partition(".")[0]} & {*view.nodes}]
     if kinds:
         wanted = {*map(_fold, kinds)}
-        matching = {at for at, message in enumerate(record.messages) if _fold(message.kind) in wanted}
+        matching = {at for at, message in messages if _fold(message.kind) in wanted}
         steps = [step for step in steps if matching & {step.message, *(effect.message for effect in step.effects)}]
     until_ns = view.until_ns
     return [step for step in steps if (view.since_ns or 0) <= step.time and (until_ns is None or step.time <= until_ns)]

@@ -14,6 +14,7 @@ from ..checkers.verdict import Refuted
 from ..claims.replay import ReplayResult
 from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..harness.campaigns.nearby import NearbyResult
+from ..harness.campaigns.store import short_run_name
 from ..harness.plan import Plan
 from ..histories.text import counted, escape
 from ..platforms import shell
@@ -149,7 +150,7 @@ def _format_divergence(replayed: ReplayResult) -> str:
 def run_argument(run: Path) -> str:
     """Return the shortest name of a run, quoted for a shell. A run in the default store is named without its path."""
     in_store = run.absolute().parent.parent == Path.cwd() / "runs"
-    return shell.quote(f"{run.parent.name}/{run.name}" if in_store else display_path(run))
+    return shell.quote(short_run_name(run) if in_store else display_path(run))
 
 
 def short_replay(run: Path) -> str:

@@ -15,7 +15,6 @@ from ...harness.exhaustive.recording import record_schedule
 from ...harness.exhaustive.replay import run_schedule
 from ...harness.exhaustive.schedule import Move
 from ...harness.exhaustive.search import ScheduleError
-from ...harness.modules import label_variant
 from ...harness.plan import Expectation
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.evidence import Evidence
@@ -47,7 +46,7 @@ def check_schedule(claim: Claim, evidence: Evidence) -> Verdict:
 def save_schedule_error(problem: SearchProblem, error: ScheduleError, store: Store) -> None:
     """Save the run in which a handler raised a programming error, and add its replay command to the message."""
     run, _ = run_schedule(replace(problem.plan, schedule=error.schedule), problem.system)
-    name = f"{label_variant(problem.origin, run.plan.variant)}-{problem.scope}-error-{run.digest[:8]}".removeprefix("-")
+    name = f"{run.plan.variant}-{problem.scope}-error-{run.digest[:8]}"
     plan = store.with_source(run.plan, name, problem.origin)
     with suppress(OSError):  # `error` matters more
         folder = store.save(name, dataclasses.replace(run, plan=plan), {}, world="exhaustive")
@@ -73,8 +72,8 @@ def save_counterexample(
         raise NondeterministicRun(
             problem.system.name, "a failing schedule did not fail again; do not store state in a module or class"
         )
-    label = label_variant(problem.origin, run.plan.variant, run.plan.mutants)
-    name = problem.run_name or f"{label}-{problem.scope}-{run.digest[:8]}".removeprefix("-")
+    label = "+".join((run.plan.variant, *run.plan.mutants))
+    name = problem.run_name or f"{label}-{problem.scope}-{run.digest[:8]}"
     expect = Expectation(run.digest, {claim: verdict.anomaly.kind for claim, verdict in refuted.items()})
     plan = store.with_source(replace(run.plan, claims=tuple(refuted), expect=expect), name, problem.origin)
     paths: dict[str, str] = {}

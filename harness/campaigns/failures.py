@@ -23,7 +23,7 @@ from ...histories.errors import NondeterministicRun, UpheldError
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...usercode.stopping import RunControl
-from ..modules import label_variant, names_built_in, program_of
+from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
 from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..programs.bridge.pool import connect
@@ -177,7 +177,7 @@ def is_known_finding(group: RunGroup) -> bool:
 
 def name_run(group: RunGroup, claim: str, seed: int) -> str:
     """Return the usual name of a saved failure."""
-    return f"{label_variant(group.origin, group.variant, group.mutants)}-{claim}-{seed}".removeprefix("-")
+    return f"{'+'.join((group.variant, *group.mutants))}-{claim}-{seed}"
 
 
 def reproduce_failure(failing: FailingRun, store: Store | None, _seed: int) -> ShrinkProgress:
@@ -254,8 +254,7 @@ def resume_shrinking(
 def rerun_unrefuted(group: RunGroup, undecided: str | None, store: Store, seed: int) -> EncodedRun:
     """Return the run of a seed that leaves the claim `undecided`, or with None, in which a handler raised an error."""
     group, plan = replace(group, store=None), group.plan(seed)
-    problem = f"{undecided}-undecided" if undecided else "error"
-    name = f"{label_variant(group.origin, plan.variant)}-{problem}-{plan.seed}".removeprefix("-")
+    name = f"{plan.variant}-{f'{undecided}-undecided' if undecided else 'error'}-{plan.seed}"
     plan = msgspec.structs.replace(plan, claims=(undecided,) if undecided else plan.claims or group.claims)
     run = group.run(store.with_source(plan, name, group.origin), trace="full")
     if not undecided and not find_fatal_error(run, group.origin):  # it was raised when the run was extended

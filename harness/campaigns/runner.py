@@ -20,7 +20,7 @@ from ...usercode.ownership import display_path
 from ...usercode.sources import IMPORTED
 from ...usercode.stopping import RunControl, controlling
 from ...usercode.time_limits import TimeUp, repeat_caught_limit
-from ..modules import label_variant, names_built_in, names_service
+from ..modules import names_built_in, names_service
 from ..plan import Plan, parse_plan, write_plan
 from ..simulator.run import Simulator
 from ..styles import style_of
@@ -293,7 +293,7 @@ class Runner:
         plan, store = parse_plan(error.plan) if error.plan else None, self.options.store
         if plan is None or store is None or (group := self._groups.get(plan.system)) is None:
             return
-        name = f"{label_variant(group.origin, plan.variant)}-error-{plan.seed}".removeprefix("-")
+        name = f"{plan.variant}-error-{plan.seed}"
         plan = store.with_module(msgspec.structs.replace(plan, claims=group.claims[:1]), name, group.origin)
         with suppress(OSError):  # `error` matters more
             folder = store.write(plan.system, name, {PLAN_FILE: write_plan(plan)}, world=Simulator.name)

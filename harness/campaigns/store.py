@@ -10,7 +10,6 @@ history of a run in progress. That is appended line by line in `running-<process
 from __future__ import annotations
 
 import os
-import re
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -160,11 +159,8 @@ class Store:
         """
         folders = self.folders(HISTORY_FILE)
         wanted = name.replace(os.sep, "/")
-        for each in (wanted, re.sub(r"reference[-+](?=[^/]*$)", "", wanted, count=1)):  # a user's runs had this prefix
-            if matches := [
-                folder for folder in folders if each in {folder.name, f"{folder.parent.name}/{folder.name}"}
-            ]:
-                break
+        matches = [folder for folder in folders if wanted in {folder.name, f"{folder.parent.name}/{folder.name}"}]
+        matches = matches or [folder for folder in folders if wanted == short_run_name(folder)]
         latest = follow_link_file(self.root / "latest", "latest")
         if name == "latest" and latest.is_dir():
             matches = [latest.resolve()]
@@ -236,6 +232,12 @@ class _Stream(HistoryBuilder):
     def add(self, process: Process, kind: Kind, action: str, **fields: Any) -> int:
         self._file.write(jsonl.encode_event(Event(process=process, kind=kind, action=action, **fields)))
         return super().add(process, kind, action, **fields)
+
+
+def short_run_name(folder: Path) -> str:
+    """Return `<system>/<run>` without the name of the default variant, which would call a user's code a reference."""
+    name = folder.name.removeprefix("reference-")
+    return f"{folder.parent.name}/{folder.name if (folder.parent / name).exists() else name}"
 
 
 def encode_json(value: object) -> bytes:

@@ -1,6 +1,7 @@
 """What third-party libraries need from a suite: ordered links, a pinned hash seed, a time limit and clear messages."""
 
 import json
+import os
 import re
 import time
 from dataclasses import replace
@@ -176,7 +177,9 @@ def test_only_a_pinned_hash_seed_reaches_the_fresh_process(upheld, monkeypatch, 
 def test_notes_do_not_call_the_implementation_reference(upheld):
     result = upheld("conform", "linearizable-store", "store.py", "--claim", "linearizable", "--nodes", "3")
     assert "store.linearizable was refuted" in result.err
-    assert "reference" not in result.err
+    assert "reference" not in result.err.replace(f"{os.sep}reference-store.", "")  # a run's folder has that name
+    assert "reference" not in result.out
+    assert upheld("show", re.search(r"upheld replay (\S+)", result.out)[1]).status == 0
 
 
 @pytest.mark.slow
