@@ -8,6 +8,7 @@ reads 3,000 of each format.
 from __future__ import annotations
 
 import io
+import json
 import os
 from importlib import import_module
 from unittest.mock import patch
@@ -113,3 +114,19 @@ def test_half_of_a_surrogate_pair_is_named_in_the_message() -> None:
         DEFAULT_OPTIONS.read_stream(
             io.BytesIO(EDN % (b"invoke", b"1") + b"{:process 0, :type \\ud800, :f :read}\n"), ""
         )
+
+
+def test_every_spelling_of_a_string_is_one_value() -> None:
+    characters = [*map(chr, range(0x30)), "\\", "\x7f", "é", "\u2028"]
+    spellings = [json.dumps(f"a{each}b", ensure_ascii=False).encode() for each in (*characters, "😀")]
+    spellings += [b'"a\\u%04Xb"' % ord(each) for each in characters] + [rb'"a\/b"', rb'"a\ud83d\ude00b"']
+    by_core = writes(JSON, *[b"1"] * 9, *spellings)
+    by_python = writes(JSON.replace(b"}", b',"latency":1.5}'), *spellings)
+    history = DEFAULT_OPTIONS.read_stream(io.BytesIO(by_core + by_python), "strings")
+    assert [each.argument for each in history.operations[9:]] == 2 * [*map(json.loads, spellings)]
+    assert len(history.columns.values) == len({*history.columns.values})
+
+
+@pytest.mark.parametrize("text", [rb"\ud83d", rb"\ude00", rb"\ud83d\u0061", rb"\u+061", rb"\u6", rb"\x", b"\\", b"\t"])
+def test_an_invalid_escape_is_refused(text) -> None:
+    assert readers.judged(writes(JSON, *[b'"a"'] * 9, b'"%b"' % text, b"1"), {}) == "refused"

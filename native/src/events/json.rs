@@ -92,14 +92,41 @@ impl<'a> Rest<'a> {
     }
 
     fn string(&mut self, json: &mut Vec<u8>) -> Option<()> {
-        let end = 1 + self.0[1..].iter().position(|&byte| byte == b'"' || byte == b'\\' || byte < b' ')?;
-        if self.0[end] == b'"' {
-            json.extend_from_slice(self.take(end + 1));
-            return Some(());
+        let mut start = 1; // after the opening quote
+        loop {
+            let end = start + self.0[start..].iter().position(|&byte| byte == b'"' || byte == b'\\' || byte < b' ')?;
+            if self.0[end] == b'"' {
+                json.extend_from_slice(self.take(end + 1));
+                return Some(());
+            }
+            json.extend_from_slice(self.take(end));
+            self.escape(json)?;
+            start = 0;
         }
-        let mut strings = serde_json::Deserializer::from_slice(self.0).into_iter::<String>();
-        serde_json::to_writer(json, &strings.next()?.ok()?).ok()?; // normalizes the escapes
-        self.take(strings.byte_offset());
+    }
+
+    /// Copies an escape sequence in its normal form.
+    fn escape(&mut self, json: &mut Vec<u8>) -> Option<()> {
+        match self.0 {
+            [b'\\', b'"' | b'\\' | b'b' | b'f' | b'n' | b'r' | b't', ..] => json.extend_from_slice(self.take(2)),
+            [b'\\', b'/', ..] => json.push(self.take(2)[1]),
+            _ => {
+                let character = char::decode_utf16(std::iter::from_fn(|| self.code_unit())).next()?.ok()?;
+                match character {
+                    '\x08' | '\t' | '\n' | '\x0c' | '\r' => json.extend([b'\\', b"btnvfr"[character as usize - 8]]),
+                    '\0'..' ' => json.extend(format!("\\u{:04x}", character as u8).bytes()),
+                    '"' | '\\' => json.extend([b'\\', character as u8]),
+                    _ => json.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes()),
+                }
+            }
+        }
         Some(())
+    }
+
+    /// Reads `\uXXXX`.
+    fn code_unit(&mut self) -> Option<u16> {
+        let digits;
+        (digits, self.0) = self.0.strip_prefix(b"\\u")?.split_at_checked(4)?;
+        digits.iter().try_fold(0, |unit, &digit| Some(unit * 16 + char::from(digit).to_digit(16)? as u16))
     }
 }
