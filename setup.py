@@ -18,6 +18,8 @@ IS_FREE_THREADED = bool(sysconfig.get_config_var("Py_GIL_DISABLED"))
 
 def list_rust_extensions() -> list[RustExtension]:
     """Return the Rust core, and the preload library on the platforms that `native/preload/src/lib.rs` supports."""
+    if os.environ.get("UPHELD_ENGINE") == "pure":
+        return []
     # Cargo reuses a core that it built for another Python at the same path, unless this variable changes.
     environment = os.environ | {"PYO3_ENVIRONMENT_SIGNATURE": sysconfig.get_config_var("EXT_SUFFIX")}
     core = RustExtension("upheld.native._core", "native/Cargo.toml", optional=True, debug=False, env=environment)
