@@ -98,7 +98,12 @@ def _fit_verdict(verdict: Mapping[str, Any], about: str, height: int) -> Prose:
     lines = "\n".join([*verdict["anomaly"]["story"], *(f"note: {note}" for note in verdict["notes"])]).split("\n")
     for count in range(min(len(lines), max(height, 1)), 0, -1):
         omitted = [f"... and {counted(len(lines) - count, 'more line')} (--details)"] if count < len(lines) else []
-        shown = {**verdict, "anomaly": {"story": [*lines[:count], *omitted]}, "notes": [], "coverage": None}
+        shown: dict[str, Any] = {
+            **verdict,
+            "anomaly": {"story": [*lines[:count], *omitted]},
+            "notes": [],
+            "coverage": None,
+        }
         head = render_verdict(verdict["claim"], shown, about)
         if _height([*head.unbroken()]) <= height:
             break
