@@ -210,7 +210,7 @@ class Outcomes:
         """Return why runs without a failure do not uphold the claim, or "" if they do."""
         tally = campaign.tallies[claim.id]
         notes = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
-        if campaign.is_timed and campaign.lacks_evidence and not self.runner.cut_short:
+        if campaign.is_timed and campaign.lacks_evidence and not (self.runner.cut_short or campaign.serves_nothing):
             notes += "; the search ended too soon, so raise --search-for"
         if claim.kind == "sometimes":
             return f"no witness in {_runs(tally)}{notes}"

@@ -9,7 +9,7 @@ import typing
 from collections.abc import Mapping, MutableMapping, MutableSequence, MutableSet
 from enum import Enum
 from functools import cache
-from types import NoneType, UnionType
+from types import MethodType, NoneType, UnionType
 from typing import Any, Final, ForwardRef, Literal, Union
 
 import msgspec
@@ -114,8 +114,21 @@ def _mapping_fields(struct: type) -> frozenset[str]:
 
 
 def message_kind(message: Message) -> str:
-    """Return the kind of a message, by which faults select it: its tag, unless it wraps another protocol's messages."""
-    return str(getattr(message, "wrapped_kind", None) or message.__struct_config__.tag)
+    """Return the kind of a message, by which faults select it: its tag, unless it wraps another protocol's messages.
+
+    Raises:
+        UsageError: Its `wrapped_kind` raises an exception or is a method.
+    """
+    cls = type(message)
+    if not hasattr(cls, "wrapped_kind"):
+        return str(message.__struct_config__.tag)
+    try:
+        kind = typing.cast("Any", message).wrapped_kind
+    except Exception as error:
+        raise UsageError(f"{cls.__name__}.wrapped_kind raised {error!r}; let it return a name or None") from error
+    if isinstance(kind, MethodType):
+        raise UsageError(f"{cls.__name__}.wrapped_kind is a method; add @property")
+    return str(kind or message.__struct_config__.tag)
 
 
 def body_of(message: Message, *, checks_values: bool = False) -> Value:

@@ -19,11 +19,13 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
 from upheld.harness.campaigns.screening import with_short_ending
 from upheld.harness.plan import Fault, Link, Plan, PlannedOperation, parse_plan, write_plan
+from upheld.harness.simulator.messages import message_kind
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import draw_plan, has_rounds
 from upheld.harness.styles.calibration import Calibration
 from upheld.harness.system import Budget, System
 from upheld.harness.workloads import GetsAndPuts
+from upheld.histories.errors import UsageError
 from upheld.impl.conformance.store import KeyValueClient, Put, Redirect, Result
 from upheld.impl.node import MS, Message
 from upheld.specs.objects.kv import KeyValue
@@ -103,6 +105,20 @@ def test_the_links_that_a_workload_orders_stay_ordered() -> None:
     plan = draw(dataclasses.replace(PINGERS, variants={"reference": variant}), 0, nodes=3)
     assert plan.style == "rounds"
     assert plan.links["n1>n2"].fifo
+
+
+def test_a_broken_wrapped_kind_is_refused() -> None:
+    class Method(Message, frozen=True):
+        def wrapped_kind(self) -> str:
+            return "ping"
+
+    class Typo(Message, frozen=True):
+        wrapped_kind = property(lambda self: self.missing)
+
+    with pytest.raises(UsageError, match="add @property"):
+        message_kind(Method())
+    with pytest.raises(UsageError, match=r"Typo\.wrapped_kind raised AttributeError"):
+        message_kind(Typo())
 
 
 def test_the_fault_budget_holds(size: Any) -> None:
