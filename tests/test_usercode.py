@@ -9,6 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from importlib import import_module
+from unittest.mock import DEFAULT, patch
 
 import numpy as np
 import pytest
@@ -226,3 +227,21 @@ def test_an_error_after_a_failure_does_not_hide_it():
     with RunControl(notify=notes.append) as control, control.after_failure():
         raise upheld.UsageError("the program does not start")
     assert notes == ["stopped after the failure: the program does not start"]
+
+
+@pytest.mark.parametrize(("method", "event"), [("__enter__", "return"), ("__exit__", "call")])
+def test_a_limit_that_expires_at_the_edge_of_a_stoppable_block_does_not_escape(alarms, method, event):
+    def expire(frame, kind, _):
+        if frame.f_back is caller and (frame.f_code.co_name, kind) == (method, event):
+            with patch.multiple(time_limits._ALARMS["wall"], _now=lambda: time.monotonic() + 60, _set_timer=DEFAULT):
+                signal.getsignal(signal.SIGALRM)(signal.SIGALRM, frame)
+            alarms.append(method)
+
+    caller = sys._getframe()
+    sys.setprofile(expire)
+    try:
+        with RunControl(time_limit_s=50).stoppable():
+            pass
+    finally:
+        sys.setprofile(None)
+    assert alarms == [method]

@@ -143,8 +143,14 @@ class _Limit(AbstractContextManager[None]):
 
 
 def _is_changing_limits(frame: FrameType | None) -> bool:
-    """Return whether `frame` is in this module or was called from it, where an exception would leave a timer set."""
-    return frame is not None and any(each.f_globals is globals() for each, _ in walk_stack(frame))
+    """Return whether an exception in `frame` could leave a timer set.
+
+    That is so in this module and what it calls, and between a block and a `contextmanager` that may hold its limit.
+    """
+    if frame is None:
+        return False
+    is_between = frame.f_code.co_qualname.startswith("_GeneratorContextManager.")
+    return is_between or any(each.f_globals is globals() for each, _ in walk_stack(frame))
 
 
 class _Alarm:
@@ -212,7 +218,7 @@ class _Watchdog:
 
     def add(self, timer: _Timer) -> None:
         if self._is_main:
-            self._previous_handler = signal.signal(signal.SIGABRT, self._handle) or signal.SIG_DFL
+            self._previous_handler = signal.signal(signal.SIGABRT, partial(self._handle, timer)) or signal.SIG_DFL
         self._thread = threading.Thread(target=self._watch, args=(timer,), name="upheld-time-limit", daemon=True)
         self._thread.start()
 
@@ -222,9 +228,10 @@ class _Watchdog:
         if self._is_main:
             signal.signal(signal.SIGABRT, self._previous_handler)
 
-    def _handle(self, _number: int, frame: FrameType | None) -> None:
+    def _handle(self, timer: _Timer, _number: int, frame: FrameType | None) -> None:
         if not _is_changing_limits(frame):
             raise _Expired
+        timer.due = -inf  # try again
 
     def _watch(self, timer: _Timer) -> None:
         import ctypes  # noqa: PLC0415  # slow to import, and rarely needed
