@@ -73,11 +73,15 @@ def _name_timers(record: StepRecord) -> None:
     for step in record.steps:
         step.name = label(step, step.name)
         for effect in step.effects:
-            effect.name = label(step, effect.name)
+            if effect.kind in {"set_timer", "cancel_timer"}:
+                effect.name = label(step, effect.name)
         ended_first = sorted(step.timers.items(), key=lambda timer: timer[1] is not None)  # a label may be reused
         step.timers = {label(step, name): due for name, due in ended_first}
     for claim, selection in record.selections.items():
-        keys = (replace(key, subject=label(record.step(key.step), key.subject)) for key in selection.steps)
+        keys = (
+            replace(key, subject=labels.get((record.step(key.step).node, key.subject), key.subject))
+            for key in selection.steps
+        )
         record.selections[claim] = replace(selection, steps=tuple(keys))
 
 

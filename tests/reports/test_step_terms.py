@@ -68,3 +68,9 @@ def test_repeated_traffic_of_a_service_is_folded_until_something_happens() -> No
     ping = Entry(time_ns=0, kind="data", text="ping", machine="n1", to="n2")
     crash = Entry(time_ns=0, kind="lifecycle", text="crash", machine="n2")
     assert [each.kind for each in fold_repeats([*[ping] * 20, crash, ping])] == ["data", "folded", "lifecycle", "data"]
+
+
+def test_a_disk_key_that_resembles_a_wait_keeps_its_name() -> None:
+    record = StepRecord(steps=(Step(1, 0, "n1", "start", effects=(Effect("store", "lock 20240101"),)),))
+    reword_steps(record, Trace())
+    assert record.step(1).effects[0].name == "lock 20240101"
