@@ -100,9 +100,8 @@ def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
 
 def findings_heading(results: Sequence[ClaimResult]) -> str:
     """Return the heading of the findings, which says why they are not errors."""
-    if all(each.topic and each.row.variant != "reference" for each in leading_findings(results)) and cites_guide(
-        results
-    ):
+    are_expected = all(each.topic and each.row.variant != "reference" for each in leading_findings(results))
+    if are_expected and cites_guide(results):
         return "Expected findings in the guide, a primer (as-written is a port of its Go code)"
     return "Findings that do not affect the exit status"
 

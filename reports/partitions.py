@@ -31,6 +31,11 @@ class PartitionRow:
     availability: str
     systems: dict[str, list[str]]
 
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the class of these systems is still open."""
+        return "undecided" in {self.consistency, self.availability}
+
 
 def partition_rows(results: Sequence[ClaimResult]) -> list[PartitionRow]:
     """Return the rows of the table, or none if the results include no partition experiment."""

@@ -113,7 +113,7 @@ def _summary(results: Sequence[ClaimResult], name: str) -> Iterator[Text]:
 
 def _render_failures(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     for row in rows:
-        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {violation(row)}")
+        yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {escape(violation(row))}")
         yield indented([quote_claim(row.statement)])
         yield from render_failure(row) if row.story else [indented([row.reason])]
         yield from failure_kinds(row)

@@ -144,3 +144,13 @@ def test_all_systems_fit_one_page_that_ends_with_what_needs_attention(drawn: Cal
     assert len(lines) <= 45
     assert "✗" not in text
     assert lines[-2:] == ["? bank.total: too few runs", lines[0]]
+
+
+def test_the_cap_picture_does_not_rule_out_a_class_while_a_system_is_undecided() -> None:
+    page = report_on_claims([row("cap.experiment.bank", "reference", "undecided")], []).decode()
+    assert '<h3>Both</h3><p class="summary">none so far</p>' in page
+
+
+def test_the_name_of_a_refuted_system_is_escaped() -> None:
+    result = row("bank.total", "reference", "refuted", system="a\x1b[2J")
+    assert "\x1b" not in render_text([render_verify([result])])
