@@ -71,7 +71,9 @@ def verify(
     variants = VARIANTS if variant == "all" else (variant,)
     for name in names or ():
         if not any(registry.is_about(claim, each) for claim in registry.select([name]) for each in variants):
-            raise UsageError(f"no claim of {name} applies to the variant {variant}; see `upheld list claims`")
+            raise UsageError(
+                f"no claim of {name} applies to the variant {' or '.join(variants)}; see `upheld list claims`"
+            )
     with output.progress("verifying") as line:
         settings = options.to_options(output, shared, line)
         claims = registry.select(names or ())
@@ -92,6 +94,9 @@ def verify(
     if path:
         output.show(lambda: unwrapped(f"report: {path}"))
     verdicts = [row.verdict for row in results if row.variant == "reference" and row.required]
+    is_undecided = [row.verdict == "undecided" for row in results]
+    if not verdicts and any(is_undecided) and (all(is_undecided) or output.control.stopped_by):
+        verdicts = ["undecided"]
     return conclude(output, verdicts, {"claims": results, "report": path and str(path.absolute())})
 
 

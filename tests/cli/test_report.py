@@ -46,3 +46,8 @@ def test_a_report_that_cannot_be_written_is_misuse(upheld: Callable[..., Any]) -
     result = upheld("report", "stale.txt", "-o", "stale.txt/report.html")
     assert result.status == 2
     assert "cannot be written" in result.err
+
+
+@pytest.mark.slow
+def test_verify_without_a_reference_does_not_pass_if_it_decided_nothing(upheld) -> None:
+    assert upheld("verify", "chat", "--variant", "as-written", "--max-time", "1ms").status == 3
