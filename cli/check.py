@@ -166,7 +166,7 @@ class _Session:
         for name in names:
             try:
                 resolved = resolve_run(name, self.store)
-                paths = expand_path(resolved, self.reading.limit)
+                paths = expand_path(resolved, self.reading.limit, self.output.print_note)
             except UpheldError as error:
                 self.report_error(name, error)
                 continue
@@ -180,7 +180,7 @@ class _Session:
 
     def check_joined(self, names: Sequence[str]) -> None:
         """Check all files under these names as one history."""
-        paths = [path for name in names for path in expand_path(name, self.reading.limit)]
+        paths = [path for name in names for path in expand_path(name, self.reading.limit, self.output.print_note)]
         with self.output.progress(f"checking {len(paths)} files"):
             subject = " + ".join(names) if len(names) <= 3 else f"{names[0]} and {len(names) - 1} more"
             self.check(subject, is_in_folder=False, joined=paths)

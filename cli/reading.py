@@ -213,7 +213,7 @@ def parse_columns(text: str | None) -> dict[str, str]:
     return parse_pairs(text, "--columns", "ROLE=COLUMN", "process=worker,action=verb")
 
 
-def expand_path(path: str, limit: list[str] | None = None) -> Sequence[str]:
+def expand_path(path: str, limit: list[str] | None, notify: Callable[[str], None]) -> Sequence[str]:
     """Return `path`, or every history below it if it is a directory. `limit` holds the values of `--limit`.
 
     Raises:
@@ -221,4 +221,11 @@ def expand_path(path: str, limit: list[str] | None = None) -> Sequence[str]:
     """
     from ..histories.loading.directories import find_histories
 
-    return [str(found) for found in find_histories(path, input_limits(limit))] if Path(path).is_dir() else [path]
+    if not Path(path).is_dir():
+        return [path]
+    skipped: list[Path] = []
+    found = find_histories(path, input_limits(limit), on_skip=skipped.append)
+    if skipped:
+        others = f" and {len(skipped) - 1:,} more" if skipped[1:] else ""
+        notify(f"skipped {skipped[0]}{others}: no history was recognized; pass a file's path to see why")
+    return [*map(str, found)]

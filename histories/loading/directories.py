@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import os
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any, Final
 
@@ -94,18 +94,33 @@ def _forms(path: Path, limits: Limits) -> Iterator[Any]:
             yield from reader.feed(decode(piece))
 
 
-def find_histories(directory: Path | str, limits: Limits = DEFAULT_LIMITS) -> list[Path]:
+def find_histories(
+    directory: Path | str, limits: Limits = DEFAULT_LIMITS, *, on_skip: Callable[[Path], None] = lambda _: None
+) -> list[Path]:
     """Return every file under `directory` that starts like a history, sorted by path. Hidden names are skipped.
 
     In a Jepsen store directory only the history of the whole test is returned, because the other files repeat it.
     The same holds for a run that upheld saved. Its plans, traces, verdicts and results files are never returned.
+
+    An unrecognized file with the extension of a history may be a damaged one. It is returned if it continues like a
+    history, so that reading it reports the damage, and is otherwise passed to `on_skip`.
 
     Raises:
         UsageError: The directory does not exist or contains no history.
     """
     if not Path(directory).is_dir():
         raise input_error(directory, "no such directory")
-    paths = [path for path in _files(Path(directory)) if begins_like_a_history(path, limits)]
+    files = [*_files(Path(directory))]
+    paths = {path for path in files if begins_like_a_history(path, limits)}
+    suffixes = {path.suffix for path in paths}
+    for path in sorted(each for each in files if each not in paths and each.suffix in suffixes and each.is_file()):
+        head = _read_head(path, limits)
+        if _OWN_FILE.match(head):
+            continue
+        if any(_is_history_text(head[start:].partition(b"\n")[2], path, limits) for start in (0, len(head) // 2)):
+            paths.add(path)
+        else:
+            on_skip(path)
     if not paths:
         raise input_error(
             directory,
@@ -157,9 +172,22 @@ def begins_like_a_history(path: Path, limits: Limits) -> bool:
         return False
 
 
+def _read_head(path: Path, limits: Limits) -> bytes:
+    """Return the start of a file, or nothing if it cannot be read."""
+    try:
+        with open_source(path, limits) as source:
+            return source.head()
+    except (MalformedHistory, UsageError):
+        return b""
+
+
 def _is_history_without_nuls(path: Path, limits: Limits) -> bool:
     with path.open("rb") as file:
         text = file.read(PIECE_BYTES).lstrip(b"\xff\xfe").replace(b"\0", b"")
+    return _is_history_text(text, path, limits)
+
+
+def _is_history_text(text: bytes, path: Path, limits: Limits) -> bool:
     try:
         return is_history(Source(io.BytesIO(text), str(path), limits))
     except (MalformedHistory, UsageError):

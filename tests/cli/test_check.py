@@ -254,3 +254,18 @@ def test_a_refuted_queue_is_told_whatever_came_out_of_it(upheld: Callable[..., A
     result = upheld("check", "-", "--model", "queue", stdin="\n".join(lines).encode())
     assert result.status == 1
     assert "dequeue() must return null; it returned 4, which no operation had enqueued." in result.out
+
+
+def test_a_directory_does_not_hide_a_damaged_history(upheld: Callable[..., Any]) -> None:
+    events = (("invoke", "write"), ("ok", "write"), ("invoke", "read"), ("ok", "read"))
+    text = "".join(f'{{"process":0,"type":"{kind}","f":"{action}","value":1}}\n' for kind, action in events)
+    Path("all").mkdir()
+    Path("all/good.jsonl").write_text(text)
+    Path("all/empty.jsonl").touch()
+    result = upheld("check", "all")
+    assert result.status == 0
+    assert "empty.jsonl" in result.err
+    Path("all/cut.jsonl").write_text(text[9:])
+    result = upheld("check", "all")
+    assert result.status == 2
+    assert "cut.jsonl" in result.err
