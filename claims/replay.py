@@ -87,6 +87,12 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
         return overall_verdict(list(self.verdicts.values()), exact, self.nearby)
 
 
+class HandlerError(UsageError):
+    """A handler raised a programming error. `replayed` has the run, without verdicts."""
+
+    replayed: ReplayResult
+
+
 def replay(path: Path, registry: Registry, store: Store | None = None) -> ReplayResult:
     """Rerun a plan with a full trace, and check it.
 
@@ -111,7 +117,9 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     run = groups[0].run(plan, trace="full") if groups else run_plan(plan, system, trace="full")
     checkers = (each.by.checker for each in (*claims, *applicable) if isinstance(each.by, Trials))
     if error := find_fatal_error(run, registry.origin_of(system.name), checkers):
-        raise UsageError(error.explain(f"in the replay of {display_path(path)}"))
+        failure = HandlerError(error.explain(f"in the replay of {display_path(path)}"))
+        failure.replayed = ReplayResult(run=run, results=[], verdicts={}, digest=run.digest, expected="")
+        raise failure
     checked = {prop.claim: _recheck(group, prop, run) for group in groups for prop in group.properties}
     verdicts: dict[str, Verdict] = {}
     for group in groups:  # after all checks, because a rerun discards the errors that a program has reported

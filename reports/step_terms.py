@@ -106,6 +106,8 @@ def _name_adapter_calls(record: StepRecord, notes: dict[int, Note]) -> None:
             step.action = f"calls {text}"
             if step.message is not None:
                 record.messages[step.message].kind = text.partition("(")[0]
+        elif step.handler and any(each.kind == "complete" for each in step.effects):
+            step.action, step.effects = "(the suite) tests copies of the replicas", ()
         elif step.message is not None:
             step.action = f"receives {record.messages[step.message].text} from {record.messages[step.message].sender}"
         elif step.kind == "invoke":
