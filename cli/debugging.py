@@ -67,7 +67,7 @@ def debug_steps(replayed: ReplayResult, system: System, text: str | None, announ
 
 
 def _find_suspect(record: StepRecord) -> Suspect:
-    for selection in record.selections.values():
+    for selection in filter(None, (*record.selections.values(), record.select_exception())):
         if selection.suspect and (selection.suspect.line or record.step(selection.suspect.step).handler):
             return selection.suspect
     problem = (

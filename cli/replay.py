@@ -73,8 +73,15 @@ def replay(
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
     if is_service:
         return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
-    with output.progress(f"replaying {saved.path}"):
-        result = run()
+    try:
+        with output.progress(f"replaying {saved.path}"):
+            result = run()
+    except UsageError as error:
+        from ..claims.replay import HandlerError
+
+        if is_debugged and isinstance(error, HandlerError):
+            _debug_steps(output, saved.path, options, error.replayed, debug_at)
+        raise
     if is_debugged and not _debug_steps(output, saved.path, options, result, debug_at):
         return output.conclude("undecided", {"plan": str(saved.path.absolute()), "claims": []})
     printer = PRINTERS.get(saved.world, print_verdict)

@@ -10,6 +10,7 @@ memory are optional, because they are only known for nodes written in Python.
 
 from __future__ import annotations
 
+import builtins
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, Literal, NamedTuple, TypeAlias, TypeVar
@@ -272,12 +273,13 @@ class Suspect(msgspec.Struct, frozen=True, omit_defaults=True):
             - `repeated`: it changed `subject` for a message that step `related` had already handled.
             - `stopped`: it handled the last timer of its node, and set no other.
             - `last-write`: it was the last to write `subject`, which has the wrong value. Step `related`, if any, read it.
+            - `sent`: it sent the message of the kind `subject` that made step `related` take one side of a conflict.
             - `acted`: no write is suspected, and this call acted or failed to act.
         line: The line of the write or action, or None if no lines were recorded.
     """
 
     step: int
-    kind: Literal["raised", "lost-write", "repeated", "stopped", "last-write", "acted"]
+    kind: Literal["raised", "lost-write", "repeated", "stopped", "last-write", "sent", "acted"]
     line: Line | None = None
     subject: str = ""
     related: int | None = None
@@ -387,6 +389,14 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
             return selection.suspect
         step = self.step(selection.steps[0].step)
         return Suspect(step.number, "acted", step.raised.line if step.raised else step.handler)
+
+    def select_exception(self) -> Selection | None:
+        """Select the first call that raised a built-in exception, if any. Other classes are deliberate crashes."""
+        for step in self.steps:
+            if step.raised and hasattr(builtins, step.raised.type):
+                suspect = Suspect(step.number, "raised", step.raised.line, step.raised.type)
+                return Selection(step.number, (KeyStep(step.number, "raised", step.raised.type),), suspect)
+        return None
 
     def first_delivery(self, step: Step) -> Step | None:
         """Return the call that first handled the message of a step, or None unless the step handles a duplicate."""

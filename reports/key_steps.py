@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import groupby
+from itertools import groupby, takewhile
 from pathlib import Path
 from textwrap import wrap
 from typing import Any, Final, NamedTuple
@@ -47,7 +47,7 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
         return None
     refuted = [each for each in report_input.verdicts if each["anomaly"] and each.get("claim") in record.selections]
     if not refuted:
-        return None
+        return None if report_input.verdicts else _render_exception(record, run)
     verdict, *others = refuted
     selection, explanation = record.selections[verdict["claim"]], explanation_lines(verdict["anomaly"]["story"])
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
@@ -67,6 +67,17 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     return Passage(head, StepRows(rows, is_shortened=True), totals, Indented(notes, "dim", by=0))
 
 
+def _render_exception(record: StepRecord, run: str) -> Prose | None:
+    """Render the exception for which a run was saved without a verdict, or return None if there is none."""
+    selection = record.select_exception()
+    if selection is None or (suspect := selection.suspect) is None:
+        return None
+    step = record.step(suspect.step)
+    rows = [Row(format_suspect(suspect), style="bold yellow"), heading_row(record, step, is_compact=True)]
+    rows += [_ranked_details(record, selection.steps[0])[0].row._replace(place=""), *source_rows(record, suspect)]
+    return Passage(StepRows(rows), Indented([f"next: `upheld show {run} --step {step.number}` or --all"], "dim", by=0))
+
+
 def _render_suspect(
     record: StepRecord,
     selection: Selection,
@@ -81,11 +92,10 @@ def _render_suspect(
     sentence = wrap(format_suspect(suspect), SCREEN_COLUMNS, max_lines=2, placeholder="...")
     rows = [Row(""), *(Row(each, style="bold yellow") for each in sentence), *first, *source_rows(record, suspect)]
     rows += [Row("Related steps, the most relevant first:")] if others else []
-    rows += [row for call in others[:OTHER_CALLS_MIN] for row in call]
     free = SCREEN_LINES - len(rows) - _height(notes)
-    head = _fit_verdict(verdict, about, free)
+    head = _fit_verdict(verdict, about, free - sum(map(len, others[:OTHER_CALLS_MIN])))
     free -= _height([*head.unbroken()])
-    rows += [row for call in others[OTHER_CALLS_MIN:][: max(free, 0) // len(first)] for row in call]
+    rows += [row for call in others[: max(free // len(first), 1)] for row in call]
     return Passage(head, StepRows(rows, is_shortened=True), Indented(notes, "dim", by=0))
 
 
@@ -94,16 +104,13 @@ def _brief_rows(record: StepRecord, key: KeyStep) -> tuple[Row, Row]:
 
 
 def _fit_verdict(verdict: Mapping[str, Any], about: str, height: int) -> Prose:
-    """Render a verdict in this many rows, or else with only the first line of its explanation."""
+    """Render a verdict in about this many rows. It keeps the first line, and the last event of the list that follows."""
     lines = "\n".join([*verdict["anomaly"]["story"], *(f"note: {note}" for note in verdict["notes"])]).split("\n")
-    for count in range(min(len(lines), max(height, 1)), 0, -1):
+    last = len([*takewhile(lambda line: line.startswith(" "), lines[1:])])
+    for count in range(min(len(lines), max(height, 2)), min(last, 1), -1):
         omitted = [f"... and {counted(len(lines) - count, 'more line')} (--details)"] if count < len(lines) else []
-        shown: dict[str, Any] = {
-            **verdict,
-            "anomaly": {"story": [*lines[:count], *omitted]},
-            "notes": [],
-            "coverage": None,
-        }
+        story = [*lines[:count], *omitted] if count > last else [*lines[: count - 1], f"  {omitted[0]}", lines[last]]
+        shown: dict[str, Any] = {**verdict, "anomaly": {"story": story}, "notes": [], "coverage": None}
         head = render_verdict(verdict["claim"], shown, about)
         if _height([*head.unbroken()]) <= height:
             break
@@ -184,7 +191,7 @@ def _ranked_details(record: StepRecord, key: KeyStep) -> list[Detail]:
     step = record.step(key.step)
     parts: list[Change | Effect | Raised] = [*(change for change in step.changes if change.path), *step.effects]
     parts += [step.raised] if step.raised else []
-    if not parts:
+    if not parts and not (step.action and step.handler):
         ran = record.lines_of(step)
         return [Detail(0, 0, Row(f"{MARK}no change, no effect", place=place_of(record, ran[-1] if ran else None)))]
     reason = next((part for part in reversed(parts) if _is_reason(record, key, part)), None)

@@ -28,12 +28,14 @@ class Row(NamedTuple):
         text: The part that may be shortened.
         remark: A suffix that is never shortened.
         place: A source position, or "".
+        aside: A remark that is left out if the text would have to be shortened.
     """
 
     text: str
     remark: str = ""
     place: str = ""
     style: str = ""
+    aside: str = ""
 
 
 @dataclass(frozen=True)
@@ -54,12 +56,15 @@ class StepRows(Prose):
             yield Text.assemble((text, row.style), (place, "cyan"), no_wrap=True, overflow="ignore")
 
     def _fit(self, row: Row, width: int) -> tuple[str, str]:
-        text, remark = cell_text(row.text), cell_text(row.remark and f" ({row.remark})")
+        remarks = "; ".join(filter(None, (row.aside, row.remark)))
+        text, remark = cell_text(row.text), cell_text(remarks and f" ({remarks})")
         place = cell_text(row.place.rpartition("/")[2] if self.is_shortened else row.place)
         place = place and f"  {place}"
         if not self.is_shortened:
             return text + remark, place
         available = width - len(place)
+        if row.aside and len(text + remark) > available:
+            return self._fit(row._replace(aside=""), width)
         return (truncate(text, max(available - len(remark), TEXT_MIN)) + remark).ljust(available if place else 0), place
 
 
@@ -81,11 +86,11 @@ def change_row(record: StepRecord, change: Change, *, is_compact: bool = False) 
 
 def effect_row(record: StepRecord, effect: Effect, *, is_compact: bool = False) -> Row:
     text = format_effect(record, effect, is_compact=is_compact)
-    remarks, applied = [format_outcome(record, effect)], effect.applied and record.step(effect.applied)
+    delay, applied = "", effect.applied and record.step(effect.applied)
     if applied and not applied.is_call and (effect.kind in {"note", "set_timer"} or not is_compact):
         wait = "after a sync" if applied.kind == "synced" else "delayed"
-        remarks.insert(0, f"{wait}, at {format_time(record, applied.time)}")
-    return Row(INDENT + text, "; ".join(filter(None, remarks)), place_of(record, effect.line))
+        delay = f"{wait}, at {format_time(record, applied.time)}"
+    return Row(INDENT + text, format_outcome(record, effect), place_of(record, effect.line), aside=delay)
 
 
 def exception_row(record: StepRecord, raised: Raised) -> Row:

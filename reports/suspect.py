@@ -16,6 +16,7 @@ SUSPICIONS: Final = {
     "raised": "raises {subject}",
     "lost-write": "writes {subject}, which the crash in step {related} loses",
     "last-write": "is the last to write {subject}",
+    "sent": "sends the value on which step {related} acts",
     "repeated": "acts again on the message of step {related}",
     "stopped": "leaves its node without a timer",
     "acted": "may have a wrong or missing check",

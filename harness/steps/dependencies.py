@@ -32,6 +32,7 @@ WRITES_SEARCHED: Final = 50
 FOLLOWED_MAX: Final = 300
 """How many calls are followed forward from one call."""
 SEARCHED_WIDTH_MAX: Final = 2_000
+HELPER_LINES_MAX: Final = 2
 
 DISK: Final = re.compile(r"stored|disk|storage")
 """`Context.stored`, and the usual names of a variable that holds it."""
@@ -119,6 +120,26 @@ class Dependencies:
         """
         lines = [only] if only else self._record.lines_of(reader)
         return bool(change.path) and (not lines or any(change.path[0] in self._attributes[line] for line in lines))
+
+    def writes_before(self, start: Step, report: Line | None) -> Iterator[Write]:
+        """Yield a node's writes before a restart: to its disk, and to the fields that the line `report` reads."""
+        disk: dict[str, str] = {}
+        for step in (each for each in self._record.steps[: start.number - 1] if each.node == start.node):
+            for store in (each for each in step.effects if each.kind in {"store", "erase"} and each.applied):
+                yield Write(step.number, Change((store.name,), disk.get(store.name), store.value, store.line))
+                disk[store.name] = store.value
+            yield from (Write(step.number, each) for each in step.changes if self.is_read(each, start, only=report))
+
+    def callers_of_helper(self, line: Line, lines: list[Line]) -> list[Line]:
+        """Return those of `lines` that call the method of `line`, if it is short, has no condition and is shared."""
+        function = self._record.functions[line.function]
+        name = "." + function.name.rpartition(".")[2]
+        callers = {each for each, read in self._attributes.items() if name in read and each.function != line.function}
+        body = {each for each in lines if each.function == line.function} | {line}
+        if len(body) > HELPER_LINES_MAX or words_of(function.source) & {"if", "match"}:
+            return []
+        rest = [each for each in lines if each not in body]
+        return [each for each in rest if each in callers and (len(callers) > 1 or self.callers_of_helper(each, rest))]
 
     def is_node(self, address: str) -> bool:
         return bool(self._starts.get(address))

@@ -98,6 +98,8 @@ def _key_of(suspect: Suspect, candidates: list[Candidate]) -> KeyStep:
         return KeyStep(suspect.step, "unsynced", suspect.subject, suspect.related)
     if suspect.kind == "last-write" and suspect.related:
         return KeyStep(suspect.step, "wrote", suspect.subject, suspect.related)
+    if suspect.kind == "sent":
+        return KeyStep(suspect.step, "sent", suspect.subject, suspect.related)
     return next(each.key for each in candidates if each.key.step == suspect.step)
 
 
@@ -124,7 +126,7 @@ def _cited(record: StepRecord, anomaly: Anomaly, evidence: Evidence) -> tuple[li
             found.append(Candidate(weight, KeyStep(completed.cause, "replied", operation.action), next(reply)))
             weight *= WEAK  # a client usually only passes the reply on
         found.append(Candidate(weight, KeyStep(completed.number, "completed", operation.action)))
-    return sorted(found, key=lambda each: -each.key.step), sorted(steps or (each.key.step for each in found))
+    return sorted(found, key=lambda each: -each.key.step), sorted(steps or (each.key.step for each in found[:1]))
 
 
 def _slice(record: StepRecord, graph: Dependencies, starts: list[Candidate]) -> list[Candidate]:

@@ -7,8 +7,9 @@ is probably needed for the failure. Values are recorded as text, so they are mat
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
-from itertools import chain
+from itertools import chain, takewhile
 
 from msgspec.structs import replace
 
@@ -34,20 +35,21 @@ class SuspectSearch:
         if is_liveness:
             cases = [self._stopped_timers(), self._lost_writes(), self._dead_ends()]
         else:
-            cases = [self._lost_writes(), self._repeated_writes(), self._adapter_calls(), self._last_writes()]
+            cases = [self._lost_writes(), self._repeated_writes(), self._overwrites(), self._conflicts()]
+            cases += [self._adapter_calls(), self._last_writes(), self._noted_writes()]
         suspect = next(
             chain(self._exceptions(), *cases), Suspect(self._symptom.number, "acted", self._candidates[0].line)
         )
         step = self._record.step(suspect.step)
         if self._is_users(suspect.line) and suspect.line in self._record.lines_of(step):
-            return suspect
+            return suspect if suspect.kind in {"raised", "lost-write"} else self._at_caller(suspect, step)
         return replace(suspect, line=self._main_line(step))
 
     def _calls(self) -> Iterator[Step]:
         return (self._record.step(each.key.step) for each in self._candidates)
 
     def _exceptions(self) -> Iterator[Suspect]:
-        for step in self._calls():
+        for step in sorted(self._calls(), key=lambda each: each.number):  # a verdict reports the first
             if step.raised and (step is self._symptom or not (self._anomaly.facts or self._operations)):
                 yield Suspect(step.number, "raised", step.raised.line, step.raised.type)
 
@@ -147,6 +149,46 @@ class SuspectSearch:
                     return Write(step.number, change)
         return None
 
+    def _overwrites(self) -> Iterator[Suspect]:
+        """If a restart reveals the wrong state, yield the writes that removed a cited value from memory or the disk."""
+        start, report = self._symptom, self._candidates[0].line
+        cited = {word for note in self._anomaly.facts for word in _value_words(note.facts)}
+        missing = cited - {word for each in start.effects if each.kind == "note" for word in words_of(each.value)}
+        for number, change in reversed([*self._graph.writes_before(start, report)] if start.kind == "start" else []):
+            if (missing or cited) & (words_of(change.old) - words_of(change.new)):
+                yield Suspect(number, "last-write", change.line, change.name, start.number)
+
+    def _conflicts(self) -> Iterator[Suspect]:
+        """If notes of one kind conflict across nodes, yield the call that sent the value of the latest.
+
+        The value is followed back past calls that recorded it and answered one node, as an acceptor does. If the notes
+        are equal, as those of two leaders or owners are, the suspect is the call that sent the permission.
+        """
+        notes, step, source = sorted(self._anomaly.facts, key=lambda each: each.time), self._symptom, None
+        if len({each.kind for each in notes}) != 1 or len({each.node for each in notes}) == 1:
+            return
+        value = _value_words([new for old, new in zip(notes[0].facts, notes[-1].facts, strict=False) if old != new])
+        while step.message is not None and self._graph.is_node((message := self._record.messages[step.message]).sender):
+            sent, step = next(self._graph.causes(step, None)), self._record.step(message.step)
+            has_noted = value and any(each.kind == "note" and value <= words_of(each.value) for each in step.effects)
+            if has_noted or value <= words_of(message.text):
+                source = sent
+            if not has_noted or sum(each.kind == "send" for each in step.effects) > 1:
+                break
+        if source and (source.line or self._symptom.ran is None):  # the host of an adapter sends without a line
+            yield Suspect(source.key.step, "sent", source.line, source.key.subject, source.key.related)
+
+    def _noted_writes(self) -> Iterator[Suspect]:
+        """Yield the symptom's last write before its cited note, if that wrote the noted value."""
+        step, report = self._symptom, self._candidates[0].line
+        noted = [words_of(each.value) for each in step.effects if (each.kind, each.line) == ("note", report)]
+        earlier = takewhile(lambda line: line != report, self._record.lines_of(step))
+        writing = {each.line for each in step.changes if step.kind != "start"}
+        for line in [each for each in earlier if each in writing][-1:]:
+            for change in (each for each in step.changes if each.line == line):
+                if any(words and words <= words_of(change.new) | key_words(change) for words in noted):
+                    yield Suspect(step.number, "last-write", line, change.name)
+
     def _stopped_timers(self) -> Iterator[Suspect]:
         """Yield the calls that leave their node without a timer."""
         for step in self._calls():
@@ -162,6 +204,20 @@ class SuspectSearch:
         for key, step in calls:
             if key.reason == "final" and step.kind == "timer" and self._candidates[0].key.reason == "noted":
                 yield Suspect(step.number, "acted")
+
+    def _at_caller(self, suspect: Suspect, step: Step) -> Suspect:
+        """Move a suspect to the line that built its message, and out of helpers to the caller that best matches it."""
+        line, lines = suspect.line, list(reversed(self._record.lines_of(step)))
+        reader = self._record.step(suspect.related or self._symptom.number)
+        words = words_of(suspect.subject)
+        if reader.cause == step.number and reader.message is not None and suspect.kind in {"sent", "acted"}:
+            text = self._record.messages[reader.message].text
+            words, constructor = words_of(text), re.compile(rf"(?<!case )\b{re.escape(text.partition('(')[0])}\(")
+            line = next((at for at in (line, *lines) if at and constructor.search(self._record.source(at))), line)
+        while line and (callers := self._graph.callers_of_helper(line, lines)):
+            line = max(callers, key=lambda each: len(words & words_of(self._record.source(each))))
+            lines.remove(line)
+        return replace(suspect, line=line)
 
     def _is_users(self, line: Line | None) -> bool:
         return line is not None and not self._record.functions[line.function].file.startswith(HELPERS)

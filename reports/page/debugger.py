@@ -32,6 +32,7 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
     """
     claims = [verdict.get("claim") for verdict in item.verdicts]
     selection = next((record.selections[claim] for claim in claims if claim in record.selections), None)
+    selection = selection if claims else record.select_exception()
     suspect = record.suspect_of(selection) if selection else None
     data = {
         "isTimed": record.is_timed,

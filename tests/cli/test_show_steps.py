@@ -27,7 +27,7 @@ from upheld.reports.final_activity import final_activity
 from upheld.reports.inputs import load_run
 from upheld.reports.key_steps import render_key_steps
 from upheld.reports.step_listing import full_step_rows
-from upheld.reports.step_rows import change_row, detail_rows
+from upheld.reports.step_rows import Row, StepRows, change_row, detail_rows
 from upheld.reports.step_text import format_compact_change, format_outcome, format_step
 
 CORPUS = Path(__file__).parents[2] / "histories" / "corpus"
@@ -149,6 +149,29 @@ def test_views_open_at_the_same_suspected_line(upheld, copy_step) -> None:
     assert all(suspicion in text for text in (summary, stopped, Path("report.html").read_text(encoding="utf-8")))
     assert re.search(rf"{FAULTY_LINE - 1} │ .*\n +> +{FAULTY_LINE} │ +self.values.*\n +{FAULTY_LINE + 1} │", summary)
     assert f"relay.py({FAULTY_LINE})handle()" in stopped
+
+
+def test_run_without_a_verdict_opens_at_its_exception(upheld) -> None:
+    Path("typo.py").write_text(RELAY.replace("FAULTS", "frozenset(['delay'])"))
+    assert upheld("verify", "typo.py", "--jobs", "1", "--runs", "5").status == 2
+    summary, stopped = upheld("show", "latest").out, debug(upheld, "continue\n", "--debug")
+    assert re.search(rf"(?s)raises NameError: name 'OFFSET'.*> +{FAULTY_LINE} │", summary)
+    assert (stopped.status, f"typo.py({FAULTY_LINE})handle()" in stopped.err) == (2, True)
+    upheld("report", "latest", "-o", "report.html")
+    assert summary.splitlines()[0] in Path("report.html").read_text(encoding="utf-8")
+
+
+def test_shortened_verdict_keeps_its_last_event(upheld, copy_step) -> None:
+    run = load_run(Path(json.loads(upheld("show", "latest", "--json").out)["path"]).parent)
+    run.verdicts[0]["anomaly"]["story"] = ["It fails.", *(f"  event {each}" for each in range(30)), "Advice."]
+    text = "\n".join(render_key_steps(run, "latest").unbroken())
+    assert re.search(r"(?s)event 0\n.*more lines \(--details\)\n +event 29\n", text)
+    assert len(text.splitlines()) < 24
+
+
+def test_delay_is_left_out_before_a_value_is_cut() -> None:
+    rows = [Row("x" * width, "lost", aside="after a sync") for width in (1, 90)]
+    assert [*StepRows(rows, is_shortened=True).unbroken()] == ["x (after a sync; lost)", "x" * 90 + " (lost)"]
 
 
 def test_record_without_a_suspect_opens_at_its_first_call(upheld, copy_step) -> None:
@@ -326,7 +349,7 @@ def test_effects_that_wait_for_a_sync_and_losses_of_a_crash() -> None:
         start(5),
     )
     record = StepRecord(steps=steps)
-    assert detail_rows(record, record.step(2))[1].remark == "after a sync, at 1 ms"
+    assert detail_rows(record, record.step(2))[1].aside == "after a sync, at 1 ms"
     assert [(row.text.strip(), row.remark) for row in detail_rows(record, record.step(4))] == [
         ("y was not synced", "written in step 2"),
         ("at restart, log: 2 items -> 0 items", "changed in step 2"),
@@ -421,6 +444,16 @@ def test_steps_of_a_crdt_are_in_the_adapter_and_its_installed_library(upheld, mo
     assert set(re.findall(r"(\w+\.py):\d", step)) == {"likes.py", "summing.py"}
     for options in (("--debug",), ("--debug-at", merge)):
         assert "likes.py(15)merge()" in debug(upheld, "continue\n", *options).err.partition("(Pdb)")[0]
+
+
+@pytest.mark.slow
+def test_check_of_the_merge_laws_hides_the_result_of_the_suites_client(upheld) -> None:
+    Path("laws.py").write_text(
+        LIKES.replace("import summing", "import operator").replace("summing.combine", "operator.add")
+    )
+    assert upheld("conform", "crdt-counter", "laws.py", "--claim", "merge_laws", "--runs", "20").status == 1
+    summary = upheld("show", "latest").out
+    assert ("tests copies of the replicas" in summary, "'copies'" in summary) == (True, False)
 
 
 def test_call_without_a_located_change_or_effect_names_its_functions(upheld, copy_step) -> None:
