@@ -32,6 +32,7 @@ from .inference import InferenceResult, infer
 from .initial_state import (
     account_for_start,
     describe_start,
+    doubt_zero_start,
     find_zero_start,
     is_start_assumed,
     note_given_start,
@@ -219,10 +220,12 @@ class _Assessor:
 
     def run(self) -> Assessment:
         """Run the requested checks within the time limit."""
+        is_start_checked = False
         try:
             with time_limit(self.question.timeout_s):
                 self._decide()
                 self._account_for_initial_state()
+                is_start_checked = True
                 if not self.question.is_summary or self._has_ambiguous_events():
                     self._confirm_counterexamples()
                 self._find_weakest_violated()
@@ -235,9 +238,13 @@ class _Assessor:
             self.assessment.interrupted = True
         except Contradiction as contradiction:
             self.assessment.contradiction = str(contradiction)
-        if any(isinstance(each, Refuted) for each in (self.assessment.own, *self.models.found.values())):
+        if refuted := [
+            each for each in (self.assessment.own, *self.models.found.values()) if isinstance(each, Refuted)
+        ]:
             from .closing import close_explanations  # noqa: PLC0415  # only a refutation needs it
 
+            if not is_start_checked and self._may_start_at_zero():
+                self.assessment.coverage = self.assessment.coverage.with_entries(doubt_zero_start(refuted))
             close_explanations(self.assessment, self.recorded)
         return self.assessment
 
@@ -445,10 +452,15 @@ class _Assessor:
             self.models.found[source] = self._with_initial_state(
                 verdict, None if source == name == LINEARIZABLE else source
             )
-        is_guessed = question.model is None and self.recorded.header.model is None
-        if self.is_start_in_doubt and is_guessed and self.inferred.is_register_history:
+        if self.is_start_in_doubt and self._may_start_at_zero():
             rechecks = (partial(self._recheck, name) for name in question.ids)
             assessment.coverage = assessment.coverage.with_entries(find_zero_start(self.history, rechecks))
+
+    def _may_start_at_zero(self) -> bool:
+        is_guessed = self.question.model is None and self.recorded.header.model is None
+        return (
+            is_guessed and self.inferred.is_register_history and is_start_assumed(self.history, self.question.outside)
+        )
 
     def _with_initial_state(self, verdict: Verdict, consistency: str | None) -> Verdict:
         recheck = partial(self._recheck, consistency)

@@ -128,6 +128,26 @@ def find_zero_start(history: History, rechecks: Iterable[Recheck]) -> Iterator[C
         )
 
 
+def doubt_zero_start(refutations: Iterable[Refuted]) -> Iterator[CoverageEntry]:
+    """Yield an entry that makes refutations undecided if they cite a read of 0, when `find_zero_start` could not run."""
+    cited = (operation for each in refutations for operation in each.anomaly.operations)
+    events = [
+        each.invocation
+        for each in cited
+        if (each.action in READS and each.result == 0)
+        or (isinstance(each.argument, tuple) and each.argument[:1] == (0,))
+    ]
+    if events:
+        yield CoverageEntry(
+            kind="initial",
+            name="state",
+            treatment="unchecked",
+            reason="it is not recorded, and the check was stopped before it tried registers that start with 0",
+            remedy="pass --initial, or raise --timeout",
+            ambiguous_events=events,
+        )
+
+
 def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:
     """Return the verdict, with a note if it would be reversed without the user's `--initial`."""
     if isinstance(verdict, Undecided):

@@ -8,8 +8,11 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+
+from upheld.usercode.time_limits import TimeUp
 
 STALE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read null\n"
 FINE = "0 invoke write 7\n0 ok write\n1 invoke read\n1 ok read 7\n"
@@ -269,3 +272,10 @@ def test_a_directory_does_not_hide_a_damaged_history(upheld: Callable[..., Any])
     result = upheld("check", "all")
     assert result.status == 2
     assert "cut.jsonl" in result.err
+
+
+@pytest.mark.parametrize(("value", "status"), [(0, 3), (5, 1)])
+def test_a_time_limit_does_not_refute_a_register_that_may_start_at_zero(upheld, monkeypatch, value, status) -> None:
+    monkeypatch.setattr("upheld.checkers.assess.account_for_start", Mock(side_effect=TimeUp))
+    Path("zero.txt").write_text(f"0 invoke read\n0 ok read {value}\n0 invoke write 1\n0 ok write\n")
+    assert upheld("check", "zero.txt", "--timeout", "1h").status == status
