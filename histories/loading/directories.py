@@ -102,8 +102,8 @@ def find_histories(
     In a Jepsen store directory only the history of the whole test is returned, because the other files repeat it.
     The same holds for a run that upheld saved. Its plans, traces, verdicts and results files are never returned.
 
-    An unrecognized file with the extension of a history may be a damaged one. It is returned if it continues like a
-    history, so that reading it reports the damage, and is otherwise passed to `on_skip`.
+    An unrecognized file with the extension of a history may be a damaged one. It is returned if `_is_damaged`
+    holds, so that reading it reports the damage, and is otherwise passed to `on_skip`.
 
     Raises:
         UsageError: The directory does not exist or contains no history.
@@ -112,15 +112,13 @@ def find_histories(
         raise input_error(directory, "no such directory")
     files = [*_files(Path(directory))]
     paths = {path for path in files if begins_like_a_history(path, limits)}
-    suffixes = {path.suffix for path in paths}
-    for path in sorted(each for each in files if each not in paths and each.suffix in suffixes and each.is_file()):
-        head = _read_head(path, limits)
-        if _OWN_FILE.match(head):
-            continue
-        if any(_is_history_text(head[start:].partition(b"\n")[2], path, limits) for start in (0, len(head) // 2)):
-            paths.add(path)
-        else:
-            on_skip(path)
+    suffixes = {_uncompressed(path).suffix for path in paths}
+    for path in sorted(each for each in files if each not in paths and each.is_file()):
+        if _uncompressed(path).suffix in suffixes and not _OWN_FILE.match((head := _read_head(path, limits)) or b""):
+            if _is_damaged(path, head, limits):
+                paths.add(path)
+            else:
+                on_skip(path)
     if not paths:
         raise input_error(
             directory,
@@ -142,6 +140,9 @@ def _files(directory: Path) -> Iterator[Path]:
             subfolders.clear()
             yield Path(folder)  # its files are one history
             continue
+        for name in _history_files(names)[:-1]:  # an empty file must not hide the history in another format
+            if Path(folder, name).is_file() and not Path(folder, name).stat().st_size:
+                names.remove(name)
         if stored := _RUN_HISTORY if _RUN_HISTORY in names and is_saved_run(Path(folder)) else stored_history(names):
             subfolders.clear()
             yield Path(folder, stored)  # the other files are derived from it
@@ -172,13 +173,24 @@ def begins_like_a_history(path: Path, limits: Limits) -> bool:
         return False
 
 
-def _read_head(path: Path, limits: Limits) -> bytes:
-    """Return the start of a file, or nothing if it cannot be read."""
+def _uncompressed(path: Path) -> Path:
+    return path.with_suffix("") if path.suffix in _SUFFIXES else path
+
+
+def _is_damaged(path: Path, head: bytes | None, limits: Limits) -> bool:
+    """Return whether an unrecognized file is unreadable, has Jepsen's name and some content, or continues like a history."""
+    if head is None or (head.strip() and _uncompressed(path).name == _HISTORY_FILES[0]):
+        return True
+    return any(_is_history_text(head[start:].partition(b"\n")[2], path, limits) for start in (0, len(head) // 2))
+
+
+def _read_head(path: Path, limits: Limits) -> bytes | None:
+    """Return the start of a file, or None if it cannot be read."""
     try:
         with open_source(path, limits) as source:
             return source.head()
     except (MalformedHistory, UsageError):
-        return b""
+        return None
 
 
 def _is_history_without_nuls(path: Path, limits: Limits) -> bool:

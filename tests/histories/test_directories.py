@@ -40,3 +40,14 @@ def test_other_files_are_ignored_under_any_name(tmp_path: Path) -> None:
         shutil.copy(file, tmp_path / f"old-{file.name}")
     (tmp_path / "exhausted.json").write_text('[\n {\n  "system": "a",\n  "variant": "b",\n  "scope": "c"\n }\n]\n')
     assert [path.name for path in find_histories(tmp_path)] == ["old-history.jsonl"]
+
+
+@pytest.mark.parametrize(
+    "files",
+    [{"cut.edn.gz": gzip.compress(LOG)[:20]}, {"history.edn": b"\0" * 100}, {"history.txt": LOG, "history.edn": b""}],
+    ids=["truncated archive", "overwritten", "empty copy"],
+)
+def test_an_interrupted_write_hides_no_history(tmp_path: Path, files: dict[str, bytes]) -> None:
+    for name, content in {"a.edn": LOG, **files}.items():
+        (tmp_path / name).write_bytes(content)
+    assert [path.name for path in find_histories(tmp_path)] == ["a.edn", next(iter(files))]
