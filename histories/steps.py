@@ -10,7 +10,6 @@ memory are optional, because they are only known for nodes written in Python.
 
 from __future__ import annotations
 
-import builtins
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, Literal, NamedTuple, TypeAlias, TypeVar
@@ -179,6 +178,7 @@ class Raised(msgspec.Struct, frozen=True, omit_defaults=True):
     type: str
     message: str
     line: Line | None = None
+    is_programming_error: bool = False
 
 
 class Step(msgspec.Struct, omit_defaults=True):
@@ -391,9 +391,9 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
         return Suspect(step.number, "acted", step.raised.line if step.raised else step.handler)
 
     def select_exception(self) -> Selection | None:
-        """Select the first call that raised a built-in exception, if any. Other classes are deliberate crashes."""
+        """Select the first call that raised a programming error, if any, as opposed to a deliberate crash."""
         for step in self.steps:
-            if step.raised and hasattr(builtins, step.raised.type):
+            if step.raised and step.raised.is_programming_error:
                 suspect = Suspect(step.number, "raised", step.raised.line, step.raised.type)
                 return Selection(step.number, (KeyStep(step.number, "raised", step.raised.type),), suspect)
         return None

@@ -24,7 +24,7 @@ from ...histories.steps import (
 )
 from ...histories.trace import LIFECYCLE, Trace
 from ...impl.node import Clock, Context, Invocation, Key, Message
-from ...usercode.blame import message_of
+from ...usercode.blame import is_programming_error, message_of
 from ..simulator.disk import NodeDisk
 from ..simulator.messages import message_kind
 from ..simulator.node_errors import ReportedError
@@ -181,6 +181,7 @@ class RecordedCode:
         self.waiting: deque[WaitingEffect] = deque()
         self.timers: dict[str, int] = {}
         self._recorder, self._tracer = recorder, Tracer(recorder.sources, is_node=has_disk)
+        self._factory: object = None
         self._instance: Any = None
         self._outbox: RecordedOutbox | None = None
         self._unsynced: dict[str, str] = {}
@@ -190,7 +191,7 @@ class RecordedCode:
 
     def create(self, factory: Any, context: Context) -> RecordedCode:
         """Construct the user's object. The lines and changes of the constructor count toward the first call."""
-        stop = self._recorder.breakpoint
+        self._factory, stop = factory, self._recorder.breakpoint
         if stop and stop.incarnation and stop.incarnation == _incarnation_of(self.address, self._recorder.steps):
             factory = partial(stop.enter, factory)
         try:
@@ -272,8 +273,10 @@ class RecordedCode:
             if traced := self._recorder.sources.by_id.get(id(frame.f_code)):
                 line = Line(traced.function, number)
         if isinstance(error, ReportedError):
-            return Raised(error.record.type, printable(f"{error.record.message} ({error.record.location})"), line)
-        return Raised(type(error).__name__, printable(message_of(error)), line)
+            message = printable(f"{error.record.message} ({error.record.location})")
+            return Raised(error.record.type, message, line, error.record.is_programming_error)
+        is_mistake = is_programming_error(error, self._factory)
+        return Raised(type(error).__name__, printable(message_of(error)), line, is_mistake)
 
     # --- effects
 
