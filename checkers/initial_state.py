@@ -129,15 +129,9 @@ def find_zero_start(history: History, rechecks: Iterable[Recheck]) -> Iterator[C
 
 
 def doubt_zero_start(refutations: Iterable[Refuted]) -> Iterator[CoverageEntry]:
-    """Yield an entry that makes refutations undecided if they cite a read of 0, when `find_zero_start` could not run."""
+    """Yield an entry that makes refutations undecided if they cite the value 0, when `find_zero_start` could not run."""
     cited = (operation for each in refutations for operation in each.anomaly.operations)
-    events = [
-        each.invocation
-        for each in cited
-        if (each.action in READS and each.result == 0)
-        or (isinstance(each.argument, tuple) and each.argument[:1] == (0,))
-    ]
-    if events:
+    if events := [each.invocation for each in cited if _has_zero((each.argument, each.result))]:
         yield CoverageEntry(
             kind="initial",
             name="state",
@@ -146,6 +140,10 @@ def doubt_zero_start(refutations: Iterable[Refuted]) -> Iterator[CoverageEntry]:
             remedy="pass --initial, or raise --timeout",
             ambiguous_events=events,
         )
+
+
+def _has_zero(value: object) -> bool:
+    return any(map(_has_zero, value)) if isinstance(value, tuple) else value == 0
 
 
 def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:
