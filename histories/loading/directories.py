@@ -114,7 +114,10 @@ def find_histories(
     paths = {path for path in files if begins_like_a_history(path, limits)}
     suffixes = {_uncompressed(path).suffix for path in paths}
     for path in sorted(each for each in files if each not in paths and each.is_file()):
-        if _uncompressed(path).suffix in suffixes and not _OWN_FILE.match((head := _read_head(path, limits)) or b""):
+        plain = _uncompressed(path)
+        is_similar = plain.name in {*_HISTORY_FILES, _RUN_HISTORY} or plain.suffix in suffixes
+        is_readme = plain.stem.lower() == "readme"  # it may quote a history
+        if is_similar and not is_readme and not _OWN_FILE.match((head := _read_head(path, limits)) or b""):
             if _is_damaged(path, head, limits):
                 paths.add(path)
             else:
@@ -140,6 +143,7 @@ def _files(directory: Path) -> Iterator[Path]:
             subfolders.clear()
             yield Path(folder)  # its files are one history
             continue
+        has_copies = _has_copies(names)
         for name in _history_files(names)[:-1]:  # an empty file must not hide the history in another format
             if Path(folder, name).is_file() and not Path(folder, name).stat().st_size:
                 names.remove(name)
@@ -148,15 +152,14 @@ def _files(directory: Path) -> Iterator[Path]:
             yield Path(folder, stored)  # the other files are derived from it
             continue
         subfolders[:] = [name for name in subfolders if not name.startswith(".")]
-        repeats = _repeated_histories(names)
+        repeats = _history_files(names)[1:] if has_copies else []
         yield from (Path(folder, name) for name in names if not name.startswith(".") and name not in repeats)
 
 
-def _repeated_histories(names: Collection[str]) -> list[str]:
-    """Return the files that repeat `history.edn` in a Jepsen store directory that has neither results nor a log."""
+def _has_copies(names: Collection[str]) -> bool:
+    """Return whether files repeat `history.edn`, as in a Jepsen store directory that has neither results nor a log."""
     files = _history_files(names)
-    is_store = all(any(name.startswith(stem) for name in files) for stem in ("history.edn", "history.txt"))
-    return files[1:] if is_store else []
+    return all(any(name.startswith(stem) for name in files) for stem in ("history.edn", "history.txt"))
 
 
 def begins_like_a_history(path: Path, limits: Limits) -> bool:
@@ -189,6 +192,8 @@ def _read_head(path: Path, limits: Limits) -> bytes | None:
     try:
         with open_source(path, limits) as source:
             return source.head()
+    except MixedEncodings:  # `begins_like_a_history` has looked past them
+        return b""
     except (MalformedHistory, UsageError):
         return None
 

@@ -44,7 +44,11 @@ def test_other_files_are_ignored_under_any_name(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     "files",
-    [{"cut.edn.gz": gzip.compress(LOG)[:20]}, {"history.edn": b"\0" * 100}, {"history.txt": LOG, "history.edn": b""}],
+    [
+        {"cut.edn.gz": gzip.compress(LOG)[:20]},
+        {"history.edn": b"\0" * 100},
+        {"history.json": LOG, "history.txt": LOG, "history.edn": b""},
+    ],
     ids=["truncated archive", "overwritten", "empty copy"],
 )
 def test_an_interrupted_write_hides_no_history(tmp_path: Path, files: dict[str, bytes]) -> None:
