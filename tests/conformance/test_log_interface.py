@@ -305,8 +305,8 @@ def test_only_the_effects_of_the_core_have_its_lines(upheld, tmp_path):
     core = tmp_path / "election.py"
     core.write_text(tutorial.partition('title="election.py"\n')[2].partition("```")[0])
     assert upheld("conform", "raft", core, "--claim", "election_safety", "-x", "--store", tmp_path).status == 1
-    former_name = f"reference-{next(tmp_path.glob('election-as-raft/raft.*')).name}"
-    lines = upheld("show", former_name, "--all", "--store", tmp_path).out
+    run_name = next(tmp_path.glob("election-as-raft/reference-raft.*")).name
+    lines = upheld("show", run_name, "--all", "--store", tmp_path).out
     send = core.read_text().partition("out.send(")[0].count("\n") + 1
     assert set(re.findall(r"sends to .* election.py:(\d+)", lines)) == {str(send)}
     assert "notes restored" in lines
