@@ -49,7 +49,7 @@ from .features import count_successes, count_uses
 from .handler_errors import find_fatal_error
 from .notes import missing_kinds, recorded_kinds
 from .properties import Property
-from .screening import is_suspicious, with_short_ending
+from .screening import screen, with_short_ending
 from .source import line_recorder
 from .store import Store
 from .variation import Variation
@@ -395,15 +395,19 @@ class RunGroup:
         plan = self.plan(seed, style=ROUNDS)
         if plan.style != ROUNDS:
             return None
-        if has_independent_requests(self.system.variant(self.variant).workloads[self.workload]):
+        plans, doubtful = [plan], None
+        variant = self.system.variant(self.variant)
+        if has_independent_requests(variant.workloads[self.workload]):
             short = self._run_once(with_short_ending(plan))
-            if not is_suspicious(short, (each for each in self.properties if each.claim in claims)):
-                return None
-        result = self._check_plan(plan, claims, seed)
-        is_undecided = any(summary.may_have_failed for summary in result.judged.values())
-        if result.has_failed(claims) or is_undecided or result.errors or result.findings:
-            return write_plan(plan).decode(), result
-        return None
+            plans = screen(plan, short, variant, (each for each in self.properties if each.claim in claims))
+        for whole in plans:
+            result = self._check_plan(whole, claims, seed)
+            if result.has_failed(claims):
+                return write_plan(whole).decode(), result
+            is_undecided = any(summary.may_have_failed for summary in result.judged.values())
+            if doubtful is None and (is_undecided or result.errors or result.findings):
+                doubtful = write_plan(whole).decode(), result
+        return doubtful
 
     def _check_plan(self, plan: Plan, claims: Sequence[str], seed: int) -> RunResult:
         selected = set(claims).intersection(plan.claims or claims)

@@ -10,14 +10,14 @@ import pytest
 import toys
 from msgspec.structs import replace
 
-from upheld import Linearizable, Refuted, Undecided, Upheld, on_history
+from upheld import Anomaly, Linearizable, Refuted, Undecided, Upheld, on_history
 from upheld.checkers.runs.timeline import Timeline
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
-from upheld.harness.campaigns.screening import with_short_ending
+from upheld.harness.campaigns.screening import with_both_endings, with_short_ending
 from upheld.harness.plan import Fault, Link, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.messages import message_kind
 from upheld.harness.simulator.run import run_plan
@@ -291,3 +291,48 @@ def test_a_short_ending_tries_each_kind_of_update() -> None:
         for action in ("put", "put", "move")
     )
     assert [each.action for each in with_short_ending(replace(plan, operations=final)).operations] == ["put", "move"]
+
+
+def try_early_requests(*, is_liveness: bool, must_be_last: bool) -> Any:
+    """Try rounds against a claim that the requests of the short ending violate."""
+    group = group_of(LeasedStore)
+    early_ns = with_short_ending(group.plan(0, style="rounds")).phases.final_ns
+
+    def check(evidence: Any) -> Any:
+        times = [each.invoked_ns for each in evidence.history.operations]
+        is_last = max(times) < group.plan(0, style="rounds").phases.final_ns
+        return (
+            Refuted(Anomaly("early", ("early",))) if early_ns in times and (is_last or not must_be_last) else Upheld()
+        )
+
+    claim = Property(claim="early", checker=check, is_liveness=is_liveness)
+    return dataclasses.replace(group, properties=(claim,)).try_rounds(["early"], 0)
+
+
+def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
+    plan, result = try_early_requests(is_liveness=False, must_be_last=False)
+    assert result.has_failed(["early"])
+    assert parse_plan(plan.encode()).claims == ("early",)
+
+
+def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
+    assert try_early_requests(is_liveness=True, must_be_last=False) is None
+    assert try_early_requests(is_liveness=False, must_be_last=True) is None
+
+
+@pytest.mark.parametrize("drops_late", [False, True])
+def test_both_endings_repeat_the_short_run_and_no_update(size: Any, *, drops_late: bool) -> None:
+    group = group_of(LeasedStore)
+    variant = dataclasses.replace(group.system.variant("reference"), drops_late=drops_late)
+    system = dataclasses.replace(group.system, variants={"reference": variant})
+    for drawn in (draw(system, seed) for seed in range(size(20))):
+        update = PlannedOperation(client=0, at_ns=drawn.phases.final_ns, action="put", key="last", argument=1)
+        phases = replace(drawn.phases, quiet_ns=drawn.phases.heal_ns)
+        plan = replace(drawn, operations=(*drawn.operations, update), phases=phases)
+        short = run_plan(with_short_ending(plan), system)
+        both = run_plan(with_both_endings(plan, short, variant), system)
+        first, second = (
+            [(each.invoked_ns, each.key) for each in run.evidence.history.operations] for run in (short, both)
+        )
+        assert first == second[: len(first)]
+        assert [each.key for each in both.plan.operations].count("last") == 1
