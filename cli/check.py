@@ -13,6 +13,7 @@ from ..histories.sizes import parse_size
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .interpreting import Interpreting
+from .limits import input_limits
 from .models import parse_model_option, report_model_errors
 from .options import (
     STORE,
@@ -24,7 +25,7 @@ from .options import (
 )
 from .output import Output
 from .parameters import FilesArgument, Option
-from .reading import Reading, expand_path, suggest_parse_function
+from .reading import Reading, suggest_parse_function
 from .resolving import resolve_run
 from .startup import start_quickly
 from .status import Status
@@ -143,6 +144,7 @@ class _Session:
     store: Path
     results: list[dict[str, Any]] = field(default_factory=list)
     errors: list[dict[str, Any]] = field(default_factory=list)
+    skipped: list[str] = field(default_factory=list)
     interrupted: bool = False
     subject: str = ""
     is_batch: bool = False
@@ -166,7 +168,7 @@ class _Session:
         for name in names:
             try:
                 resolved = resolve_run(name, self.store)
-                paths = expand_path(resolved, self.reading.limit, self.output.print_note)
+                paths = self._expand(resolved)
             except UpheldError as error:
                 self.report_error(name, error)
                 continue
@@ -178,9 +180,23 @@ class _Session:
                     return
                 yield path, path != resolved
 
+    def _expand(self, path: str) -> list[str]:
+        """Return `path`, or every history below it if it is a directory, and record the files that were skipped."""
+        from ..histories.loading.directories import find_histories
+
+        if not Path(path).is_dir():
+            return [path]
+        skipped: list[Path] = []
+        found = find_histories(path, input_limits(self.reading.limit), on_skip=skipped.append)
+        if skipped:
+            names = f"{skipped[0]} and {len(skipped) - 1:,} more" if skipped[1:] else skipped[0]
+            self.output.print_note(f"skipped {names}: no history was recognized; pass a file's path to see why")
+            self.skipped += map(str, skipped)
+        return [*map(str, found)]
+
     def check_joined(self, names: Sequence[str]) -> None:
         """Check all files under these names as one history."""
-        paths = [path for name in names for path in expand_path(name, self.reading.limit, self.output.print_note)]
+        paths = [path for name in names for path in self._expand(name)]
         with self.output.progress(f"checking {len(paths)} files"):
             subject = " + ".join(names) if len(names) <= 3 else f"{names[0]} and {len(names) - 1} more"
             self.check(subject, is_in_folder=False, joined=paths)
@@ -298,7 +314,8 @@ class _Session:
             )
         self.output.control.stopped_by = "interrupt" if self.interrupted else None
         verdict = most_severe_name([*outcomes, *["undecided"] * len(self.errors)])
-        status = self.output.conclude(verdict, {"verdict": verdict, "histories": self.results, "errors": self.errors})
+        result = {"verdict": verdict, "histories": self.results, "errors": self.errors}
+        status = self.output.conclude(verdict, result | ({"skipped": self.skipped} if self.skipped else {}))
         return Status.USAGE_ERROR if self.errors else status
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import wraps
@@ -211,21 +211,3 @@ def _parse_initial_by_key(text: str | None) -> Mapping[str, Any]:
 def parse_columns(text: str | None) -> dict[str, str]:
     """Parse `process=worker,action=verb` into column names by role, or raise `UsageError`."""
     return parse_pairs(text, "--columns", "ROLE=COLUMN", "process=worker,action=verb")
-
-
-def expand_path(path: str, limit: list[str] | None, notify: Callable[[str], None]) -> Sequence[str]:
-    """Return `path`, or every history below it if it is a directory. `limit` holds the values of `--limit`.
-
-    Raises:
-        UsageError: The directory contains no history.
-    """
-    from ..histories.loading.directories import find_histories
-
-    if not Path(path).is_dir():
-        return [path]
-    skipped: list[Path] = []
-    found = find_histories(path, input_limits(limit), on_skip=skipped.append)
-    if skipped:
-        others = f" and {len(skipped) - 1:,} more" if skipped[1:] else ""
-        notify(f"skipped {skipped[0]}{others}: no history was recognized; pass a file's path to see why")
-    return [*map(str, found)]

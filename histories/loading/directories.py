@@ -41,6 +41,9 @@ _OWN_FILE: Final = re.compile(
 )
 """The start of a file that upheld writes and that is not a history."""
 
+_ZEROED: Final = bytes(16)
+"""The start of a file whose size reached the disk before a crash, but whose data did not."""
+
 
 class JepsenResult(msgspec.Struct, frozen=True):
     """The result of Jepsen's own checker. It is shown next to upheld's verdict and never affects it.
@@ -102,8 +105,8 @@ def find_histories(
     In a Jepsen store directory only the history of the whole test is returned, because the other files repeat it.
     The same holds for a run that upheld saved. Its plans, traces, verdicts and results files are never returned.
 
-    An unrecognized file with the extension of a history may be a damaged one. It is returned if `_is_damaged`
-    holds, so that reading it reports the damage, and is otherwise passed to `on_skip`.
+    An unrecognized file with the extension of a history is returned if it seems damaged, so that reading it reports
+    the damage, and is otherwise passed to `on_skip`.
 
     Raises:
         UsageError: The directory does not exist or contains no history.
@@ -181,8 +184,8 @@ def _uncompressed(path: Path) -> Path:
 
 
 def _is_damaged(path: Path, head: bytes | None, limits: Limits) -> bool:
-    """Return whether an unrecognized file is unreadable, has Jepsen's name and some content, or continues like a history."""
-    if head is None or (head.strip() and _uncompressed(path).name == _HISTORY_FILES[0]):
+    """Return whether an unrecognized file is unreadable, zeroed, named as by Jepsen, or continues like a history."""
+    if head is None or head.startswith(_ZEROED) or (head.strip() and _uncompressed(path).name == _HISTORY_FILES[0]):
         return True
     return any(_is_history_text(head[start:].partition(b"\n")[2], path, limits) for start in (0, len(head) // 2))
 

@@ -268,6 +268,7 @@ def test_a_directory_does_not_hide_a_damaged_history(upheld: Callable[..., Any])
     result = upheld("check", "all")
     assert result.status == 0
     assert "empty.jsonl" in result.err
+    assert json.loads(upheld("check", "all", "--json").out)["skipped"] == [str(Path("all/empty.jsonl"))]
     Path("all/cut.jsonl").write_text(text[9:])
     result = upheld("check", "all")
     assert result.status == 2

@@ -46,10 +46,11 @@ def test_other_files_are_ignored_under_any_name(tmp_path: Path) -> None:
     "files",
     [
         {"cut.edn.gz": gzip.compress(LOG)[:20]},
-        {"history.edn": b"\0" * 100},
+        {"history.edn": b"garbage"},
+        {"b.edn": b"\0" * 100},
         {"history.json": LOG, "history.txt": LOG, "history.edn": b""},
     ],
-    ids=["truncated archive", "overwritten", "empty copy"],
+    ids=["truncated archive", "overwritten", "zeroed", "empty copy"],
 )
 def test_an_interrupted_write_hides_no_history(tmp_path: Path, files: dict[str, bytes]) -> None:
     for name, content in {"a.edn": LOG, **files}.items():
