@@ -216,7 +216,8 @@ def _select_steps(report_input: ReportInput, view: View, number: int | None, kin
         raise UsageError(f"{option}: {reason}")
     if number is None:
         folds = not kinds and view.since_ns is None and view.until_ns is None
-        steps = filter_steps(record, report_input.history, view, kinds, saved=report_input.saved_steps)
+        saved = report_input.read_saved_steps() if kinds else None
+        steps = filter_steps(record, report_input.history, view, kinds, saved=saved)
         return StepRows([*listing_rows(record, steps, folds=folds)])
     if number > len(record.steps):
         raise UsageError(f"--step: the run has no step {number}; use a number from 1 to {len(record.steps)}")

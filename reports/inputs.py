@@ -51,7 +51,7 @@ class ReportInput:
         frontier: The strongest upheld and weakest refuted models, as in `check --json`; None if not computed.
         stress: The details of a run of `upheld stress`, or None for any other history.
         steps: The record of a simulated run's steps, reworded for display, or None if there is none.
-        saved_steps: That record as it was saved, for JSON.
+        run: The saved run that this was loaded from, or None.
     """
 
     path: str
@@ -62,7 +62,11 @@ class ReportInput:
     frontier: dict[str, Any] | None = None
     stress: StressFailure | None = None
     steps: StepRecord | None = None
-    saved_steps: StepRecord | None = None
+    run: SavedRun | None = None
+
+    def read_saved_steps(self) -> StepRecord | None:
+        """Return the steps as they were saved, without rewording."""
+        return _read_steps(self.run) if self.run else self.steps
 
     @property
     def is_live(self) -> bool:
@@ -129,7 +133,7 @@ class ReportInput:
             "frontier": self.frontier,
             **({"account": [each.to_json() for each in self.account]} if self.account else {}),
             **({"interleaving": msgspec.to_builtins(self.stress.interleaving)} if self.stress else {}),
-            **({"steps": msgspec.to_builtins(self.saved_steps or self.steps)} if self.steps else {}),
+            **({"steps": msgspec.to_builtins(self.read_saved_steps())} if self.steps else {}),
         }
 
 
@@ -156,7 +160,7 @@ def load_run(folder: Path, history: History | None = None) -> ReportInput:
         trace=trace,
         plan=run.plan(),
         steps=steps,
-        saved_steps=_read_steps(run),
+        run=run,
     )
 
 
