@@ -10,7 +10,6 @@ from __future__ import annotations
 import importlib
 import re
 import shlex
-from collections.abc import Iterable
 from pathlib import Path
 from types import ModuleType
 from typing import Any, Final, NamedTuple
@@ -81,12 +80,6 @@ def names_service(origin: str) -> bool:
 def names_built_in(origin: str) -> bool:
     """Return whether an origin is a module of upheld itself, without a suite or a service."""
     return origin.partition(".")[0] == __name__.partition(".")[0] and not split_origin(origin)[1]
-
-
-def label_variant(origin: str, variant: str, mutants: Iterable[str] = ()) -> str:
-    """Join a variant and its mutants. The default variant is named `reference` only in upheld's own systems."""
-    is_named = variant != "reference" or names_built_in(origin)
-    return "+".join((variant, *mutants) if is_named else mutants)
 
 
 def names_module(origin: str) -> bool:

@@ -10,7 +10,7 @@ the *final* phase they read the final state.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar
 
@@ -381,6 +381,16 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     def size(self) -> tuple[int, int]:
         """The number of operations, including final reads, and the number of faults plus delivery overrides."""
         return len(self.operations), len(self.faults) + len(self.deliveries)
+
+
+def label_variant(variant: str, mutants: Iterable[str] = ()) -> str:
+    """Join a variant and its mutants. The default variant is left out, because a user's code is not a reference."""
+    return "+".join(mutants if variant == "reference" else (variant, *mutants))
+
+
+def label_system(system: str, variant: str, mutants: Iterable[str] = ()) -> str:
+    """Name the code under test in a message."""
+    return f"{system} {label_variant(variant, mutants)}".rstrip()
 
 
 def write_plan(plan: Plan) -> bytes:

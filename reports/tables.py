@@ -14,6 +14,7 @@ from rich.text import Text
 
 from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, FailureResult, GroupResult
+from ..harness.plan import label_system, label_variant
 from ..harness.world import StoredRun
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
@@ -22,7 +23,7 @@ from .run_coverage import count_runs, detail_lines
 from .saved_account import render_saved_brief
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
-from .text import command_line, format_counts, indented, tally, variant_label, verdict_word, whole_ms
+from .text import command_line, format_counts, indented, tally, verdict_word, whole_ms
 
 REASONS_SHOWN: Final = 5
 """Maximum number of reasons listed, most frequent first. `--json` has all of them."""
@@ -38,10 +39,11 @@ def claims_table(
         mutants: Names to add to the variant names.
         explained: A result whose failure was already printed, and is not repeated.
     """
+    has_several_variants = len({row.variant for row in results}) > 1
     results = [
         replace(
             replace(row, story=(), replay=None, failures=()) if row is explained else _with_short_commands(row),
-            variant=variant_label(row.variant, mutants),
+            variant=row.variant if has_several_variants else label_variant(row.variant, mutants),
         )
         for row in results
     ]
@@ -130,6 +132,8 @@ def _inconclusive_counts(row: ClaimResult) -> tuple[tuple[int, str], ...]:
 def summary(results: Sequence[ClaimResult]) -> Text:
     """Return the verdict counts of each variant. The reference comes first, because it determines the exit status."""
     variants = sorted(dict.fromkeys(row.variant for row in results), key=lambda variant: variant != "reference")
+    if variants == [""]:
+        return Text(tally(row.verdict for row in results))
     counts = (f"{name}: {tally(row.verdict for row in results if row.variant == name)}" for name in variants)
     return Text(escape("; ".join(counts)))
 
@@ -142,7 +146,7 @@ def groups_table(groups: Sequence[GroupResult]) -> RenderableType:
 def _group(group: GroupResult) -> list[RenderableType]:
     setup = [f"workload: {group.workload}", f"faults: {group.profile}"]
     setup += [f"{name}={value}" for name, value in group.settings.items()]
-    name = f"Runs of {group.system} {variant_label(group.variant, group.mutants)} ({'; '.join(setup)})"
+    name = f"Runs of {label_system(group.system, group.variant, group.mutants)} ({'; '.join(setup)})"
     share = f"{math.floor(1000 * group.completed / group.runs) / 10:g}%" if group.runs else "none"
     fired = {kind: times for kind, times in group.faults.items() if times}
     never = ", ".join(kind for kind in group.faults if kind not in fired)
@@ -178,7 +182,7 @@ def runs_table(runs: Sequence[StoredRun]) -> RenderableType:
         [
             (
                 f"{run.system}/{run.run}",
-                display_path(run.variant) if ":" in run.variant else variant_label(run.variant, run.mutants),
+                display_path(run.variant) if ":" in run.variant else label_variant(run.variant, run.mutants),
                 "" if run.seed is None else str(run.seed),
                 f"{counted(run.operations, 'operation')}, {counted(run.faults, 'fault')}",
                 "in progress, or killed" if run.is_running else _outcomes(run),

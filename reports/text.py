@@ -50,11 +50,6 @@ def quote_claim(statement: str, outcome: str = "refuted") -> str:
     return f'{outcome.capitalize()} claim: "{statement}"'
 
 
-def variant_label(variant: str, mutants: Iterable[str]) -> str:
-    """Join a variant and its mutants: `reference+log-not-persisted`."""
-    return "+".join((variant, *mutants))
-
-
 def subject(system: str, variant: str, mutants: Iterable[str]) -> str:
     """Name a system for use in a sentence: `raft-kv with mutant votes-twice`."""
     names = list(mutants)

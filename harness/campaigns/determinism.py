@@ -21,8 +21,8 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
 from ..guards.garbage import collector_paused
-from ..modules import import_origin, label_variant, names_built_in, program_of
-from ..plan import Plan, parse_plan, write_plan
+from ..modules import import_origin, names_built_in, program_of
+from ..plan import Plan, label_system, parse_plan, write_plan
 from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
 from ..simulator.run import Run, run_plan
@@ -83,7 +83,7 @@ def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None 
     for (plan, reference), digests, digest in zip(cases, local, fresh, strict=True):
         if {digest} != digests:
             check_determinism(plan, reference, pinned_hash_seed)
-            raise NondeterministicRun(_subject(plan, reference), "its runs differ intermittently")
+            raise NondeterministicRun(_subject(plan), "its runs differ intermittently")
     return tuple(fresh)
 
 
@@ -117,7 +117,7 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
     if plan.python and (other := next((each for each in (*repeats, fresh) if each != first), None)):
         difference = describe_difference(first, other)
-        raise NondeterministicRun(_subject(plan, system_reference), f"{SERVICE_ADVICE}. {difference}")
+        raise NondeterministicRun(_subject(plan), f"{SERVICE_ADVICE}. {difference}")
     for repeat in repeats:
         if first != repeat:
             reason = "consecutive runs in one process differ"
@@ -128,9 +128,7 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
                 )
             else:
                 reason += ", and so do fresh processes (check for id() or object hashes)"
-            raise NondeterministicRun(
-                _subject(plan, system_reference), f"{reason}. {describe_difference(first, repeat)}"
-            )
+            raise NondeterministicRun(_subject(plan), f"{reason}. {describe_difference(first, repeat)}")
     if first != fresh:
         reason = (
             "the same hash seed and another user (check for environment variables or module state)"
@@ -139,7 +137,7 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
             "or module state; if you cannot change code that iterates over such a set, run with PYTHONHASHSEED=1)"
         )
         raise NondeterministicRun(
-            _subject(plan, system_reference),
+            _subject(plan),
             f"the run differs in a fresh process with {reason}. {describe_difference(first, fresh)}",
         )
     return run
@@ -152,9 +150,8 @@ def check_program(plan: Plan, system: System, origin: str) -> None:
         raise NondeterministicRun(f"`{connect(program).name}`, seed {plan.seed},", difference)
 
 
-def _subject(plan: Plan, system_reference: str) -> str:
-    variant = label_variant(system_reference.rpartition(":")[0], plan.variant)
-    return f"{plan.system}{f' ({variant})' if variant else ''}, seed {plan.seed},"
+def _subject(plan: Plan) -> str:
+    return f"{label_system(plan.system, plan.variant)}, seed {plan.seed},"
 
 
 def _fresh_hash_seeds(pinned: str | None) -> list[str]:

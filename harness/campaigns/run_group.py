@@ -32,8 +32,8 @@ from ...usercode.blame import RunKilled, blaming
 from ..experiment import EXPERIMENT, experiment_plan
 from ..faults import without_passive
 from ..guards.garbage import collector_paused
-from ..modules import label_variant, names_built_in, names_suite, split_origin
-from ..plan import Fences, Plan, write_plan
+from ..modules import names_built_in, names_suite, split_origin
+from ..plan import Fences, Plan, label_system, write_plan
 from ..shrinking.edits import extend_for, without_kinds
 from ..simulator.checks import check_generated
 from ..simulator.kernel import EVENTS_MAX
@@ -231,7 +231,7 @@ class RunGroup:
     @property
     def subject(self) -> str:
         """The name of the code under test."""
-        return f"{self.system.name} {label_variant(self.origin, self.variant, self.mutants)}".rstrip()
+        return label_system(self.system.name, self.variant, self.mutants)
 
     @property
     def label(self) -> str:

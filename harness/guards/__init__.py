@@ -21,7 +21,7 @@ from typing import Any, Final
 
 from ...histories.errors import NondeterministicRun
 from ...usercode.clocks import patch_methods, rebind
-from ..plan import Plan
+from ..plan import Plan, label_system
 from ..randomness import stream
 from .guarded import CLOCKS, GUARDED, Caller, Guarded, guarded_clock
 from .references import contents_of, find_references
@@ -71,7 +71,7 @@ class _Scope:
         if self._plan.fences == "virtual" and target.substitute is not None:
             return target.substitute(Caller(call.clock, self._rng_of(call.address)), original)
         caught = NondeterministicRun(
-            f"{self._plan.system} ({self._plan.variant})".removesuffix(" (reference)"),
+            label_system(self._plan.system, self._plan.variant),
             f"{target.display_name} is called at {call.site}; use {target.alternative} instead",
             can_simulate=target.substitute is not None,
         )
