@@ -237,12 +237,16 @@ class Note(msgspec.Struct, frozen=True):
         """Format the kind and the facts, without the node."""
         if self.kind == "crash" and not self.is_own and len(self.facts) == 1:
             return format_crash(str(self.facts[0]))
+        facts = self.describe_facts()
+        return self.kind + (f" ({facts})" if facts else "")
+
+    def describe_facts(self) -> str:
+        """Format the facts and fields with their names."""
         named = zip(chain(self.fact_names, repeat("")), self.facts, strict=False)
-        text = ", ".join(
+        return ", ".join(
             f"{name}{name and ' '}{value if isinstance(value, str) else to_json(value)}"
             for name, value in (*(each for each in named if each != ("slot", None)), *self.fields.items())
         )
-        return self.kind + (f" ({text})" if text else "")
 
 
 def format_crash(reason: str) -> str:

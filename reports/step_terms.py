@@ -42,7 +42,7 @@ def reword_steps(record: StepRecord, trace: Trace) -> None:
     for effect in (effect for step in record.steps for effect in step.effects):
         note = None if effect.note is None else notes.get(effect.note)
         if note and note.kind == effect.name and len(note.facts) == len(note.fact_names) > 1:
-            effect.value = format_tree(note.describe().removeprefix(f"{note.kind} "), VALUE_WIDTH_MAX)
+            effect.value = format_tree(f"({note.describe_facts()})", VALUE_WIDTH_MAX)
     if any(map(is_adapter_call, notes.values())):
         _name_adapter_calls(record, notes)
 

@@ -223,10 +223,13 @@ class RunGroup:
     @property
     def name(self) -> str:
         """The display name, which is also the key of the group's jobs."""
-        label = "+".join((self.variant, *self.mutants))
+        return f"{self.system.name} {'+'.join((self.variant, *self.mutants))} {self._setup}"
+
+    @property
+    def _setup(self) -> str:
         settings = [f"{name}={value}" for name, value in self.settings]
         size = [f"nodes={self.nodes}"] if self.nodes else []
-        return " ".join((self.system.name, label, self.workload, self.profile, *settings, *size))
+        return " ".join((self.workload, self.profile, *settings, *size))
 
     @property
     def subject(self) -> str:
@@ -236,7 +239,7 @@ class RunGroup:
     @property
     def label(self) -> str:
         """The name of the group for messages."""
-        return self.name.replace(f"{self.system.name} {'+'.join((self.variant, *self.mutants))}", self.subject, 1)
+        return f"{self.subject} {self._setup}"
 
     @property
     def claims(self) -> tuple[str, ...]:
