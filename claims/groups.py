@@ -101,7 +101,6 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
         features=claim.features,
         blames=claim.by.blames,
         is_sometimes=claim.kind == "sometimes",
-        is_liveness=claim.kind == "eventually" or claim.is_composite,
         nodes=claim.by.nodes,
         hints=claim.by.hints,
         vagueness=vagueness(claim, system, mutants),

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from ..checkers.verdict import Refuted, Undecided, Upheld, Verdict
-from ..harness.campaigns.checking import count_at_risk
+from ..harness.campaigns.checking import count_at_risk, depends_on_heal
 from ..harness.campaigns.failures import Reproduction
 from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.nearby import (
@@ -151,7 +151,7 @@ class _Search:
         if not kept_crash_limits(self.exact, group.system) <= kept_crash_limits(run, group.system):
             return False
         reproduction = Reproduction(group=group, prop=group.properties[0], kind=kind)
-        if not reproduction.depends_on_heal(run.evidence):
+        if not depends_on_heal(reproduction.prop, run.evidence):
             return True
         if reproduction.overrides_outlast_heal(plan):
             return False

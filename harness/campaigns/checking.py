@@ -16,9 +16,11 @@ from ...checkers.step_limits import check_with_recheck
 from ...checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Verdict
 from ...histories.errors import UpheldError, UsageError, occasion_of
 from ...histories.evidence import Evidence
+from ...histories.history import History
 from ...histories.trace import FACTS, LIFECYCLE, SIMULATOR_KINDS, Note, Trace
 from ...histories.values import to_json
 from ...usercode.blame import add_context, as_usage_error, format_exception, is_stop, locate
+from .properties import Property
 
 Reader: TypeAlias = Callable[[Evidence], object]
 
@@ -49,6 +51,20 @@ def apply_checker(claim: str, checker: RunChecker, evidence: Evidence) -> Verdic
     subject = f"the checker of {claim} (seed {evidence.history.header.seed})"
     with _reading(evidence, checker, subject, CHECKER_ADVICE):
         return check_with_recheck(lambda: require_verdict(checker(evidence)))
+
+
+def depends_on_heal(prop: Property, evidence: Evidence) -> bool:
+    """Return whether the refutation of a run is about the time after the heal.
+
+    It is if the checker no longer refutes the run once the events that mark the phases are removed.
+    """
+    history = evidence.history
+    without_phases = History.of_events((event for event in history if event.process != "phases"), header=history.header)
+    try:
+        verdict = apply_checker(prop.claim, prop.checker, replace(evidence, history=without_phases))
+    except UpheldError:  # a checker may assume that phase events exist
+        return True
+    return not isinstance(verdict, Refuted)
 
 
 def count_at_risk(claim: str, antecedent: Callable[[Evidence], int] | None, evidence: Evidence) -> int:

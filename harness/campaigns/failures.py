@@ -20,8 +20,6 @@ import msgspec
 
 from ...checkers.verdict import Refuted, Upheld
 from ...histories.errors import NondeterministicRun, UpheldError
-from ...histories.evidence import Evidence
-from ...histories.history import History
 from ...usercode.stopping import RunControl
 from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
@@ -45,7 +43,7 @@ from ..simulator.run import Run
 from ..steps.simulated import record_steps
 from ..swarm import ROUNDS
 from ..system import AS_STATED
-from .checking import apply_checker
+from .checking import apply_checker, depends_on_heal
 from .determinism import check_program
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
@@ -434,30 +432,14 @@ class Reproduction:
             failure: The failure to start from.
             original: The generated plan. The failing plan may be an extended version of it.
         """
-        plan, depends_on_heal = failure.plan, self.depends_on_heal(failure.run.evidence)
+        plan, needs_heal = failure.plan, depends_on_heal(self.prop, failure.run.evidence)
         preconditions = Preconditions(
             sizes=frozenset({plan.nodes}) if self.prop.nodes else allowed_sizes(self.group.system.sizes, plan),
-            recovery_ns=recovery_ns(original) if depends_on_heal else (0, 0),
-            reads_all=depends_on_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
+            recovery_ns=recovery_ns(original) if needs_heal else (0, 0),
+            reads_all=needs_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
             keeps_majority=keeps_majority(plan),
             crash_limits=kept_crash_limits(failure.run, self.group.system),
-            heals_links=depends_on_heal and not self.overrides_outlast_heal(plan),
+            heals_links=needs_heal and not self.overrides_outlast_heal(plan),
         )
         reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run))
         return replace(failure, preconditions=preconditions), reproduce
-
-    def depends_on_heal(self, evidence: Evidence) -> bool:
-        """Return whether the claim is about the time after the heal.
-
-        It is if the checker no longer refutes it once the events that mark the phases are removed.
-        """
-        history = evidence.history
-        without_phases = History.of_events(
-            (event for event in history if event.process != "phases"), header=history.header
-        )
-        without_heal = msgspec.structs.replace(evidence, history=without_phases)
-        try:
-            verdict = apply_checker(self.prop.claim, self.prop.checker, without_heal)
-        except UpheldError:  # a checker may assume that phase events exist
-            return True
-        return not isinstance(verdict, Refuted)

@@ -18,7 +18,7 @@ from ..modules import origin_of_file
 from ..plan import Plan, read_plan
 from ..swarm import kinds_within
 from ..world import PLAN_FILE
-from .failures import Reproduction
+from .checking import depends_on_heal
 from .nearby import is_replay_name
 from .notes import missing_kinds, recorded_kinds
 from .run_group import RunGroup, RunResult, VerdictSummary
@@ -80,7 +80,7 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResu
         verdict = group.check(prop, run)
         if isinstance(verdict, Refuted):
             kind = verdict.anomaly.kind
-            if kind == saved_kind or not Reproduction(group=group, prop=prop, kind=kind).depends_on_heal(run.evidence):
+            if kind == saved_kind or not depends_on_heal(prop, run.evidence):
                 refutations.append(Refutation(prop, run, verdict))
     violations = (
         each.summarize(None if index else group.system) for index, each in enumerate(in_causal_order(refutations))

@@ -17,7 +17,7 @@ from ...histories.event import Kind
 from ..plan import Phases, Plan, PlannedOperation
 from ..simulator.run import Run
 from ..system import Variant
-from .checking import apply_checker
+from .checking import apply_checker, depends_on_heal
 from .properties import Property
 
 
@@ -83,8 +83,7 @@ def screen(plan: Plan, short: Run, variant: Variant, properties: Iterable[Proper
     """
     final_ns = short.plan.phases.final_ns
     final = (each for each in short.evidence.history.operations if (each.invoked_ns or 0) >= final_ns)
-    has_raised = bool(short.findings or short.errors)
-    is_suspicious = has_raised or any(each.outcome is not Kind.OK for each in final)
+    is_suspicious = bool(short.findings or short.errors) or any(each.outcome is not Kind.OK for each in final)
     unsafe = []
     for prop in properties:
         try:
@@ -94,7 +93,7 @@ def screen(plan: Plan, short: Run, variant: Variant, properties: Iterable[Proper
             continue
         is_open = isinstance(verdict, Undecided) and bool(verdict.until_ns or not is_vacuous(verdict))
         is_suspicious = is_suspicious or is_open or isinstance(verdict, Refuted)
-        if not prop.is_liveness and (has_raised or isinstance(verdict, Refuted)):
+        if isinstance(verdict, Refuted) and not depends_on_heal(prop, short.evidence):
             unsafe.append(prop.claim)
     if unsafe:
         return [plan, replace(with_both_endings(plan, short, variant), claims=tuple(unsafe))]
