@@ -11,9 +11,11 @@ from typing import Any, Final
 from ...histories.open_operation import OpenOperation
 from ...histories.recorder import Recorder
 from ...specs.model import Call
-from ...specs.workloads import Attempt, Client, Workload
+from ...specs.workloads import Attempt, Workload
 from .call_thread import CallThread
+from .loop import ClientLoop
 from .recording import RecordingClient
+from .stalls import Stalls
 
 BLOCKED_AFTER_S: Final = 0.3
 """The time after which a turn that may block is taken to be blocked, and the next turn starts."""
@@ -23,8 +25,6 @@ TRIES_MAX: Final = 10
 """The number of tries for a final read. After one has used them all, the others get two."""
 
 RETRY_DELAY_S: Final = 0.01
-IDLE_STEPS_MAX: Final = 100
-"""The number of consecutive steps without a call after which a client stops."""
 
 
 class _StoppedError(Exception):
@@ -51,6 +51,7 @@ class ThreadClient(RecordingClient):
     ) -> None:
         super().__init__(workload.model, recorder, number, clients, seed)
         self._invoke, self._workload = invoke, workload
+        self._stalls = Stalls(invoke, seed, number)
         self.thread = CallThread()
         self.open_call: tuple[Call, float] | None = None
         self.is_stopped = self.has_given_up = False
@@ -67,9 +68,10 @@ class ThreadClient(RecordingClient):
 
     def _call(self, call: Call, operation: OpenOperation) -> Any:
         process = operation.process if self._workload.by_process else self.number
+        invoke = partial(self._invoke, Call(call.action, call.key, call.argument, process))
         self.open_call = call, time.monotonic()
         try:
-            return self._invoke(Call(call.action, call.key, call.argument, process))
+            return self._stalls.call(call.action, invoke, self.stall_limit_s)
         finally:
             self.open_call = None
 
@@ -102,9 +104,10 @@ class ClientRun:
 
     def perform(self, operations: int) -> None:
         """Run all phases, with about `operations` calls per client in the concurrent one."""
+        loop = ClientLoop(self._workload, self._clients, seed=self._clients[0].seed, timeout_s=self._timeout_s)
         try:
             self._open()
-            self._wait(self._start(partial(self._run_steps, operations=operations), *self._clients))
+            self._wait(self._start(partial(loop.run, operations=operations), *self._clients))
             self._wait(self._start(self._workload.closing, *self._running()[-1:]))
             self._read_back()
         finally:
@@ -123,13 +126,6 @@ class ClientRun:
                 self._wait(current)
         self._wait(started)
 
-    def _run_steps(self, client: Client, operations: int) -> None:
-        end, idle_steps = len(client.attempts) + operations, 0
-        while (before := len(client.attempts)) < end and idle_steps < IDLE_STEPS_MAX:
-            self._workload.step(client)
-            idle_steps = idle_steps + 1 if len(client.attempts) == before else 0
-        self._workload.finish(client)
-
     def _read_back(self) -> None:
         attempts = [attempt for client in self._clients for attempt in client.attempts]
         self.uncovered = sum(each.is_ok and self._workload.may_have_written(each) for each in attempts)
@@ -144,7 +140,7 @@ class ClientRun:
     def _running(self) -> list[ThreadClient]:
         return [client for client in self._clients if not client.is_stopped]
 
-    def _start(self, act: Callable[[Client], Any], *clients: ThreadClient) -> dict[Future[Any], ThreadClient]:
+    def _start(self, act: Callable[[ThreadClient], Any], *clients: ThreadClient) -> dict[Future[Any], ThreadClient]:
         return {client.thread.submit(partial(act, client)): client for client in clients}
 
     def _wait(self, started: Mapping[Future[Any], ThreadClient]) -> None:

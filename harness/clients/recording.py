@@ -28,6 +28,8 @@ class RecordingClient(Client):
         raised: The number of calls that raised each type of exception.
         failed_assertions: A description of each assertion that failed in a call, and was not declared as definite.
         optional: Converts the results that the model does not require.
+        seed: The seed of the run.
+        stall_limit_s: The longest stall of the next call, or 0 for none. The client loop sets it.
     """
 
     def __init__(self, model: Model[Any], recorder: Recorder, number: int, clients: int, seed: int) -> None:
@@ -37,6 +39,11 @@ class RecordingClient(Client):
         self.failed_assertions: list[str] = []
         self.optional = OptionalResults(model)
         self._model, self._recorder = model, recorder
+        self.seed, self.stall_limit_s = seed, 0.0
+
+    def skips(self, call: Call) -> bool:  # noqa: ARG002  # for subclasses
+        """Return whether `perform` would neither make nor record this call."""
+        return False
 
     def record(
         self, call: Call, invoke: Callable[[OpenOperation], Any], *, process: int, node: str | None = None

@@ -13,11 +13,12 @@ from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.open_operation import OpenOperation
 from ...histories.recorder import SUCCESSOR, Recorder
-from ...impl.node import MS, SECOND
+from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
 from ..clients.call_thread import CallThread
 from ..clients.recording import RecordingClient
+from ..clients.stalls import Stalls
 from ..randomness import SeededRng, stream
 from .calls import accepts_arguments
 from .faults import FaultTargets
@@ -26,9 +27,6 @@ from .node import Server
 __all__ = ["Answer"]
 
 T = TypeVar("T")
-
-OVERDUE_MAX_NS: Final = 250 * MS
-"""How far a client may fall behind its schedule, so that a timeout is not followed by a burst."""
 
 RETRY_DELAY_S: Final = 0.1
 """The delay before a call that must succeed is tried again."""
@@ -81,6 +79,7 @@ class ClientContext:
         count: The number of clients, which keeps their values distinct.
         keeps_sessions: Whether a client stays in its session after an `info`.
         recovery_ns: The time for which a call that must succeed is retried.
+        under_faults: Set until the faults end. The time for recovery counts only from then.
         stopped: Set when the run is over.
     """
 
@@ -95,6 +94,7 @@ class ClientContext:
     keeps_sessions: bool
     timeout_s: float
     recovery_ns: int
+    under_faults: threading.Event = field(default_factory=threading.Event)
     stopped: threading.Event = field(default_factory=threading.Event)
 
     def sleep_until(self, time_ns: int) -> bool:
@@ -120,42 +120,27 @@ class LiveClient(RecordingClient):
             takes_server(context.ask),
             SeededRng(stream(context.seed, "times", str(number))),
         )
-        self._due_ns = self._gap_ns = self._paced_until_ns = 0
+        self._stalls = Stalls(context.ask, context.seed, number)
 
     def close(self) -> None:
         self._thread.close()
 
-    def pace(self, gap_ns: int, until_ns: int) -> None:
-        """Leave random gaps, of this length on average, between the calls until that time."""
-        self._gap_ns, self._paced_until_ns = gap_ns, until_ns
-        self._due_ns = self._context.now_ns() + self._timing.below(gap_ns + 1)
-
-    @property
-    def has_time(self) -> bool:
-        """Whether the next call is due before the pacing ends."""
-        return max(self._due_ns, self._context.now_ns()) < self._paced_until_ns and not self._context.stopped.is_set()
-
-    def wait_for_turn(self) -> None:
-        """Sleep until the next call is due."""
-        self._context.sleep_until(min(self._due_ns, self._paced_until_ns))
-        earliest_ns = max(self._due_ns, self._context.now_ns() - OVERDUE_MAX_NS)
-        self._due_ns = earliest_ns + self._timing.below(2 * self._gap_ns + 1)
-
     def perform(self, call: Call) -> Attempt:
-        if self._skips(call):
+        if self.skips(call):
             self.has_skipped = True
             return Attempt(call, Kind.FAIL)
-        self.wait_for_turn()
         return self.send(call, self._timing.choice(self.servers))
 
     def insist(self, call: Call) -> Attempt:
-        deadline_ns = max(self._paced_until_ns, self._context.now_ns()) + self._context.recovery_ns
-        while not (attempt := self.perform(call)).is_ok and not self._skips(call):
+        deadline_ns = self._context.now_ns() + self._context.recovery_ns
+        while not (attempt := self.perform(call)).is_ok and not self.skips(call):
+            if self._context.under_faults.is_set():
+                deadline_ns = self._context.now_ns() + self._context.recovery_ns
             if self._context.now_ns() > deadline_ns or self._context.stopped.wait(RETRY_DELAY_S):
                 break
         return attempt
 
-    def _skips(self, call: Call) -> bool:
+    def skips(self, call: Call) -> bool:
         context = self._context
         is_late = self.skips_after_ns is not None and context.now_ns() > self.skips_after_ns
         is_barred = self.is_read_only and not is_read(call, context.model, context.workload)
@@ -186,9 +171,8 @@ class LiveClient(RecordingClient):
     def _call(self, call: Call, server: Server) -> Any:
         context = self._context
         arguments = (call, server) if self._takes_server else (call,)
-        future = self._thread.submit(
-            partial(context.targets.calls.call, context.ask, *arguments, timeout_s=context.timeout_s + RETRY_DELAY_S)
-        )
+        ask = partial(context.targets.calls.call, context.ask, *arguments, timeout_s=context.timeout_s + RETRY_DELAY_S)
+        future = self._thread.submit(partial(self._stalls.call, call.action, ask, self.stall_limit_s))
         if wait([future], context.timeout_s).done:
             return future.result()
         self._thread.close()

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,9 +19,9 @@ from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
 from ..clients.call_thread import in_background
-from ..clients.client_run import IDLE_STEPS_MAX
+from ..clients.loop import OVERDUE_MAX_S, ClientLoop
 from ..plan import Plan, PlannedOperation
-from .clients import OVERDUE_MAX_NS, RETRY_DELAY_S, ClientContext, LiveClient, nodes_of_client
+from .clients import RETRY_DELAY_S, ClientContext, LiveClient, nodes_of_client
 from .faults import FaultTargets, requested_name
 from .final_reads import FinalReader
 from .nemesis import Nemesis
@@ -112,19 +113,24 @@ class LiveRun:
             UsageError: A result is not a JSON value, or a server cannot be restarted or reached.
         """
         driving, phases = None if self.plan.operations else self.workload, self.plan.phases
+        loop = self._new_loop(driving) if driving else None
         try:
             if driving:
                 self.opening = run_opening(driving, self._clients[: self._settings.clients])
                 after_opening()
             self._start_ns = self._now_ns()
             self._phase("storm")
+            self._context.under_faults.set()
             self._client_futures = [
-                in_background(self._run_steps, client, driving) if driving else in_background(self._run_planned, client)
+                in_background(loop.run, client) if loop else in_background(self._run_planned, client)
                 for client in self._clients[: self._active or None]
             ]
             faults = (each for each in self.plan.faults if requested_name(each) not in left_out)
             self._nemesis.inject(faults, self._start_ns, self._heal_ns)
             self._sleep(self._heal_ns - self._now_ns())
+            if loop:
+                loop.stop()
+            self._context.under_faults.clear()
             self._phase("heal")
             for node in self.targets.nodes.values():
                 node.start()
@@ -138,6 +144,8 @@ class LiveRun:
             self._read_back()
         finally:
             self._context.stopped.set()
+            if loop:
+                loop.stop()
             self._context.recorder.close()
             for client in self._clients:
                 client.close()
@@ -162,23 +170,22 @@ class LiveRun:
 
     # --- clients
 
-    def _run_steps(self, client: LiveClient, workload: Workload) -> None:
-        client.pace(round(SECOND * self._active / self._settings.rate), self._heal_ns)
-        idle_steps = 0
-        while client.has_time:
-            before = len(client.attempts)
-            if not self._read_latest_write(client, workload):
-                workload.step(client)
-            for attempt in client.attempts[before:]:
-                if attempt.is_ok and workload.may_have_written(attempt):
-                    self._latest_write = attempt.call, client
-            idle_steps = idle_steps + 1 if len(client.attempts) == before else 0
-            if idle_steps > IDLE_STEPS_MAX:
-                client.wait_for_turn()
-        workload.finish(client)
+    def _new_loop(self, workload: Workload) -> ClientLoop[LiveClient]:
+        return ClientLoop(
+            workload,
+            self._clients[: self._active or None],
+            seed=self.plan.seed,
+            timeout_s=self._context.timeout_s,
+            rate=self._settings.rate,
+            on_write=self._on_write,
+            extra_call=partial(self._read_of_latest_write, workload=workload),
+        )
 
-    def _read_latest_write(self, client: LiveClient, workload: Workload) -> bool:
-        """During a fault, sometimes read what a client of another node wrote last. Return whether a read was made.
+    def _on_write(self, client: LiveClient, write: Attempt) -> None:
+        self._latest_write = write.call, client
+
+    def _read_of_latest_write(self, client: LiveClient, workload: Workload) -> Call | None:
+        """During a fault, sometimes return a read of what a client of another node wrote last.
 
         This is the read that is stale if replication lags, and that is fresh if data goes around a partition.
         """
@@ -187,9 +194,8 @@ class LiveRun:
             with suppress(NotImplementedError):  # not every object can be read without changing it
                 for read in workload.reads_of(latest[0])[:1]:
                     self._latest_write = None
-                    client.perform(read)
-                    return True
-        return False
+                    return read
+        return None
 
     def _close(self, workload: Workload) -> None:
         """Make the last write, through a client whose last call succeeded if there is one."""
@@ -203,7 +209,7 @@ class LiveRun:
             due_ns = self._start_ns + planned.at_ns
             if not self._context.sleep_until(due_ns):
                 return
-            if self._now_ns() - due_ns < OVERDUE_MAX_NS or planned is own[0]:
+            if self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]:
                 client.send(_call_of(planned), self.targets.nodes[planned.node].server)
 
     def _read_back(self) -> None:

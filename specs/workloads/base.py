@@ -49,7 +49,12 @@ class Client:
         number: The client's number, from 0.
         clients: The number of clients.
         below: Returns a random integer from 0 up to, but not including, its argument.
+
+    Attributes:
+        round_key: The key on which all clients make the current step, or None if each draws its own.
     """
+
+    round_key: str | None = None
 
     def __init__(self, number: int, clients: int, below: Callable[[int], int]) -> None:
         self.number, self.clients, self.below = number, clients, below

@@ -30,7 +30,9 @@ CALLS_PER_KEY: Final = 6
 
 
 def draw_key(client: Client) -> str:
-    """Return a shared key, or one that is in use for only a short time."""
+    """Return the key of the round, a shared key, or one that is in use for only a short time."""
+    if client.round_key is not None:
+        return client.round_key
     number = client.count_progress() // CALLS_PER_KEY
     return client.choice(SHARED_KEYS) if client.below(2) else f"k{number}"
 

@@ -1,0 +1,97 @@
+"""Stalls a thread inside the user's client, so that other clients act between two parts of one operation.
+
+A stall can come wherever a function returns to the user's code. A profile function finds these points. It belongs to one
+thread, and is independent of the trace function that debuggers and coverage tools use. A thread that already has a
+profile function is not stalled.
+"""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import time
+from collections import deque
+from collections.abc import Callable
+from functools import cache, partial
+from pathlib import Path
+from statistics import median
+from types import FrameType
+from typing import Any, Final, TypeVar
+
+from ...usercode.ownership import owner
+from ..randomness import SeededRng, stream
+
+T = TypeVar("T")
+
+STALL_CALLS: Final = 4
+"""The length of the longest stall, in typical calls. Another client needs that time to complete a step."""
+
+CALL_MIN_S: Final = 0.0005
+"""The least time that is assumed for a call, since another thread must first wake up."""
+
+STALL_MAX_S: Final = 0.02
+TIMEOUT_SHARE_MAX: Final = 0.05
+"""The share of the timeout that a call may lose if it waits for one stall of every client."""
+
+RECENT_CALLS: Final = 15
+
+
+def stall_limit(timeout_s: float, clients: int) -> float:
+    """Return the length in seconds that no stall may exceed."""
+    return min(STALL_MAX_S, TIMEOUT_SHARE_MAX * timeout_s / clients)
+
+
+class Stalls:
+    """Stalls the calls of one client, each at most once and at a random point.
+
+    Args:
+        function: The client function. The files in its folder count as the user's even if they are installed.
+    """
+
+    def __init__(self, function: Callable[..., Any], seed: int, client: int) -> None:
+        self._rng, self._folder = SeededRng(stream(seed, "stalls", str(client))), _folder_of(function)
+        self._durations_s = deque([CALL_MIN_S], RECENT_CALLS)
+        self._point_counts: dict[str, deque[int]] = {}
+
+    def call(self, action: str, invoke: Callable[[], T], limit_s: float) -> T:
+        """Call `invoke` on this thread. Recent calls of the same action tell how many points it is likely to have."""
+        if not limit_s or sys.getprofile() is not None:
+            return invoke()
+        counts = self._point_counts.setdefault(action, deque([1], RECENT_CALLS))
+        chosen = self._rng.below(max(counts))
+        longest_s = min(limit_s, STALL_CALLS * max(CALL_MIN_S, median(self._durations_s)))
+        points, stalled_s, start_s = 0, 0.0, time.perf_counter()
+
+        def on_event(frame: FrameType, event: str, _argument: object) -> None:
+            nonlocal points, stalled_s
+            if event in {"call", "c_call"}:
+                return
+            caller = frame.f_back if event == "return" else frame
+            if caller is not None and _is_client_file(caller.f_code.co_filename, self._folder):
+                if points == chosen:
+                    stalled_s = longest_s * self._rng.random()
+                    time.sleep(stalled_s)
+                points += 1
+
+        sys.setprofile(on_event)
+        try:
+            return invoke()
+        finally:
+            sys.setprofile(None)
+            counts.append(max(1, points))
+            self._durations_s.append(time.perf_counter() - start_s - stalled_s)
+
+
+def _folder_of(function: Callable[..., Any]) -> Path | None:
+    while isinstance(function, partial):
+        function = function.func
+    function = inspect.unwrap(function)
+    try:
+        return Path(inspect.getfile(function if inspect.isroutine(function) else type(function))).parent
+    except (TypeError, OSError):  # it is built in, or was defined interactively
+        return None
+
+
+@cache
+def _is_client_file(file: str, folder: Path | None) -> bool:
+    return owner(file) == "user" or Path(file).parent == folder
