@@ -59,10 +59,10 @@ def fault_entries(
             elif crossing := _crossing(injected, during, flow, run.targets.nodes):
                 problems.append((crossing, replace(bypass, ending=f"{bypass.ending}; {_NAME_THE_NODE}")))
         fired = sum(each.fired for each in own)
-        if not fired:
+        if not fired and not any(each.was_all_synced for each in own):
             cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"
             problems.append((f"never took effect: {cause}", Advice("")))
-        reason, remedy = problems[0] if problems else ("took effect", Advice(""))
+        reason, remedy = problems[0] if problems else ("took effect" if fired else "found nothing unsynced", Advice(""))
         treatment: Treatment = "unchecked" if problems else "checked"
         yield _with_remedy(remedy, kind="fault", name=kind, treatment=treatment, reason=reason, count=fired)
     if network.bypasses:

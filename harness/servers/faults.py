@@ -15,6 +15,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from ...histories.errors import UsageError, no_such
+from ...histories.text import escape
 from ..faults import FAULTS, PROFILES
 from ..plan import LEADER, Fault
 from ..randomness import SeededRng, stream
@@ -26,6 +27,9 @@ from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
 from .network import Effect, EndFault, ServerNetwork
 from .node import LiveNode, Server, stop_all
+from .power_loss import append_only_files, why_unsuitable
+
+NAMED_FILES_MAX: Final = 3
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -144,10 +148,10 @@ def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
     nodes = [targets.nodes[name] for name in fault.nodes]
     running = [node.is_running() for node in nodes]
     effect = _missed(nodes) or Effect(any(running))
-    stop_all(nodes, kill=fault.fault != "restart")
-    for node in nodes:
-        if fault.fault == "power-loss" and node.lose_unsynced:
-            node.lose_unsynced()
+    if fault.fault == "power-loss" and not effect.is_contradicted:
+        effect = _cut_power(nodes) or effect
+    else:
+        stop_all(nodes, kill=fault.fault != "restart")
     if fault.fault in FILE_FAULTS and not effect.is_contradicted:
         effect = _damage(nodes, fault, targets.files)
 
@@ -157,6 +161,33 @@ def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
         return effect
 
     return end
+
+
+def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
+    """Kill the nodes and discard their unsynced data. Return None with lazyfs, which does not say what was lost."""
+    for node in nodes:
+        if node.processes is not None:
+            node.processes.pause()
+    append_only = append_only_files(pid for node in nodes for pid in node.pids())
+    stop_all(nodes, kill=True)
+    results = [result for node in nodes if node.lose_unsynced and (result := node.lose_unsynced(append_only))]
+    if not results:
+        return None
+    lost = {name: count for each in results for name, count in each.lost.items()}
+    details = [f"discarded {sum(lost.values()):,} unsynced bytes of {_name_files(list(lost))}"] if lost else []
+    if kept := [name for each in results for name in each.kept]:
+        details.append(f"only lazyfs could discard the unsynced changes to {_name_files(kept)}")
+    if details:
+        return Effect(bool(lost), "; ".join(details))
+    if all(each.doubt for each in results):
+        return Effect(fired=False, detail=f"the server lost nothing; {results[0].doubt}")
+    detail = "all file data was already on the disk (renamed and replaced files are not tested)"
+    return Effect(fired=False, detail=detail, was_all_synced=True)
+
+
+def _name_files(names: Sequence[str]) -> str:
+    rest = len(names) - NAMED_FILES_MAX
+    return escape(", ".join(names[:NAMED_FILES_MAX])) + (f" and {rest:,} more" if rest > 0 else "")
 
 
 def _missed(nodes: Sequence[LiveNode]) -> Effect | None:
@@ -239,7 +270,11 @@ def _needs_clocks(targets: FaultTargets, _: str) -> str:
 def _needs_disks(targets: FaultTargets, _: str) -> str:
     if all(node.lose_unsynced for node in targets.nodes.values()):
         return ""
-    return _needs_local_servers(targets) or why_no_lazyfs() or "the cluster was started without disks=True"
+    if reason := _needs_local_servers(targets):
+        return reason
+    if why_no_lazyfs() and (reason := why_unsuitable(targets.servers[0].folder.parent)):
+        return f"{why_no_lazyfs()}, and {reason}"
+    return "the cluster was started without disks=True"
 
 
 def _needs_local_servers(targets: FaultTargets) -> str:

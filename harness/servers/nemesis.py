@@ -21,7 +21,7 @@ class InjectedFault:
 
     Attributes:
         begin_ns, end_ns: The times at which upheld began to inject it, and had ended it.
-        fired, detail, is_contradicted: Its `Effect`.
+        fired, detail, is_contradicted, was_all_synced: Its `Effect`.
         in_force_ns: The times between which it was fully in force.
         name: Its name in verdicts.
         log_sizes: The size of each node's log at `begin_ns`.
@@ -36,6 +36,7 @@ class InjectedFault:
     in_force_ns: tuple[int, int] = (0, 0)
     name: str = ""
     log_sizes: dict[str, int] = field(default_factory=dict)
+    was_all_synced: bool = False
 
 
 class Nemesis:
@@ -86,7 +87,7 @@ class Nemesis:
     def _end(self, number: int, in_force_since_ns: int) -> None:
         injected = self.faults[number]
         injected.in_force_ns = in_force_since_ns, self._now_ns()
-        injected.fired, injected.detail, injected.is_contradicted = self._active.pop(number)()
+        injected.fired, injected.detail, injected.is_contradicted, injected.was_all_synced = self._active.pop(number)()
         injected.end_ns, fault = self._now_ns(), injected.fault
         if fault.fault != "clock-step":
             self._recorder.event("nemesis", Kind.INFO, f"undo-{fault.fault}", value=fault_targets(fault))

@@ -30,11 +30,13 @@ class Effect(NamedTuple):
         fired: Whether it affected a process, a file, traffic or a clock reading.
         detail: What it did, or why it had no effect, as a phrase.
         is_contradicted: Whether `detail` is evidence that the fault did not do what it should.
+        was_all_synced: Whether a power loss had no effect because the servers had synced everything. They passed its test.
     """
 
     fired: bool
     detail: str = ""
     is_contradicted: bool = False
+    was_all_synced: bool = False
 
 
 EndFault: TypeAlias = Callable[[], Effect]

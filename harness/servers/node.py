@@ -12,6 +12,7 @@ from typing import NamedTuple
 from ...histories.errors import UsageError
 from .clocks import CLEANUP_COMMAND, FakeClock
 from .hosts import Host, Processes
+from .power_loss import LossResult
 from .processes import ProcessSpec, log_tail
 from .sockets import descriptors, tcp_sockets
 
@@ -81,7 +82,8 @@ class LiveNode:
         has_reached_limit: Whether it was killed at that limit. It then stays down, because a restart could lose data
             that none of the requested faults would have lost.
         clock: Its clock, if that can be set.
-        lose_unsynced: Discards its unsynced writes, if the disk supports that.
+        lose_unsynced: Discards its unsynced writes, given its append-only files, if the disk supports that. With lazyfs,
+            which discards all of them, it returns None.
         given_files: The files that were in its folder before it first started, as `./name`.
         exits: Its unexpected exits.
         may_exit_after: The latest fault after which a correct server may exit, or "".
@@ -96,7 +98,7 @@ class LiveNode:
     memory_max: int | None = None
     has_reached_limit: bool = False
     clock: FakeClock | None = None
-    lose_unsynced: Callable[[], None] | None = None
+    lose_unsynced: Callable[[set[str]], LossResult | None] | None = None
     given_files: frozenset[str] = frozenset()
     exits: list[Exit] = field(default_factory=list)
     may_exit_after: str = ""

@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -27,6 +27,7 @@ from .faults import FaultTargets
 from .node import LiveNode, Server, stop_all
 from .placement import Prefix, place_locally, place_remotely, split_command
 from .plans import nanoseconds
+from .power_loss import NativeDisk, why_unsuitable
 from .remote import SSH, Attachment, RemoteHost
 
 __all__ = ["cluster"]
@@ -78,7 +79,7 @@ def cluster(
         user: The user to run the servers as if this process is root, for servers that refuse to run as root. It needs
             access to the folder.
         clocks: Whether to start the servers with libfaketime, if it is installed. Clock faults require this.
-        disks: Whether to put the servers' folders on lazyfs, if it is installed. `power-loss` requires this.
+        disks: Whether to prepare the servers' folders for `power-loss`. They are put on lazyfs, if it is installed.
         startup: Seconds to wait for all servers to be ready, and for `setup` or a custom fault to return.
         grace: Seconds from SIGTERM to SIGKILL, and the time to wait for a leader.
         custom_faults: Your own fault functions, which plans can then refer to by name.
@@ -170,6 +171,8 @@ def cluster(
             if disks and not hosts and not why_no_lazyfs():
                 disk = lazy_disk(server.folder, root / f"{name}.disk", timeout_s=startup, is_shared=bool(user))
                 node.lose_unsynced = stack.enter_context(disk)
+            elif disks and not hosts and not why_unsuitable(root):
+                node.lose_unsynced = stack.enter_context(closing(NativeDisk(server.folder))).lose_unsynced
         calls = UserCalls()
         stack.callback(calls.close)
         servers = [node.server for node in members.values()]

@@ -1,5 +1,6 @@
 """The faults that take nftables, libfaketime and lazyfs have their effect on a real server."""
 
+import os
 import time
 
 import pytest
@@ -44,10 +45,11 @@ def test_a_loss_of_power_takes_what_was_not_synced_and_a_kill_does_not(tmp_path)
     with upheld.cluster(PROBE, nodes=1, disks=True, folder=tmp_path) as cluster:
         require(cluster, "power-loss")
         (n1,) = cluster.servers
-        say(n1, "write", "synced", True)
+        synced = "s" * os.statvfs(tmp_path).f_bsize
+        say(n1, "write", synced, True)
         say(n1, "write", " and not", False)
         with cluster.fault("kill"):
-            assert (n1.folder / "file").read_text() == "synced and not"
+            assert (n1.folder / "file").read_text() == f"{synced} and not"
         with cluster.fault("power-loss"):
-            assert (n1.folder / "file").read_text() == "synced"
-    assert list(n1.folder.iterdir()) == []
+            assert (n1.folder / "file").read_text().rstrip("\0") == synced
+    assert not n1.folder.is_mount()

@@ -1,0 +1,145 @@
+"""Without lazyfs, a power loss discards unsynced blocks, keeps all that was synced, and says what it did."""
+
+import mmap
+import os
+import random
+import time
+from contextlib import closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+from probing import PROBE, eventually
+
+from upheld import UsageError, cluster
+from upheld.harness.servers.disks import why_no_lazyfs
+from upheld.harness.servers.power_loss import NativeDisk, append_only_files, why_unsuitable
+from upheld.harness.servers.unsynced import discard_unwritten, is_dirty, unwritten_ranges
+
+pytestmark = pytest.mark.linux("uses FIEMAP")
+
+BLOCK = 65_536  # a multiple of every block size
+
+
+@pytest.fixture
+def folder(tmp_path):
+    if reason := why_unsuitable(tmp_path):
+        pytest.skip(reason)
+    (tmp_path / "n1").mkdir()
+    return tmp_path / "n1"
+
+
+@pytest.fixture
+def disk(folder):
+    with closing(NativeDisk(folder)) as disk:
+        time.sleep(0.02)  # file times advance in ticks
+        yield disk
+
+
+@pytest.fixture
+def lose(disk, tmp_path):
+    def lose():
+        result = disk.lose_unsynced(append_only_files([os.getpid()]))
+        if not unwritten_ranges(control.fileno()):
+            pytest.skip("another program flushed the file system")
+        return result
+
+    with (tmp_path / "control").open("wb", buffering=0) as control:
+        control.write(b"x")
+        yield lose
+
+
+def test_unsynced_appends_are_cut_off_each_time(folder, lose):
+    with (folder / "log").open("ab", buffering=0) as file:
+        file.write(b"s" * BLOCK)
+        os.fsync(file)
+        for count in (10, 3 * BLOCK):
+            file.write(b"u" * count)
+            assert lose().lost == {"n1/log": count}
+            assert (folder / "log").read_bytes() == b"s" * BLOCK
+
+
+@pytest.mark.parametrize("is_sparse", [True, False])
+@pytest.mark.parametrize("mode", ["w+b", "a+b"])
+def test_a_synced_size_survives_even_if_the_file_is_filled(folder, lose, is_sparse, mode):
+    with (folder / "log").open(mode, buffering=0) as file:
+        if is_sparse:
+            file.truncate(BLOCK)
+        else:
+            os.posix_fallocate(file.fileno(), 0, BLOCK)
+        os.fsync(file)
+        with mmap.mmap(file.fileno(), BLOCK) as memory:
+            memory.write(b"u" * BLOCK)
+            assert lose().lost == {"n1/log": BLOCK}
+    assert (folder / "log").read_bytes() == bytes(BLOCK)
+
+
+@pytest.mark.parametrize("appends", [True, False])
+def test_each_synced_byte_keeps_its_value_or_has_the_latest(folder, appends, size):
+    for seed in range(size(40)):
+        rng, path, synced = random.Random(seed), folder / str(seed), b""
+        with path.open("a+b" if appends else "w+b", buffering=0) as file:
+            for step in range(1, 9):
+                end, count = path.stat().st_size, rng.choice([1, 100, 4_096, 9_000])
+                match rng.choice(["write", "write", "write", "extend", "allocate", "sync"]):
+                    case "write":
+                        file.seek(rng.randint(0, end))
+                        file.write(bytes([step]) * count)
+                    case "extend":
+                        file.truncate(end + count)
+                    case "allocate":
+                        os.posix_fallocate(file.fileno(), end, count)
+                    case "sync":
+                        os.fdatasync(file)
+                        synced = path.read_bytes()
+            latest = path.read_bytes()
+            lost = discard_unwritten(file.fileno(), is_append_only=appends)
+        left = path.read_bytes()
+        assert len(left) >= len(synced), seed
+        assert all(byte in allowed for byte, *allowed in zip(left, synced, latest, strict=False)), seed
+        assert bool(lost) == (left != latest), seed
+
+
+def test_files_outside_the_folder_are_left_alone(folder, lose, tmp_path):
+    outside = [tmp_path / name for name in ("n1.log", "symbolic", "hard")]
+    for path in outside:
+        path.write_text("unsynced")
+    (folder / "parent").symlink_to(tmp_path)
+    (folder / "symbolic").symlink_to(tmp_path / "symbolic")
+    (folder / "hard").hardlink_to(tmp_path / "hard")
+    os.mkfifo(folder / "pipe")
+    assert not lose().lost
+    assert {path.read_text() for path in outside} == {"unsynced"}
+
+
+def test_only_a_sync_by_the_server_leaves_no_doubt(folder, disk, lose):
+    with (folder / "data").open("wb", buffering=0) as file:
+        file.write(b"synced")
+        if not is_dirty(file.fileno()):
+            pytest.skip("the kernel does not report dirty pages")
+        os.fsync(file)
+        assert vars(lose()) == {"lost": {}, "kept": [], "doubt": ""}
+        assert lose().doubt.startswith("no file in its folder was written")
+        os.pwrite(file.fileno(), b"overwritten", 0)
+        assert lose().kept == ["n1/data"]
+
+        time.sleep(0.02)
+        file.write(b"flushed with the whole file system")
+        control = disk._control
+        os.fsync(file)
+        os.fsync(control)
+        eventually(lambda: control.closed)
+        assert "flushed" in lose().doubt
+
+
+@pytest.mark.slow
+def test_tmpfs_is_refused():
+    if not why_no_lazyfs():
+        pytest.skip("lazyfs works on any file system")
+    with (
+        TemporaryDirectory(dir="/dev/shm") as name,
+        cluster(PROBE, nodes=1, disks=True, folder=Path(name)) as servers,
+        pytest.raises(UsageError, match=r"lazyfs.*\(tmpfs\).*ext4 or XFS"),
+        servers.fault("power-loss"),
+    ):
+        pass
