@@ -81,6 +81,7 @@ nav:
   - Reference:
       - Rules by command:
           - reference/index.md
+          - reference/verdicts.md
           - reference/check-files.md
           - reference/check-inference.md
           - reference/check-versioned.md
@@ -89,6 +90,7 @@ nav:
           - reference/plans.md
           - reference/conform.md
           - reference/services.md
+          - reference/stress.md
           - reference/maelstrom.md
           - reference/live.md
           - reference/spec.md

@@ -1,8 +1,6 @@
 """The rule for evidence in a history: a pass needs a result that could have reflected an acknowledged update.
 
-A result could have reflected an update if it overlaps or follows that update on the same key, or returns a value that
-the update wrote. Without real-time order, operations of different sessions overlap. A history without acknowledged
-updates needs only some result. `effects.py` says which operations update and which observe.
+docs/reference/verdicts.md states the rule. `effects.py` says which operations update and which observe.
 
 Cost: O(n log n) for n operations. A long history is examined in growing samples, and usually the first one suffices.
 A sample can only confirm a pass; an undecided verdict comes from a count of the whole history. That count stops

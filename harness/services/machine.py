@@ -45,8 +45,7 @@ class Machine:
       exits is restarted after 0.1 s, and the delay doubles up to 1.6 s.
     - Standard input is empty, and output is recorded. The environment is inherited without proxy settings, and
       `os.cpu_count()` is 4.
-    - To save time, installed packages are imported before the processes are forked. A package is imported again in each
-      process if its import depends on the machine, and the verdict then names it with the reason. Machines share no
+    - Installed packages are imported before the processes are forked (see docs/reference/services.md). Machines share no
       module state, and none survives a crash. Nothing is replaced in the process that runs the test.
     - A crash is not reported to peers, and runs no `finally` block, `atexit` function or buffer flush. After a power
       loss, a file has the contents of its last completed sync, or is empty, and names are as of the machine's last
