@@ -84,7 +84,8 @@ class FirewallNetwork(ServerNetwork):
         action = {
             "partition": "counter drop",
             "loss": f"numgen random mod 1000000 <= {max(0, round(fault.rate * 1_000_000) - 1)} counter drop",
-            "reset": "meta l4proto tcp counter reject with tcp reset",
+            # The other node has the same rule, which would silently drop the RST that this one sends.
+            "reset": "tcp flags & rst == 0 counter reject with tcp reset",
         }[fault.fault]
         for node, host in hosts.items():
             sources = [address for sender, receiver in links if receiver == node for address in self._sources[sender]]

@@ -27,8 +27,8 @@ from ...histories.errors import UsageError
 from .hosts import COMMAND_TIMEOUT_S, Host, Processes
 from .processes import ProcessSpec, describe_log_tail
 
-SSH: Final = "ssh -o BatchMode=yes -o ConnectTimeout=10 {host}"
-"""The default prefix."""
+SSH: Final = "ssh -T -o RemoteCommand=none -o BatchMode=yes -o ConnectTimeout=10 {host}"
+"""The default prefix. A terminal or a command from the user's ssh configuration would get in the way of the shell."""
 
 LEASE_S = 30
 """The time without a word from upheld after which a host cleans up."""

@@ -1,4 +1,4 @@
-"""A server that shows what faults do to it: `probe.py PORT ADDRESSES`. A request is a line of JSON, and so is its answer."""
+"""A server that shows what faults do to it: `probe.py PORT ADDRESSES [HOST]`. Requests and answers are lines of JSON."""
 
 import json
 import os
@@ -63,4 +63,5 @@ class Handler(socketserver.StreamRequestHandler):
 
 signal.signal(signal.SIGTERM, lambda *_: (os.write(1, b"goodbye\n"), os._exit(0)))
 socketserver.ThreadingTCPServer.allow_reuse_address = True
-socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
+own_host = sys.argv[3] if len(sys.argv) > 3 else "127.0.0.1"
+socketserver.ThreadingTCPServer((own_host, int(sys.argv[1])), Handler).serve_forever()

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import psutil
 import pytest
+from network_faults import COMMAND, check_fault, each_fault
 from probing import EXAMPLES, MS, REPLICA, ask, eventually, has_recorded, is_there
 
 from upheld import Fault, Refuted, Undecided, Upheld, cluster
@@ -83,3 +84,9 @@ def test_user_namespace_is_enough(tmp_path):
     refused = subprocess.run([*without_rights, *command], capture_output=True, text=True, check=False)
     assert (refused.returncode, " ".join(UNSHARE) in refused.stderr) == (2, True)
     assert json.loads(subprocess.check_output([*without_rights, *UNSHARE, *command]))["verdict"] == "upheld"
+
+
+@each_fault
+def test_what_a_node_observes_of_a_network_fault(fault, tmp_path):
+    with cluster(COMMAND, network="namespaces", folder=tmp_path) as servers:
+        check_fault(servers, fault, has_proxy=False)

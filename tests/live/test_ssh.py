@@ -13,10 +13,12 @@ from types import SimpleNamespace
 
 import psutil
 import pytest
+from network_faults import COMMAND, check_fault, each_fault
 from probing import EXAMPLES, REPLICA, ask, die_with_parent, eventually, is_there, say
 
 from upheld import Refuted, Upheld, cluster
 from upheld.harness.servers.namespaces import find_program, private_network
+from upheld.harness.servers.remote import SSH
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="sshd needs root")
 
@@ -57,10 +59,10 @@ def hosts(tmp_path):
                 stack.enter_context(subprocess.Popen(sshd, preexec_fn=die_with_parent))  # noqa: PLW1509
             stack.callback(end_processes_in, namespace)
             eventually(lambda: accepts(address, 22))  # noqa: B023
-        options = f"-F none -i {key} -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
+        options = f"-F none -i {key} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
         yield SimpleNamespace(
             namespaces=namespaces,
-            arguments={"hosts": list(namespaces), "port": 7000, "via": f"ssh -q {options} {{host}}"},
+            arguments={"hosts": list(namespaces), "port": 7000, "via": SSH.replace("ssh", f"ssh -q {options}")},
         )
 
 
@@ -134,3 +136,17 @@ def test_attached_servers_run_after_sigkill(hosts, tmp_path):
         eventually(lambda: all(map(pid_at, hosts.namespaces)))
         assert [pid_at(host) == pid for host, pid in zip(hosts.namespaces, before, strict=True)] == [True, True, False]
         eventually(lambda: [len(processes_in(each)) for each in hosts.namespaces.values()] == [2] * 3)
+
+
+@each_fault
+def test_what_a_node_observes_of_a_network_fault(hosts, fault, tmp_path):
+    with cluster(COMMAND, folder=tmp_path / "run", **hosts.arguments) as servers:
+        check_fault(servers, fault, has_proxy=False)
+
+
+@pytest.mark.parametrize("setting", ["RequestTTY force", "RemoteCommand tmux attach"])
+def test_default_prefix_overrides_a_configuration_for_interactive_use(hosts, setting, tmp_path):
+    (tmp_path / "config").write_text(setting)
+    via = hosts.arguments["via"].replace("-F none", f"-F {tmp_path}/config")
+    with cluster(COMMAND, folder=tmp_path / "run", **hosts.arguments | {"via": via}) as servers:
+        assert servers.servers[0].run("echo hello") == "hello\n"

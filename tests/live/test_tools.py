@@ -1,12 +1,18 @@
-"""The faults that take nftables, libfaketime and lazyfs have their effect on a real server."""
+"""The faults that need the proxy, nftables, libfaketime or a suitable file system have their effect on a real server."""
 
+import json
 import os
 import time
 
 import pytest
+import redis
+from network_faults import COMMAND, check_fault, each_fault
 from probing import MS, PROBE, say
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 import upheld
+from upheld.harness.servers.disks import why_no_lazyfs
 
 
 def require(cluster, fault):
@@ -53,3 +59,48 @@ def test_a_loss_of_power_takes_what_was_not_synced_and_a_kill_does_not(tmp_path)
         with cluster.fault("power-loss"):
             assert (n1.folder / "file").read_text().rstrip("\0") == synced
     assert not n1.folder.is_mount()
+
+
+@pytest.mark.parametrize(("appendfsync", "expected"), [("no", upheld.Refuted), ("always", upheld.Upheld)])
+def test_redis_survives_a_power_loss_only_if_it_syncs(appendfsync, expected, tmp_path):
+    def connect(server):
+        return redis.Redis(server.host, server.port, retry=Retry(NoBackoff(), 0))
+
+    def ask(call, server):
+        with connect(server) as client:
+            if call.action == "put":
+                return client.set(call.key, json.dumps(call.argument))
+            return json.loads(client.get(call.key) or "null")
+
+    command = f"redis-server --bind {{host}} --port {{port}} --appendonly yes --appendfsync {appendfsync}"
+    faults = [upheld.Fault(fault="power-loss", at_ns=n * 1_500 * MS, undo_after_ns=100 * MS) for n in range(1, 5)]
+    with upheld.cluster(command, nodes=1, disks=True, memory="500M", folder=tmp_path) as cluster:
+        require(cluster, "power-loss")
+        verdict = cluster.exercise(ask, "kv", actions=["get", "put"], faults=faults, seconds=7, rate=30, timeout=5)
+    assert type(verdict) is expected, verdict
+
+
+def test_a_power_loss_that_finds_no_data_is_no_pass(tmp_path):
+    if not why_no_lazyfs():
+        pytest.skip("lazyfs does not say what was lost")
+    data = {}  # out of reach of the fault
+
+    def ask(call, server):
+        result = data.update({call.key: call.argument}) if call.action == "put" else data.get(call.key)
+        try:
+            say(server, "pid")
+        except ConnectionRefusedError:
+            raise TimeoutError from None
+        return result
+
+    with upheld.cluster(PROBE, nodes=1, disks=True, folder=tmp_path) as cluster:
+        require(cluster, "power-loss")
+        verdict = cluster.exercise(ask, "kv", actions=["get", "put"], faults="power-loss", seconds=2, rate=30)
+    assert "never took effect: the server lost nothing" in verdict.reason
+
+
+@each_fault
+def test_what_a_node_observes_of_a_network_fault(fault, tmp_path):
+    with upheld.cluster(COMMAND, folder=tmp_path) as cluster:
+        require(cluster, fault)
+        check_fault(cluster, fault, has_proxy=True)
