@@ -93,6 +93,7 @@ nav:
           - reference/stress.md
           - reference/maelstrom.md
           - reference/live.md
+          - reference/live-faults.md
           - reference/spec.md
           - reference/spec-test.md
       - Consistency models: consistency.md

@@ -3,7 +3,7 @@
 The kinds are a subset of `harness.faults`, plus those that only apply to real processes: `restart`, `reset`,
 `power-loss`, the file faults, and the user's own functions.
 
-See docs/reference/live.md.
+See docs/reference/live-faults.md.
 """
 
 from __future__ import annotations
