@@ -79,7 +79,10 @@ class ServesInPartitions(BoundedLiveness):
         lines = (
             "No put succeeds during a partition, although a majority is connected:",
             *_describe_partition(partition, partition.connected_majority(nodes)),
-            *(f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node}: {each}" for each in writes[:5]),
+            *(
+                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: {each}"
+                for each in writes[:5]
+            ),
             f"A connected majority must serve requests within {milliseconds(self.bound_ns(evidence))}.",
         )
         return Refuted(Anomaly("unavailable", lines, operations=tuple(writes[:5])), checker=self.name, method=METHOD)

@@ -67,7 +67,10 @@ class ServesAfterHeal(BoundedLiveness):
         )
         explanation = (
             headline,
-            *(f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node}: {each}" for each in failed[:5]),
+            *(
+                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: {each}"
+                for each in failed[:5]
+            ),
             f"A connected majority must serve requests within {milliseconds(deadline.bound_ns)}.",
         )
         return deadline.refuted("unavailable", explanation, operations=failed[:5])
