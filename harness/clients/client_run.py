@@ -89,7 +89,8 @@ class ThreadClient(RecordingClient):
 class ClientRun:
     """One run of a workload.
 
-    A client whose call does not return within `timeout_s` is stopped, and its operation stays pending.
+    A client whose call does not return within `timeout_s` is stopped, and its operation stays pending. A `reader` makes
+    only the final reads; by default the first client that still runs does.
 
     Attributes:
         stuck: The calls that did not return in time.
@@ -97,8 +98,11 @@ class ClientRun:
         have_reads_failed: Whether a final read failed or could not be made.
     """
 
-    def __init__(self, workload: Workload, clients: list[ThreadClient], timeout_s: float) -> None:
+    def __init__(
+        self, workload: Workload, clients: list[ThreadClient], timeout_s: float, reader: ThreadClient | None = None
+    ) -> None:
         self._workload, self._clients, self._timeout_s = workload, clients, timeout_s
+        self._reader = reader
         self.stuck: list[Call] = []
         self.uncovered, self.have_reads_failed = 0, False
 
@@ -111,7 +115,7 @@ class ClientRun:
             self._wait(self._start(self._workload.closing, *self._running()[-1:]))
             self._read_back()
         finally:
-            for client in self._clients:
+            for client in filter(None, {*self._clients, self._reader}):
                 client.is_stopped = True
                 client.thread.close()
 
@@ -130,6 +134,8 @@ class ClientRun:
         attempts = [attempt for client in self._clients for attempt in client.attempts]
         self.uncovered = sum(each.is_ok and self._workload.may_have_written(each) for each in attempts)
         self.have_reads_failed = True
+        if self._reader is not None and self._running():
+            self._clients = [self._reader, *self._clients]
         for reader in self._running()[:1]:
             reader.has_given_up = False
             (future,) = started = self._start(partial(self._workload.read_back, attempts=attempts), reader)
