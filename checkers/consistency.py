@@ -44,7 +44,7 @@ SEARCHED: Final = frozenset(
 )
 """The models that `visibility` decides by search if their own checker cannot match reads with writes."""
 _ARBITRATION_CYCLES: Final = frozenset({"cyclic-arbitration", "cyclic-time", "session-guarantee-cycle"})
-_NEEDS_REGISTERS: Final = "not applicable to transactions on lists; pass --consistency isolation"
+_NEEDS_REGISTERS: Final = "not applicable to transactions on lists or with queries; pass --consistency isolation"
 _NEEDS_SINGLE_VALUES: Final = (
     "not applicable: this model needs reads of single values, not of arrays of siblings or of whole maps; "
     "pass --consistency causal.convergence, session or eventual"
@@ -254,7 +254,7 @@ class ConsistencyCheck:
             self.found[LINEARIZABLE] = (self.linearizable or Linearizable(outside=self.outside).decide)(self.history)
         elif ids and checker == "isolation.decision" and self.isolation is not None:
             self._run_isolation(self.isolation, ids)
-        elif ids and self._has_lists:
+        elif ids and self._has_lists_or_queries:
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, _NEEDS_REGISTERS, checker="consistency")))
         elif self.problem and not all(name.startswith("eventual.") for name in ids):
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, self.problem, checker="consistency")))
@@ -276,8 +276,8 @@ class ConsistencyCheck:
         return IsolationCheck(history, self.outside, self.engine, self.steps_max)
 
     @property
-    def _has_lists(self) -> bool:
-        return self.isolation is not None and self.isolation.has_lists
+    def _has_lists_or_queries(self) -> bool:
+        return self.isolation is not None and not self.isolation.has_only_registers
 
     def _run_isolation(self, check: IsolationCheck, ids: Sequence[str]) -> None:
         """Decide isolation levels. Two of them have a second checker, for repeated values and for excerpts."""
@@ -293,7 +293,7 @@ class ConsistencyCheck:
             self._has_searched_strict = True
             if not isinstance(verdict := self.linearizable(self.history), Undecided):
                 self.found[STRICT] = verdict
-        if CAUSAL in undecided and self.outside != "nothing" and not check.has_lists:
+        if CAUSAL in undecided and self.outside != "nothing" and check.has_only_registers:
             self._run(MODELS["causal.convergence"].checker, [CAUSAL])
 
     def _search(self, ids: Collection[str], *, for_sake_of: Sequence[str] = ()) -> None:
@@ -302,7 +302,7 @@ class ConsistencyCheck:
         If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
         """
         ids = [name for name in ids if name in SEARCHED and not isinstance(self.found.get(name), Upheld | Refuted)]
-        chosen = self._stage.choose(ids) if ids and not self._has_lists else []
+        chosen = self._stage.choose(ids) if ids and not self._has_lists_or_queries else []
         self._searched |= {*ids} - {*chosen}
         for name in chosen:
             conclusions = self.conclusions() if for_sake_of else {}

@@ -67,7 +67,8 @@ def validate_initial_by_key(inferred: InferenceResult, ids: Collection[str]) -> 
     given = history.header.initial_by_key
     if not given or inferred.problem:
         return
-    if inferred.model is None or any(name.startswith("eventual.") for name in ids):
+    has_model = inferred.model is not None or (inferred.is_transactional and inferred.checker is None)
+    if not has_model or any(name.startswith("eventual.") for name in ids):
         raise UsageError(
             f"initial values by key do not apply to this check{inferred.name and f' of a {inferred.name}'}; they need a plain model such as --model kv or --model queue"
         )

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, cast
+from typing import Any, Final
 
 from ..checkers.assessment import Question
 from ..checkers.verdict import Refuted, Undecided, Verdict
 from ..histories.coverage import CoverageEntry
 from ..histories.event import Kind, Operation
 from ..histories.history import History
+from ..histories.queries import single_key_steps
 from ..histories.values import identity
 from ..specs.objects import ListAppend, ReadWriteRegister
 from ..specs.objects.multi_register import READS, Step, is_result_of
@@ -172,7 +173,7 @@ def _transactions(history: History) -> list[Operation]:
 
 
 def _steps(transaction: Operation) -> tuple[Step, ...]:
-    return cast("tuple[Step, ...]", transaction.argument)
+    return tuple(single_key_steps(transaction.argument))
 
 
 def _count_conflicting(transactions: Sequence[Operation], end: int) -> int:

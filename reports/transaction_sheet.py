@@ -24,7 +24,7 @@ from .columns import RETRIES, Owners
 from .faults import ShownFault
 from .sheet import HEAVY, LIGHT, OPEN, TEXT_MIN, Sheet
 from .text import cell_text, truncate
-from .transactions import format_micro_operation, micro_operations, written_values
+from .transactions import READS, format_micro_operation, micro_operations, written_values
 
 LANES_MAX: Final = 12
 """The number of concurrent transactions that get a line. Those of the anomaly always get one."""
@@ -118,7 +118,7 @@ class TransactionSheet(Sheet):
     def _steps(self, event: Event) -> list[str]:
         is_result, texts = event.kind is Kind.OK, []
         for step in micro_operations(event.value):
-            if step[0] == "r" or not is_result:
+            if step[0] in READS or not is_result:
                 shorten = partial(abbreviate, focus=self._written.get(to_json(step[1]), ()), width_max=VALUE_WIDTH_MAX)
                 texts.append(format_micro_operation(step, has_result=is_result, format_value=shorten))
         return [*(f"{each}," for each in texts[:-1]), *texts[-1:]]

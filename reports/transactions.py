@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, TypeAlias
+from typing import Any, Final, TypeAlias
 
 from ..histories.event import Operation
 from ..histories.formats.parsing.key_value_pairs import TRANSACTION
 from ..histories.history import History
+from ..histories.queries import QUERIES
 from ..histories.values import Value, to_json
 
 MicroOperation: TypeAlias = tuple[str, Value, Value]
-"""The name (`r`, `w` or `append`), the key and the value."""
+"""The name (`r`, `w`, `append` or that of a query), the key and the value."""
+
+READS: Final = ("r", *QUERIES)
 
 
 def has_only_transactions(history: History) -> bool:
@@ -26,7 +29,10 @@ def has_only_transactions(history: History) -> bool:
 def micro_operations(value: Any) -> Sequence[MicroOperation]:
     """Return `value` if it is a list of micro-operations, or else none."""
     is_list = type(value) is tuple and all(
-        type(each) is tuple and len(each) == 3 and each[0] in ("r", "w", "append") for each in value
+        type(each) is tuple
+        and len(each) == 3
+        and (each[0] in ("r", "w", "append") or (each[0] in QUERIES and type(each[1]) is tuple))
+        for each in value
     )
     return value if is_list else ()
 
@@ -36,9 +42,9 @@ def format_micro_operation(
 ) -> str:
     """Format a micro-operation. Only the reads of an ok completion have a result."""
     name, key, value = step
-    if name != "r":
+    if name not in READS:
         return f"{name}({format_value(key)}, {format_value(value)})"
-    return f"r({format_value(key)})" + (f" -> {format_value(value)}" if has_result else "")
+    return f"{name}({format_value(key)})" + (f" -> {format_value(value)}" if has_result else "")
 
 
 def written_values(operations: Iterable[Operation]) -> dict[str, list[str]]:
@@ -46,6 +52,6 @@ def written_values(operations: Iterable[Operation]) -> dict[str, list[str]]:
     written: dict[str, list[str]] = {}
     for operation in operations:
         for name, key, value in micro_operations(operation.argument):
-            if name != "r":
+            if name not in READS:
                 written.setdefault(to_json(key), []).append(to_json(value))
     return written

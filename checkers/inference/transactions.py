@@ -17,6 +17,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Missing
 from ...histories.field_names import split_words
 from ...histories.fields import extra_fields
+from ...histories.queries import QUERIES
 from ...histories.values import Map, Value, identity
 from ...platforms import shell
 from ...specs.model import Model
@@ -60,7 +61,8 @@ def interpret_transactions(view: OperationView, model: Model[Any] | None) -> Kno
         steps = step_names(view)
     if not steps:
         return _unsupported(view) if model is None and are_opaque(view) else None
-    if not steps <= {"r", "w", "append"}:
+    has_queries = model is None and not steps.isdisjoint(QUERIES) and all(map(_is_known_step, _all_steps(view)))
+    if not has_queries and not steps <= {"r", "w", "append"}:
         if model is not None or steps <= LOG_STEPS:
             return log() if model is None else named_workload(model)
         return _unsupported(view)
@@ -69,6 +71,8 @@ def interpret_transactions(view: OperationView, model: Model[Any] | None) -> Kno
     _ignore_uniform_level(view)
     if model is not None:
         workload = named_workload(model)
+    elif has_queries:
+        workload = KnownWorkload("store with queries")
     elif "append" not in steps:
         workload = long_forks() if is_long_fork_workload(view) else guess_workload(view)
     else:
@@ -91,9 +95,18 @@ def _find_step_error(recorded: Value) -> str:
         found = f"{'the text ' * isinstance(recorded, str)}{quote(recorded)}"
         return f'is {found}; record a JSON array of reads and writes, such as [["r","x",null]]'
     for step in recorded:
-        if not (isinstance(step, tuple) and step and step[0] in {"r", "w", "append"}):
+        if not _is_known_step(step):
             return f'has the step {quote(step)}; a step is ["r",KEY,RESULT], ["w",KEY,VALUE] or ["append",KEY,ELEMENT]'
     return ""
+
+
+def _is_known_step(step: Value) -> bool:
+    match step:
+        case ("r" | "w" | "append", *_):
+            return True
+        case (name, tuple(), _):
+            return name in QUERIES
+    return False
 
 
 def _where(view: OperationView, row: int) -> dict[str, Any]:

@@ -31,6 +31,8 @@ class CommitOrder(Witness):
     def recheck(self, history: History) -> None:
         """Raise `InvalidWitness` unless this order shows that `history` satisfies the level."""
         encoding = encode(history, is_start_unknown=self.outside != "nothing")
+        if self.level.allows_phantoms:
+            encoding = encoding.without_phantoms()
         are_candidates = all(source in encoding.candidates.get(entry, ()) for entry, source in self.sources.items())
         if len(encoding.table) != len(self.commits) or not are_candidates:
             raise InvalidWitness("the order belongs to another history")

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final, Literal
@@ -19,9 +19,10 @@ from ..reads_from.relation import NotApplicable, Outside
 from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from .commit_order import CommitOrder
-from .encoding import encode
+from .durability import find_durability_anomaly
+from .encoding import Encoding, encode
 from .evidence import count_table_evidence
-from .levels import CAUSAL, LEVELS, Level
+from .levels import CAUSAL, LEVELS, READ_UNCOMMITTED, REPEATABLE_READ, Level
 from .repeated_values import Attempt, SourceSearch
 from .result import LevelResult
 from .solver import default_step_limit
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     import networkx as nx
 
     from .explain.counterexample import Counterexample
+    from .reference.reads import ReadAnomaly
 
 CHECKER: Final = "isolation"
 
@@ -100,12 +102,16 @@ class IsolationCheck:
             MalformedHistory: A transaction or its result is malformed.
         """
         try:
-            _ = self._search
+            lost = self.durability_anomaly
         except NotApplicable as problem:
             self._inapplicable = undecided_on(self.history, f"not applicable: {problem}", checker=CHECKER)
             return
+        if lost:  # refuting the weakest level refutes all
+            table = self.encoding.table
+            core = frozenset(table.owner[[lost.read, *lost.others]].tolist())
+            self._attempts[LEVELS[READ_UNCOMMITTED]] = Attempt(table, LevelResult(core=core))
         known = self._conclusions()
-        for name, level in LEVELS.items():
+        for name, level in self._levels.items():
             may_uphold = any(each not in known for each in ids if each == name or each in weaker(name))
             may_explain = any(
                 each not in known or known[each].word == "refuted" for each in ids if each in stronger(name)
@@ -125,7 +131,7 @@ class IsolationCheck:
         search, known, self.explains = self._search, self._conclusions(), False
         allowance = default_step_limit(search.likely.table, uses_core=self._uses_core) // SURVEY_DIVISOR
         steps_end = search.steps + search.steps // 2 + allowance
-        for name, level in LEVELS.items():
+        for name, level in self._levels.items():
             if name in known or level in self._attempts:
                 continue
             attempt = Attempt(search.likely.table, LevelResult())
@@ -148,8 +154,8 @@ class IsolationCheck:
         ends = frontier({name: each for name, each in known.items() if name in LEVELS})
         names = [name for name in ends.refuted if name in ids or not stronger(name).isdisjoint(ids)]
         names += [name for name in ends.upheld if name in ids or not weaker(name).isdisjoint(ids)]
-        names += [name for name in ids if name not in known and LEVELS[name] in self._attempts]
-        return {name: replace(self._verdict(LEVELS[name]), consistency=name) for name in names}
+        names += [name for name in ids if name not in known and self._levels[name] in self._attempts]
+        return {name: replace(self._verdict(self._levels[name]), consistency=name) for name in names}
 
     @cached_property
     def evidence(self) -> EvidenceResult:
@@ -160,9 +166,27 @@ class IsolationCheck:
     def has_lists(self) -> bool:
         """Whether some transaction appends."""
         try:
-            return APPEND in self._search.encoding.table.kind
-        except NotApplicable:  # only lists cause that
+            return APPEND in self.encoding.table.kind
+        except NotApplicable:  # only lists and queries cause that
             return True
+
+    @property
+    def has_only_registers(self) -> bool:
+        """Whether no transaction appends or queries, as the checkers of other models require."""
+        return not self.has_lists and not self.encoding.accesses
+
+    @cached_property
+    def encoding(self) -> Encoding:
+        return encode(self.history, is_start_unknown=self.outside != "nothing", uses_core=self._uses_core)
+
+    @cached_property
+    def durability_anomaly(self) -> ReadAnomaly | None:
+        encoding = self.encoding
+        return find_durability_anomaly(encoding) if self.outside == "nothing" else None
+
+    @cached_property
+    def _levels(self) -> Mapping[str, Level]:
+        return {**LEVELS, REPEATABLE_READ: Level("serial", allows_phantoms=bool(self.encoding.phantom_reads))}
 
     @cached_property
     def _uses_core(self) -> bool:
@@ -172,8 +196,7 @@ class IsolationCheck:
 
     @cached_property
     def _search(self) -> SourceSearch:
-        encoding = encode(self.history, is_start_unknown=self.outside != "nothing", uses_core=self._uses_core)
-        return SourceSearch(encoding, uses_core=self._uses_core)
+        return SourceSearch(self.encoding, uses_core=self._uses_core)
 
     @cached_property
     def _step_limit(self) -> int:
@@ -189,12 +212,14 @@ class IsolationCheck:
 
         if self._inapplicable is not None:
             raise UsageError(f"there is no dependency graph; {self._inapplicable.reason}")
-        upheld = (self._attempts[LEVELS[name]] for name in reversed(frontier(self._conclusions()).upheld))
+        upheld = (self._attempts[self._levels[name]] for name in reversed(frontier(self._conclusions()).upheld))
         attempt = next(upheld, Attempt(self._search.likely.table, LevelResult()))
-        return build_graph(self.history, attempt.table, attempt.result.witness)
+        return build_graph(self.encoding, self.encoding.table_with(attempt.chosen), attempt.result.witness)
 
     def _conclusions(self) -> dict[str, Conclusion]:
-        results = {name: self._attempts[level].result for name, level in LEVELS.items() if level in self._attempts}
+        results = {
+            name: self._attempts[level].result for name, level in self._levels.items() if level in self._attempts
+        }
         return propagate(
             {name: "refuted" if each.core else "upheld" for name, each in results.items() if each.core or each.witness}
         )
@@ -203,7 +228,10 @@ class IsolationCheck:
         table = self._search.likely.table
         if level.has_real_time and not self.history.header.has_real_time:
             return Attempt(table, LevelResult(reason=_NO_REAL_TIME))
-        attempt = self._search.solve(level, steps_max)
+        search = self._search
+        if level.allows_phantoms:
+            search = SourceSearch(self.encoding.without_phantoms(), uses_core=self._uses_core)
+        attempt = search.solve(level, steps_max)
         if attempt.result.core and (reason := self._outside_explanation(attempt, level)):
             return Attempt(table, LevelResult(reason=reason))
         return attempt
@@ -230,7 +258,7 @@ class IsolationCheck:
         from .explain.counterexample import Counterexample, shrink
 
         numbers = shrink(attempt.table, attempt.result.core, level, uses_core=self._uses_core)
-        return Counterexample(self._search.encoding, attempt.table, numbers)
+        return Counterexample(self.encoding, attempt.table, numbers)
 
     def _verdict(self, level: Level) -> Verdict:
         if level not in self._verdicts:
@@ -245,7 +273,9 @@ class IsolationCheck:
         if result.witness is not None:
             if error := find_witness_error(result.witness, table, level):
                 raise Contradiction(f"the isolation checker found an order in which {error}")
-            notes += (_NO_WRITE_CYCLES,) * (level.allows_dirty_reads and WRITE in table.kind)
+            notes += (_NO_WRITE_CYCLES,) * (
+                level.allows_dirty_reads and WRITE in table.kind and not (self.has_lists and self.encoding.accesses)
+            )
             order = CommitOrder(result.witness.snapshots, result.witness.commits, level, attempt.chosen, self.outside)
             return Upheld(order, method="a verified order of commits", notes=notes, **about)
         if result.reason and not result.core:
@@ -255,6 +285,10 @@ class IsolationCheck:
             advice = Advice(RAISE_STEPS.text + hint, "steps")
             reason = f"the search for a version order stopped after {self._step_limit:,} steps"
             return Undecided(reason, notes=notes, **about).advising(advice)
+        if lost := self.durability_anomaly:
+            from .explain.anomaly import explain_final_read
+
+            return Refuted(explain_final_read(self.encoding, lost), method="the final reads", notes=notes, **about)
         if not self.explains:
             return Refuted(Anomaly("no-version-order", "No version order satisfies this level."), notes=notes, **about)
         from .explain.anomaly import explain

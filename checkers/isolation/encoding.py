@@ -6,8 +6,9 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import accumulate, takewhile
-from typing import Any, Final, TypeAlias
+from functools import cached_property
+from itertools import accumulate, chain, takewhile
+from typing import Any, Final
 
 import numpy as np
 
@@ -17,13 +18,12 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Missing
 from ...histories.header import key_name
 from ...histories.history import History
+from ...histories.queries import QUERIES, are_rows_of
 from ...histories.values import Value, identities, identity, same
 from ..abbreviation import abbreviate
 from ..reads_from.relation import NotApplicable
-from .table import APPEND, FAIL, INFO, OK, READ, READ_LIST, SKIPPED, UNWRITTEN, WRITE, Column, Table
-
-Step: TypeAlias = tuple[str, Any, Any]
-"""A micro-operation as it was recorded: its name, key and value."""
+from .predicates import Access, Step, expand_queries, unsupported_row
+from .table import APPEND, FAIL, INFO, OK, READ, READ_LIST, SKIPPED, UNWRITTEN, WRITE, Column, Table, group_numbers
 
 INITIAL: Final = -2
 """Among the candidate sources of a value: the initial value of the register."""
@@ -40,12 +40,27 @@ class Encoding:
         table: The table. Where a value has several candidate sources, it has the most likely one, which may be INITIAL.
         candidates: The candidates of those values, by index in `table.sources`.
         initial: The initial value of each key number. Without an entry it is null, or unknown if the start is.
+        accesses: The origin of each step of the table. Empty unless the history has queries.
     """
 
     history: History
     table: Table
     candidates: Mapping[int, Sequence[int]] = field(default_factory=dict)
     initial: Mapping[int, Any] = field(default_factory=dict)
+    accesses: Sequence[Access] = ()
+
+    @cached_property
+    def phantom_reads(self) -> frozenset[int]:
+        """The reads whose rw edges are predicate anti-dependencies."""
+        reads_initial = self.table.is_read & (np.diff(self.table.source_starts) == 0)
+        return frozenset(step for step, each in enumerate(self.accesses) if each.misses_phantom and reads_initial[step])
+
+    def without_phantoms(self) -> Encoding:
+        """Return the encoding without those reads. They have no sources, so the candidates keep their indices."""
+        return replace(self, table=self.table.skipping(np.fromiter(self.phantom_reads, dtype=np.int64)))
+
+    def is_query(self, step: int) -> bool:
+        return bool(self.accesses) and self.accesses[step].name in QUERIES
 
     def table_with(self, chosen: Mapping[int, int]) -> Table:
         """Return the table for a solver, with the `chosen` candidates in place of the most likely ones."""
@@ -56,7 +71,9 @@ class Encoding:
         return replace(self.table, sources=sources).keeping_sources(sources != INITIAL)
 
     def recorded(self, step: int) -> Step:
-        """Return a step as it was recorded, with its result if its transaction is ok."""
+        """Return a step as it was recorded, with its result if its transaction is ok. A queried row is a read."""
+        if self.accesses:
+            return self.accesses[step].step
         columns, pairing, owner = self.history.columns, self.history.pairing, self.table.owner[step]
         row = (pairing.completion if self.table.outcome[owner] == OK else pairing.invocation)[owner]
         steps: Any = columns.values[columns.value[row]]
@@ -71,7 +88,7 @@ def encode(history: History, *, is_start_unknown: bool = False, uses_core: bool 
 
     Raises:
         MalformedHistory: A transaction is not a list of steps, or a result does not repeat its transaction.
-        NotApplicable: A key is used both as a list and as a register.
+        NotApplicable: A key is used both as a list and as a register, or a query does not show which versions it read.
     """
     columns, pairing, header = history.columns, history.pairing, history.header
     begins, values = pairing.invocation, [*columns.values, None]
@@ -97,11 +114,22 @@ def encode(history: History, *, is_start_unknown: bool = False, uses_core: bool 
     ):
         return Encoding(history, Table(*transactions, *steps))
     encoder = _Encoder(history, is_start_unknown=is_start_unknown)
-    for number, (scope, code) in enumerate(zip(columns.key[begins].tolist(), outcome.tolist(), strict=True)):
-        encoder.add(
-            number, scope, _validated(history, number, arguments[number], results[number], is_ok=code == OK), code
-        )
-    return Encoding(history, Table(*transactions, *encoder.columns()), encoder.candidates, encoder.initial)
+    scopes, codes = columns.key[begins].tolist(), outcome.tolist()
+    recorded = [_validated(history, at, arguments[at], results[at], is_ok=code == OK) for at, code in enumerate(codes)]
+    expanded = []
+    if any(step[0] in QUERIES for step in chain.from_iterable(recorded)):
+        if is_start_unknown:
+            raise NotApplicable("queries need a complete history with known initial values")
+        expanded = expand_queries(recorded, scopes)
+        recorded = [[each.step for each in accesses] for accesses in expanded]
+    for number, each in enumerate(zip(scopes, recorded, codes, strict=True)):
+        encoder.add(number, *each)
+    table = Table(*transactions, *encoder.columns())
+    encoding = Encoding(history, table, encoder.candidates, encoder.initial, [*chain.from_iterable(expanded)])
+    for read in group_numbers(table.source_starts)[[*encoder.candidates]] if expanded else ():
+        if encoding.is_query(read):
+            raise unsupported_row(encoding.recorded(read)[1])
+    return encoding
 
 
 def _validated(history: History, number: int, argument: Any, result: Any, *, is_ok: bool) -> Sequence[Step]:
@@ -132,7 +160,11 @@ def _where(history: History, row: int) -> dict[str, Any]:
 
 
 def _is_step(step: Any) -> bool:
-    return type(step) is tuple and len(step) == 3 and step[0] in _KINDS
+    return (
+        type(step) is tuple
+        and len(step) == 3
+        and (step[0] in _KINDS or (step[0] in QUERIES and type(step[1]) is tuple))
+    )
 
 
 def _repeats(step: Step, returned: Any) -> bool:
@@ -140,7 +172,7 @@ def _repeats(step: Step, returned: Any) -> bool:
         _is_step(returned)
         and step[0] == returned[0]
         and same(step[1], returned[1])
-        and (step[0] == "r" or same(step[2], returned[2]))
+        and (are_rows_of(step[1], returned[2]) if step[0] in QUERIES else step[0] == "r" or same(step[2], returned[2]))
     )
 
 

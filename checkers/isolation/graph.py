@@ -3,26 +3,24 @@
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import Any
 
 import networkx as nx
 
-from ...histories.history import History
 from ..dot import label_of
+from .encoding import Encoding
 from .reference.reads import Observations
 from .result import Witness
 from .table import Table
 
 
-def build_graph(history: History, table: Table, witness: Witness | None) -> nx.MultiDiGraph[int]:
+def build_graph(encoding: Encoding, table: Table, witness: Witness | None) -> nx.MultiDiGraph[int]:
     """Return the graph. Versions that no list orders are in the order of the witness, or else of their invocations."""
-    observed, operations = Observations(table, allows_dirty_reads=False), history.operations
+    observed, operations = Observations(table, allows_dirty_reads=False), encoding.history.operations
     graph: nx.MultiDiGraph[int] = nx.MultiDiGraph()
     graph.add_nodes_from(
         (operations[each].invocation, {"label": label_of(operations[each])}) for each in sorted(observed.committed)
     )
-    arguments: list[Any] = [each.argument for each in operations]
-    names = dict(zip(observed.key, (step[1] for steps in arguments for step in steps), strict=True))
+    names = {key: encoding.recorded(step)[1] for step, key in enumerate(observed.key)}
     edges: dict[tuple[int | None, int | None, str, int], bool] = {}
     following: dict[tuple[int, int | None], int] = {}
     for key, writers in observed.writes.items():

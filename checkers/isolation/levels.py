@@ -22,11 +22,15 @@ Rule: TypeAlias = Literal[
 
 
 class Level(NamedTuple):
-    """Which cycles a level forbids, and whether they may have session and realtime edges."""
+    """Which cycles a level forbids, and whether they may have session and realtime edges.
+
+    `allows_phantoms` is set only for a history with queries, so that otherwise equal levels share one search.
+    """
 
     rule: Rule
     has_sessions: bool = False
     has_real_time: bool = False
+    allows_phantoms: bool = False
 
     @property
     def has_snapshots(self) -> bool:
@@ -39,19 +43,21 @@ class Level(NamedTuple):
 
 
 CAUSAL: Final = "isolation.causal"
+READ_UNCOMMITTED: Final = "isolation.read-uncommitted"
+REPEATABLE_READ: Final = "isolation.repeatable-read"
 STRICT: Final = "isolation.serializable.strict"
 
 LEVELS: Final[Mapping[str, Level]] = {
     STRICT: Level("serial", has_sessions=True, has_real_time=True),
     "isolation.snapshot.strong": Level("snapshot", has_sessions=True, has_real_time=True),
     "isolation.read-committed": Level("committed"),
-    "isolation.read-uncommitted": Level("uncommitted"),
+    READ_UNCOMMITTED: Level("uncommitted"),
     "isolation.read-atomic": Level("atomic", has_sessions=True),
     "isolation.read-committed.monotonic": Level("monotonic", has_sessions=True),
     "isolation.serializable.strong-session": Level("serial", has_sessions=True),
     "isolation.snapshot.strong-session": Level("snapshot", has_sessions=True),
     "isolation.serializable": Level("serial"),
-    "isolation.repeatable-read": Level("serial"),
+    REPEATABLE_READ: Level("serial"),
     "isolation.snapshot": Level("snapshot"),
     "isolation.prefix": Level("prefix", has_sessions=True),
     CAUSAL: Level("causal", has_sessions=True),

@@ -45,7 +45,9 @@ class Solver:
         if self.uses_core and native.core is not None:
             if is_dirty not in self._prepared:
                 self._prepared[is_dirty] = native.core.IsolationSolver(self.table.columns(), is_dirty)
-            order, core, steps = self._prepared[is_dirty].decide(*level, min(steps_max, 2**63), [*repeated])
+            order, core, steps = self._prepared[is_dirty].decide(
+                level.rule, level.has_sessions, level.has_real_time, min(steps_max, 2**63), [*repeated]
+            )
             return LevelResult(Witness(*order) if order else None, frozenset(core), steps)
         from .reference.reads import Observations
         from .reference.search import solve

@@ -10,6 +10,7 @@ from ...checkers.abbreviation import abbreviate, scalars_in
 from ...checkers.operation_table import format_places
 from ...histories.event import Kind, Operation
 from ...histories.history import History
+from ...histories.queries import single_key_steps
 from ...histories.values import to_json
 from ..saved_text import cites_key, read_edge
 from ..transactions import format_micro_operation, micro_operations, written_values
@@ -90,7 +91,7 @@ def _box(operation: Operation, place: str, written: Mapping[str, Sequence[str]],
     )
     shown: list[dict[str, Any]] = []
     for step in steps:
-        is_cited = cites_key(sentences, abbreviate(step[1]))
+        is_cited = any(cites_key(sentences, abbreviate(key)) for _, key, _ in single_key_steps([step]))
         focus = written.get(to_json(step[1])) or (scalars_in(sentences)[::-1] if is_cited else ())
         text = format_step(step, format_value=partial(abbreviate, focus=focus, width_max=VALUE_WIDTH_MAX))
         shown.append({"text": text, "is_cited": is_cited})

@@ -335,7 +335,7 @@ ISOLATION: Final = (
     _isolation(
         id="isolation.read-uncommitted",
         description="reads return only written values, and transactions do not overwrite each other in a cycle",
-        refuted_by=("G0", "thin-air-read", "duplicate-element", "incompatible-order"),
+        refuted_by=("G0", "thin-air-read", "duplicate-element", "incompatible-order", "lost-commit", "surviving-abort"),
         cost="O(n log n) for n operations and elements read",
         source=f"{ADYA}, PL-1",
     ),
@@ -393,7 +393,7 @@ ISOLATION: Final = (
         id="isolation.consistent-view",
         description="a transaction that sees another also sees everything that the other depends on",
         implies=("isolation.cursor-stability",),
-        refuted_by=("G-single", "non-monotonic-read", "fractured-read", "non-repeatable-read"),
+        refuted_by=("G-single", "non-monotonic-read", "fractured-read", "non-repeatable-read", "PMP"),
         source=f"{ADYA}, PL-2+",
     ),
     _isolation(
@@ -456,7 +456,7 @@ ISOLATION: Final = (
         description="there is one order of all transactions",
         axioms=("single-order",),
         implies=("isolation.snapshot", "isolation.repeatable-read", "isolation.update-serializable"),
-        refuted_by=("G2-item", "no-version-order"),
+        refuted_by=("G2-item", "G2", "no-version-order"),
         source=f"Papadimitriou, The Serializability of Concurrent Database Updates, 1979; {ADYA}, PL-3",
     ),
     _isolation(

@@ -6,12 +6,13 @@ from typing import Final
 
 from ...graphs import Edge
 from ...verdict import Anomaly
+from ..encoding import Encoding
 from ..levels import Level
 from ..reference.dependencies import Cycle, orders_behind
-from ..reference.reads import Observations
+from ..reference.reads import Observations, ReadAnomaly
 from .counterexample import Counterexample
 from .hints import hints_on
-from .names import classify, summarize
+from .names import classify, name_with_predicates, summarize
 from .sentences import Sentences
 
 LINES_MAX: Final = 30
@@ -33,6 +34,7 @@ def explain(example: Counterexample, level: Level) -> Anomaly:
         inferred = [each for each in orders_behind(cycle) if each.otherwise]
         premises = [each.otherwise for each in inferred]
         sentences, kind = Sentences(example, observed, order), classify(cycle, premises, level, observed.updaters)
+        kind = name_with_predicates(kind, cycle, premises, example)
         summary = summarize(kind, [*dict.fromkeys(sentences.name[edge.before] for edge in cycle)])
         events = [each.invocation for each in example.operations]
         edges = tuple(Edge(events[edge.before], events[edge.after], edge.kind, sentences.edge(edge)) for edge in cycle)
@@ -49,6 +51,21 @@ def explain(example: Counterexample, level: Level) -> Anomaly:
     explanation = (summary, *sentences.transactions(keys, LINES_MAX), *reasons)
     operations = tuple(example.operations[number] for number in order)
     return Anomaly(kind, explanation, operations, example.history(), edges=edges or None)
+
+
+def explain_final_read(encoding: Encoding, anomaly: ReadAnomaly) -> Anomaly:
+    """Return the anomaly for a violation of durability."""
+    steps = [anomaly.read, *anomaly.others]
+    example = Counterexample(encoding, encoding.table, sorted({*encoding.table.owner[steps].tolist()}))
+    read, *others = map(example.origin.index, steps)
+    observed = Observations(example.table, allows_dirty_reads=True)
+    sentences = Sentences(example, observed, range(len(example.table)))
+    explanation = (
+        sentences.read_anomaly(ReadAnomaly(anomaly.kind, read, tuple(others))),
+        *sentences.transactions({observed.key[read]}, LINES_MAX),
+        "At every level, a final read must reflect the commits and aborts that completed before it.",
+    )
+    return Anomaly(anomaly.kind, explanation, tuple(example.operations), example.history())
 
 
 def _derive_cycle(observed: Observations, level: Level) -> Cycle:

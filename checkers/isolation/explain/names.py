@@ -7,6 +7,7 @@ from typing import Final
 
 from ..levels import Level
 from ..reference.dependencies import Cycle
+from .counterexample import Counterexample
 
 _SUMMARIES: Final = {
     "G0": "Write cycle (G0): {all} overwrite each other",
@@ -21,6 +22,8 @@ _SUMMARIES: Final = {
     "G-nonadjacent": "G-nonadjacent: no order of snapshots and commits explains what {all} read",
     "write-skew": "Write skew (G2-item): {all} each missed the other's write",
     "read-only-anomaly": "Read-only anomaly (G2-item): a read-only transaction saw a state that no serial order of {all} has",
+    "PMP": "Phantom (PMP): the queries of {first} saw a change by {second}, and also missed a row that it added",
+    "G2": "Anti-dependency cycle on a predicate (G2): no serial order explains what {all} read",
     "G2-item": "Anti-dependency cycle (G2-item): no serial order explains what {all} read",
 }
 """The first sentence of an explanation. `first` and `second` are the ends of the cycle's first edge, an rw edge if it has one."""
@@ -72,6 +75,17 @@ def classify(cycle: Cycle, premises: Sequence[Cycle], level: Level, updaters: Co
         ):
             return "read-only-anomaly"
     return general + (suffix or "-item" * (general == "G2"))
+
+
+def name_with_predicates(kind: str, cycle: Cycle, premises: Sequence[Cycle], example: Counterexample) -> str:
+    """Return the kind, or its counterpart if the anomaly rests on an absent row, which repeatable read allows."""
+    encoding, origin = example.encoding, example.origin
+    reads = (origin[edge.read.step] for each in (cycle, *premises) for edge in each if edge.read)
+    if encoding.phantom_reads.isdisjoint(reads):
+        return kind
+    if kind in {"non-repeatable-read", "fractured-read"}:
+        return "PMP" if all(edge.read and encoding.is_query(origin[edge.read.step]) for edge in cycle) else kind
+    return "G2" if kind in {"write-skew", "read-only-anomaly", "G2-item"} else kind
 
 
 def _class_of(cycle: Cycle) -> str:

@@ -7,6 +7,7 @@ from typing import Final
 
 import numpy as np
 
+from ....histories.queries import QUERIES
 from ....histories.text import escape
 from ....histories.values import same, to_json
 from ...abbreviation import abbreviate
@@ -77,10 +78,14 @@ class Sentences:
 
     def _steps(self, number: int, keys: Collection[int]) -> str:
         listed, parts = {*self._listed_steps(number, keys)}, list[str]()
-        for step in self.example.table.steps(number):
-            if step not in listed:
+        for action, members in self.example.statements(number):
+            step, shown = members[0], [each for each in members if each in listed]
+            if not shown:
                 parts += ["..."] * (parts[-1:] != ["..."])
-            elif (action := self.example.steps[step][0]) != "r":
+            elif action in QUERIES:
+                rows = [*map(self._row, shown), *["..."] * (len(shown) < len(members))]
+                parts.append(f"{action}({', '.join(rows)})")
+            elif action != "r":
                 parts.append(f"{action}({self._key(step)}, {self._value(step)})")
             else:
                 parts.append(
@@ -88,10 +93,24 @@ class Sentences:
                 )
         return ", ".join(parts)
 
+    def _row(self, step: int) -> str:
+        if self.observed.outcome[self.observed.owner[step]] != OK:
+            return f"{self._key(step)} -> ?"
+        return f"{self._key(step)} -> {'absent' if self.example.steps[step][2] is None else self._value(step)}"
+
+    def _is_absent(self, step: int) -> bool:
+        return self.example.encoding.is_query(self.example.origin[step]) and self.example.steps[step][2] is None
+
     def read_anomaly(self, anomaly: ReadAnomaly) -> str:
         step, who, value = anomaly.read, self._who, self._value
         read = self._read(step)
         match anomaly.kind, anomaly.others:
+            case "lost-commit", [write]:
+                return f"Lost commit: {self._write(write)} was committed, but at the end {read}."
+            case "lost-commit", [write, older]:
+                return f"Lost commit: {self._write(write)} was committed after {self._write(older)}, but at the end {read}."
+            case "surviving-abort", [write]:
+                return f"Surviving abort: {who(write)} failed, but at the end {read}, which shows {self._write(write)}."
             case "duplicate-element", [write]:
                 return f"Duplicate element: {read}, which has {self._write(write)} more than once."
             case "G1a", [write]:
@@ -125,6 +144,8 @@ class Sentences:
             write = self._write(self._last_write(read.key, edge.before if edge.kind == "wr" else edge.after))
             if edge.kind == "wr":
                 return f"{self._read(read.step)}, which shows {write}"
+            if self._is_absent(read.step):
+                return f"{self._read(read.step)}, which {write} added"
             if read.step in self.observed.lists:
                 return f"{self._read(read.step)}, which lacks {write}"
             return f"{self._read(read.step)}, {'which' if order else 'the initial value, which'} {write} replaced"
@@ -177,10 +198,14 @@ class Sentences:
         return self.observed.writes[key][writer][-1]
 
     def _read(self, step: int) -> str:
+        if self._is_absent(step):
+            return f"a query of {self._who(step)} did not return key {self._key(step)}"
         return f"{self._who(step)} read {self._value(step)} from key {self._key(step)}"
 
     def _write(self, step: int, *, bare: bool = False) -> str:
         noun = f"{'append' if self.example.table.kind[step] == APPEND else 'write'} of {self._value(step)}"
+        if self.example.encoding.accesses and self.example.steps[step][2] is None:
+            noun = "removal of the row"
         return noun if bare else f"{self._who(step)}'s {noun}"
 
     def _who(self, step: int) -> str:

@@ -86,7 +86,7 @@ class Observations:
             if len({*writes}) < len(writes):
                 yield ReadAnomaly("duplicate-element", read, (Counter(writes).most_common(1)[0][0],))
         for read in () if self.allows_dirty_reads else self.sources:
-            yield from self._dirty_reads(read)
+            yield from self.dirty_reads(read)
         for read, elements in self.lists.items():
             other = self.longest[self.key[read]]
             for element, expected in zip(elements, self.lists[other], strict=False):
@@ -98,7 +98,8 @@ class Observations:
                 if element != (expected := next(remaining[self.owner[element]])):
                     yield ReadAnomaly("incompatible-order", read, (element, expected))
 
-    def _dirty_reads(self, read: int) -> Iterator[ReadAnomaly]:
+    def dirty_reads(self, read: int) -> Iterator[ReadAnomaly]:
+        """Yield what read committed forbids in one read. Take only the first."""
         writes = self.sources[read]
         for write in writes:
             if self.owner[write] not in self.committed:
