@@ -1,6 +1,6 @@
 """The client of `upheld sql`, for running its transactions under faults.
 
-See docs/reference/live.md.
+See docs/reference/sql.md.
 """
 
 from __future__ import annotations

@@ -42,8 +42,8 @@ def sql(
         str | None,
         Option(
             metavar="LEVEL",
-            help="Level to set in the database: read-uncommitted, read-committed, repeatable-read or serializable. "
-            "Default: the database's own.",
+            help="Level to set in the database: read-uncommitted, read-committed, repeatable-read or serializable; "
+            "all makes a run at each. Default: the database's own.",
         ),
     ] = None,
     consistency: Annotated[
@@ -55,8 +55,15 @@ def sql(
         ),
     ] = None,
     workload: Annotated[
-        str, Option("--workload", "--model", "-w", metavar="NAME", help="list-append or rw-register.")
-    ] = "list-append",
+        str,
+        Option(
+            "--workload",
+            "--model",
+            "-w",
+            metavar="NAME",
+            help="mixed (lists, queries, deletes and rollbacks), list-append or rw-register.",
+        ),
+    ] = "mixed",
     settings: Annotated[
         list[str] | None,
         Option("--set", metavar="NAME=VALUE", help="Set a session variable: search_path=scratch. Repeatable."),
@@ -101,8 +108,10 @@ def sql(
         seed=output.seed or 0,
         accept=shared.accept,
     )
-    activity = f"running {transactions:,} transactions"
-    return run_seeds(output, shared, SYSTEM, partial(_run_once, address, plan), activity)
+    activity, run = f"running {transactions:,} transactions", _run_once
+    if isolation is not None and isolation.lower() == "all":
+        activity, run = f"{activity} at each level", _run_each_level
+    return run_seeds(output, shared, SYSTEM, partial(run, address, plan), activity)
 
 
 def _run_once(
@@ -114,6 +123,26 @@ def _run_once(
 
     result = SqlWorld(url, store, warn).run_until_stopped(replace(plan, seed=seed), control)
     return None if result is None else _report(result)
+
+
+def _run_each_level(
+    url: DatabaseUrl, plan: SqlPlan, store: Path, seed: int, warn: Callable[[str], None], control: RunControl
+) -> RunReport | None:
+    """Return the report of the most severe run, extended by all of them."""
+    from ..checkers.verdict import most_severe_name
+    from ..harness.sql.world import SqlWorld
+    from ..reports.sql import render_sql_levels
+
+    results = list(SqlWorld(url, store, warn).run_each_level(plan, seed, control))
+    if not results:
+        return None
+    reports = [_report(result) for result in results]
+    outcome = most_severe_name(each.fields["verdict"] for each in reports)
+    worst = next(each for each in reports if each.fields["verdict"] == outcome)
+    fields = {**worst.fields, "levels": [each.fields for each in reports]}
+    if control.stopped_by and outcome == "upheld":
+        fields["verdict"] = "undecided"
+    return RunReport(worst.subject, fields, worst.verdict, partial(render_sql_levels, results))
 
 
 def print_sql_result(output: Output, result: SqlResult) -> Status:
@@ -131,6 +160,7 @@ def _report(result: SqlResult) -> RunReport:
         "verdict": outcome,
         "verdicts": verdicts,
         "frontier": result.frontier,
+        "anomalies": result.anomalies,
         "url": result.plan.url,
         "database": result.database,
         "workload": result.plan.workload,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any, Final
 
 import msgspec
@@ -11,6 +11,9 @@ import msgspec
 from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.history import History
+from ...histories.queries import single_key_steps
+from ...histories.values import Value
+from .rows import change_of
 
 COMMITTED_WRITERS_MIN: Final = 20
 COMMITTED_WRITERS_PERCENT_MIN: Final = 5
@@ -25,7 +28,8 @@ class Activity(msgspec.Struct, frozen=True, kw_only=True):
         writers: Those with a write.
         committed_writers: Those with a write that are ok.
         contended: Those that are ok and overlap another ok one, with a common key that at least one of the two writes.
-        errors: By error message, the most frequent first.
+        rolled_back: Those that failed because the workload rolled them back.
+        errors: The others by error message, the most frequent first.
     """
 
     ok: int
@@ -34,10 +38,11 @@ class Activity(msgspec.Struct, frozen=True, kw_only=True):
     writers: int
     committed_writers: int
     contended: int
+    rolled_back: int
     errors: list[tuple[str, int]]
 
 
-def measure_activity(history: History) -> Activity:
+def measure_activity(history: History, rolled_back: Collection[Value] = ()) -> Activity:
     operations = list(history.operations)
     committed = [each for each in operations if each.outcome is Kind.OK]
     failed = sum(each.outcome is Kind.FAIL for each in operations)
@@ -48,7 +53,10 @@ def measure_activity(history: History) -> Activity:
         writers=sum(bool(_keys(each)[1]) for each in operations),
         committed_writers=sum(bool(_keys(each)[1]) for each in committed),
         contended=_count_contended(committed),
-        errors=Counter(str(each.error) for each in operations if each.error).most_common(),
+        rolled_back=sum(each.outcome is Kind.FAIL and each.argument in rolled_back for each in operations),
+        errors=Counter(
+            str(each.error) for each in operations if each.error and each.argument not in rolled_back
+        ).most_common(),
     )
 
 
@@ -73,9 +81,29 @@ def activity_entries(activity: Activity) -> Iterator[CoverageEntry]:
         )
 
 
+def statement_entries(history: History, rollbacks: Collection[Value]) -> Iterator[CoverageEntry]:
+    """Yield an unchecked entry for each kind of statement of the mixed workload that was tried, but never committed."""
+    committed, errors = set[str](), defaultdict[str, Counter[str]](Counter)
+    for operation in history.operations:
+        steps: Any = () if operation.argument in rollbacks else operation.argument
+        for kind in (change_of(key) if name == "w" else name for name, key, _ in steps):
+            if operation.outcome is Kind.OK:
+                committed.add(kind)
+            else:
+                errors[kind][str(operation.error or "no response")] += 1
+    for kind in sorted(errors.keys() - committed):
+        yield CoverageEntry(
+            kind="run",
+            name="statements",
+            treatment="unchecked",
+            reason=f"no {kind} was committed; the most frequent error: {errors[kind].most_common(1)[0][0]}",
+            remedy="check the user's privileges, or pass -w list-append",
+        )
+
+
 def _keys(operation: Operation) -> tuple[set[int], set[int]]:
     """Return the keys that a transaction uses, and those that it writes."""
-    steps: Any = operation.argument
+    steps = single_key_steps(operation.argument)
     return {key for _, key, _ in steps}, {key for kind, key, _ in steps if kind != "r"}
 
 

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from secrets import token_hex
 from threading import Lock
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import msgspec
 
@@ -53,6 +53,10 @@ class CommitUnknown(Exception):
     """COMMIT was sent, and the transaction may or may not have committed."""
 
 
+def parse_value(text: str) -> int | str:
+    return int(text) if re.fullmatch(r"-?[0-9]+", text) else text
+
+
 class SqlClient:
     """A client function for `upheld live`, `ServerCluster.exercise` and `exercise`.
 
@@ -75,6 +79,8 @@ class SqlClient:
     Raises:
         UsageError: An argument is invalid, or the driver is not installed.
     """
+
+    _is_indexed: ClassVar[bool] = False
 
     def __init__(
         self,
@@ -126,8 +132,9 @@ class SqlClient:
         try:
             session.execute(session.begin)
             results = tuple(self._perform(session, *step) for step in steps)
+            self._before_commit(session, call)
             is_commit_sent = True
-            session.execute("COMMIT")
+            session.commit()
             is_usable = True
         except Exception as error:  # noqa: BLE001  # drivers raise more than their own classes on a broken connection
             if isinstance(error, AssertionError):  # closing the session ends the transaction
@@ -154,13 +161,14 @@ class SqlClient:
         with closing(self._open(server)) as session, self._explaining("create and drop a table"):
             session.execute_alone(f"DROP TABLE IF EXISTS {self.table}")  # in MySQL, dropping is a separate privilege
             self.may_have_table = True
+            create, *indexes = session.table_statements(self.table, is_indexed=self._is_indexed)
             try:
-                session.execute_alone(
-                    f"CREATE TABLE {self.table} (k INTEGER PRIMARY KEY, v TEXT) {session.table_options}"
-                )
+                session.execute_alone(create)
             except Exception:
                 self.may_have_table = not session.roll_back()  # a server that still responds has refused
                 raise
+            for statement in (*indexes, *self._fill_statements()):
+                session.execute_alone(statement)
 
     def ready(self, server: Server) -> bool:
         """Create the table on the first server, and return True if `server` has it. Use this as a cluster's `ready`."""
@@ -184,7 +192,17 @@ class SqlClient:
         for session in sessions.values():
             session.close()
 
-    def _steps_of(self, call: Call) -> list[tuple[str, int, int | None]]:
+    def avoid_dirty_reads(self) -> None:
+        """Use read committed on the connections that are opened from now on."""
+        self._isolation = "read-committed"
+
+    def _fill_statements(self) -> Iterator[str]:
+        yield from ()
+
+    def _before_commit(self, session: Session, call: Call) -> None:
+        """A subclass may raise an exception here to abort the transaction."""
+
+    def _steps_of(self, call: Call) -> Sequence[tuple[str, Any, int | None]]:
         write = WRITE_KINDS[self._model]
         try:
             steps = msgspec.convert(call.argument, list[tuple[str, int, int | None]])
@@ -202,11 +220,7 @@ class SqlClient:
         if kind == "r":
             rows = session.execute(f"SELECT v FROM {self.table} WHERE k = {key}")
             # Damaged text and duplicate rows stay in the result, so that the checker sees them.
-            found = tuple(
-                int(part) if re.fullmatch(r"-?[0-9]+", part) else part
-                for (text,) in rows
-                for part in str(text).split(",")
-            )
+            found = tuple(parse_value(part) for (text,) in rows for part in str(text).split(","))
             return kind, key, found if self._model == "list-append" or len(found) > 1 else next(iter(found), None)
         new = f"'{value}'" if kind == "w" else session.concatenation.format(f"{self.table}.v", f"',{value}'")
         session.execute(f"INSERT INTO {self.table} (k, v) VALUES ({key}, '{value}') {session.on_conflict} v = {new}")

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from .session import (
+    COLUMNS,
     CONNECT_TIMEOUT_S,
     DatabaseInfo,
     Session,
@@ -41,12 +42,12 @@ FLAG_PARAMETERS: Final = ("ssl_disabled", "ssl_verify_cert", "ssl_verify_identit
 FLAGS: Final = {"true": True, "1": True, "false": False, "0": False}
 
 ER_LOCK_DEADLOCK: Final = "1213"
+ER_TRANSACTION_ROLLBACK_DURING_COMMIT: Final = "3101"
 
 
 class MysqlSession(Session):
     """A connection to MySQL or MariaDB. The server's version, not the URL, says which one it is."""
 
-    table_options = "ENGINE = InnoDB"
     on_conflict = "ON DUPLICATE KEY UPDATE"
     concatenation = "CONCAT({}, {})"
     begin = "START TRANSACTION"
@@ -82,6 +83,10 @@ class MysqlSession(Session):
         if isolation:
             self.execute(f"SET SESSION TRANSACTION {level_clause(isolation)}")
 
+    def table_statements(self, table: str, *, is_indexed: bool) -> list[str]:
+        index = ", g INTEGER, INDEX (g)" if is_indexed else ""  # CREATE INDEX would need another privilege
+        return [f"CREATE TABLE {table} ({COLUMNS}{index}) ENGINE = InnoDB"]
+
     def describe(self) -> DatabaseInfo:
         ((version,),) = self.execute("SELECT VERSION()")
         variables = dict(self.execute("SHOW SESSION VARIABLES LIKE '%isolation'"))
@@ -97,5 +102,5 @@ class MysqlSession(Session):
 
     @staticmethod
     def is_commit_refused(code: str) -> bool:
-        """A deadlock rolls back the whole transaction. Other errors may concern only the statement."""
-        return code == ER_LOCK_DEADLOCK
+        """A deadlock or a conflict in Group Replication rolls back the whole transaction. Other errors may not."""
+        return code in {ER_LOCK_DEADLOCK, ER_TRANSACTION_ROLLBACK_DURING_COMMIT}

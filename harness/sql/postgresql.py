@@ -33,6 +33,10 @@ LOCK_WAIT_MIN_MS: Final = 20
 LOCK_WAIT_ROUND_TRIPS: Final = 20
 
 
+class UnreplicatedCommit(Exception):
+    """The wait for a synchronous standby was canceled, so a failover may lose the transaction."""
+
+
 class PostgresqlSession(Session):
     """A connection to PostgreSQL. The parameters of the URL are those of libpq.
 
@@ -69,6 +73,7 @@ class PostgresqlSession(Session):
         ((default,),) = self.execute_alone("SHOW transaction_isolation")  # this also validates the settings
         self.pinned_level = isolation or normalize_level(default)
         self.begin = f"BEGIN {level_clause(self.pinned_level)}{self._set_locally}"
+        self.begin += "; SET LOCAL client_min_messages = warning"  # `commit` needs the warnings
         if "lock_timeout" not in settings:
             # The workload deadlocks often. Detection takes `deadlock_timeout`, a second, which needs privileges to set.
             round_trip_ms = 1000 * min(repeat(lambda: self.execute("SELECT 1"), number=1, repeat=3))
@@ -80,6 +85,23 @@ class PostgresqlSession(Session):
         rows = self.execute(statement)
         self.execute("COMMIT")
         return rows
+
+    def commit(self) -> None:
+        warnings = []
+
+        def collect(notice: Any) -> None:
+            # The warning has no code of its own, and its text may be translated.
+            is_from_wait = notice.severity_nonlocalized == "WARNING" and notice.source_function == "SyncRepWaitForLSN"
+            if is_from_wait or "might not have been replicated" in (notice.message_detail or ""):
+                warnings.append(notice.message_detail or notice.message_primary)
+
+        self._connection.add_notice_handler(collect)
+        try:
+            super().commit()
+        finally:
+            self._connection.remove_notice_handler(collect)
+        if warnings:
+            raise UnreplicatedCommit(warnings[0])
 
     def describe(self) -> DatabaseInfo:
         self.execute(self.begin)

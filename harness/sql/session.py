@@ -16,6 +16,7 @@ from .url import DatabaseUrl
 LEVELS: Final = ("read-uncommitted", "read-committed", "repeatable-read", "serializable")
 """The isolation levels of SQL."""
 
+COLUMNS: Final = "k INTEGER PRIMARY KEY, v TEXT"
 CONNECT_TIMEOUT_S: Final = 5
 
 
@@ -40,14 +41,16 @@ class Session(ABC):
     """A DB-API connection in autocommit mode, so that transactions begin and end only by explicit statements.
 
     Attributes:
-        table_options: The end of CREATE TABLE.
+        levels: The isolation levels that can be set.
+        can_lock: Whether there is SELECT ... FOR UPDATE.
         on_conflict: The clause that makes an INSERT update an existing row.
         concatenation: The format of an expression that joins two strings.
         begin: The SQL that begins a transaction of the workload.
         pinned_level: The isolation level that `begin` names, if it names one.
     """
 
-    table_options: ClassVar[str] = ""
+    levels: ClassVar[Sequence[str]] = LEVELS
+    can_lock: ClassVar[bool] = True
     on_conflict: ClassVar[str] = "ON CONFLICT (k) DO UPDATE SET"
     concatenation: ClassVar[str] = "{} || {}"
     begin = "BEGIN"
@@ -91,6 +94,16 @@ class Session(ABC):
     def execute_alone(self, statement: str) -> Sequence[Any]:
         """Execute a statement as a transaction of its own, with the configured variables."""
         return self.execute(statement)
+
+    def table_statements(self, table: str, *, is_indexed: bool) -> list[str]:
+        """Return the statements that create the table. An indexed one has the further column g."""
+        if not is_indexed:
+            return [f"CREATE TABLE {table} ({COLUMNS})"]
+        return [f"CREATE TABLE {table} ({COLUMNS}, g INTEGER)", f"CREATE INDEX {table}_g ON {table} (g)"]
+
+    def commit(self) -> None:
+        """Commit, and raise an exception unless the database acknowledges that in full."""
+        self.execute("COMMIT")
 
     def roll_back(self) -> bool:
         """End the open transaction, if there is one, and return whether the session is still usable."""

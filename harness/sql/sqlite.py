@@ -23,6 +23,9 @@ CONNECTION_PRAGMAS: Final = (
 class SqliteSession(Session):
     """A connection to a SQLite file, which is created if it does not exist."""
 
+    levels = ("serializable",)
+    can_lock = False
+
     @classmethod
     def validate(cls, url: DatabaseUrl, settings: Mapping[str, str]) -> None:  # noqa: ARG003
         for name in settings:

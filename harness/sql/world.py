@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from functools import partial
@@ -15,9 +15,10 @@ import msgspec
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
+from ...checkers.isolation.phenomena import Occurrence, find_phenomena
 from ...checkers.verdict import Verdict
 from ...histories.coverage import CoverageEntry
-from ...histories.errors import UsageError
+from ...histories.errors import UsageError, no_such
 from ...histories.files import read_history
 from ...histories.history import History
 from ...usercode.ownership import display_path
@@ -26,14 +27,16 @@ from ..campaigns.store import Store, encode_json
 from ..stopped_runs import check_after_stop, stopped_verdict
 from ..transactions import unobserved_writes
 from ..world import ReplayOptions, Requirements, SavedRun, StoredRun, World
-from .activity import Activity, activity_entries, measure_activity
-from .client import SqlClient
+from .activity import Activity, activity_entries, measure_activity, statement_entries
+from .client import SESSIONS, WRITE_KINDS, SqlClient
+from .mixed_client import MixedClient
 from .plan import PLAN_FILE, SqlPlan, read_sql_plan
 from .run import record_run
 from .session import DatabaseInfo
 from .sqlite import create_scratch_database
 from .table import temporary_table
 from .url import DatabaseUrl, parse_url
+from .workload import MIXED
 
 SYSTEM: Final = "sql"
 
@@ -45,6 +48,7 @@ class SqlResult:
     Attributes:
         verdicts: One for each level that must hold.
         frontier: The strongest levels upheld and the weakest refuted, as in `check --json`.
+        anomalies: Whether each anomaly occurred. None if the run was stopped, or if writes were not durable.
         table, is_dropped: The name of the run's table, and whether it is gone.
     """
 
@@ -53,6 +57,7 @@ class SqlResult:
     activity: Activity
     verdicts: list[Verdict]
     frontier: dict[str, Any] | None
+    anomalies: dict[str, Occurrence] | None
     table: str
     is_dropped: bool
     folder: Path
@@ -73,6 +78,14 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
             raise KeyboardInterrupt
         return result
 
+    def run_each_level(self, plan: SqlPlan, seed: int, control: RunControl) -> Iterator[SqlResult]:
+        """Make a separate run at each level that the database can be set to, until stopped."""
+        for level in SESSIONS[self._url.scheme].levels:
+            if control.should_stop():
+                return
+            if result := self.run_until_stopped(msgspec.structs.replace(plan, isolation=level, seed=seed), control):
+                yield result
+
     def run_until_stopped(self, plan: SqlPlan, control: RunControl) -> SqlResult | None:
         """Run, check and save the plan. If it is stopped, check the history so far, or return None if that fails.
 
@@ -90,7 +103,7 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
             if url.scheme == "sqlite" and not url.database:
                 scratch = stack.enter_context(TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True))
                 url, settings = create_scratch_database(Path(scratch)), {"synchronous": "OFF", **settings}
-            client = SqlClient(url, plan.workload, isolation=plan.isolation, settings=settings)
+            client = _client_for(plan, url, settings)
             with control.stoppable():  # the time limit must not interrupt the dropping of the table
                 database = stack.enter_context(temporary_table(client, plan.timeout_s, self._warn))
                 name = f"{database.vendor.lower()}-{client.table.removeprefix('upheld_')}"
@@ -142,6 +155,14 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
         return Requirements(history=history, consistency=levels, accept=plan.accept) if levels else None
 
 
+def _client_for(plan: SqlPlan, url: DatabaseUrl, settings: dict[str, str]) -> SqlClient:
+    if plan.workload == MIXED:
+        return MixedClient(url, plan.transactions, isolation=plan.isolation, settings=settings)
+    if plan.workload not in WRITE_KINDS:
+        raise no_such("SQL workload", plan.workload, [MIXED, *WRITE_KINDS])
+    return SqlClient(url, plan.workload, isolation=plan.isolation, settings=settings)
+
+
 def _check(
     plan: SqlPlan,
     database: DatabaseInfo,
@@ -152,8 +173,10 @@ def _check(
     frontier: bool,
 ) -> SqlResult:
     history = read_history(folder / "history.jsonl")
-    activity = measure_activity(history)
+    activity = measure_activity(history, client.rolled_back if isinstance(client, MixedClient) else ())
     entries = [*entries, *activity_entries(activity), *unobserved_writes(history)]
+    if isinstance(client, MixedClient):
+        entries += statement_entries(history, client.workload.rollbacks)
     assessment = assess(
         history, consistency=plan.consistency or database.documented, frontier=frontier, accept=plan.accept
     )
@@ -161,12 +184,20 @@ def _check(
     levels = assessment.to_json()["frontier"] if frontier else None
     if levels and verdicts[0].coverage.unchecked:
         levels["upheld"] = []
+    check, anomalies = assessment.models.isolation, None
+    if frontier and check is not None and not check.durability_anomaly:
+        anomalies = find_phenomena(check.encoding)
+        if verdicts[0].coverage.unchecked:
+            anomalies = {
+                name: each if each.operations else Occurrence("not-tested") for name, each in anomalies.items()
+            }
     return SqlResult(
         plan=plan,
         database=database,
         activity=activity,
         verdicts=verdicts,
         frontier=levels,
+        anomalies=anomalies,
         table=client.table,
         is_dropped=not client.may_have_table,
         folder=folder,

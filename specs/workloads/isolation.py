@@ -65,13 +65,15 @@ class IsolationWorkload(Workload):
 
     def _transact(self, client: Client, accesses: Sequence[tuple[str, int]]) -> None:
         """Perform a transaction. An access is "r" or "w", and the slot whose live key it uses."""
-        steps: list[Step] = []
         with self._lock:
-            for kind, slot in accesses:
-                key = self._writes_by_slot[slot] // WRITES_PER_KEY * LIVE_KEYS + slot
-                self._writes_by_slot[slot] += kind == "w"
-                steps.append((self._write_kind, key, client.unique()) if kind == "w" else ("r", key, None))
-        client.perform(Call("txn", None, tuple(steps)))
+            steps = tuple(self._draw_step(client, kind, slot) for kind, slot in accesses)
+        client.perform(Call("txn", None, steps))
+
+    def _draw_step(self, client: Client, kind: str, slot: int) -> Step:
+        """Return the step for an access. The caller holds the lock."""
+        key = self._writes_by_slot[slot] // WRITES_PER_KEY * LIVE_KEYS + slot
+        self._writes_by_slot[slot] += kind == "w"
+        return (self._write_kind, key, client.unique()) if kind == "w" else ("r", key, None)
 
 
 def _mixed_accesses(client: Client) -> list[tuple[str, int]]:

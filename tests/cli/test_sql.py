@@ -1,6 +1,7 @@
 """`upheld sql` and its client on SQLite. `tests/live/test_sql.py` tests the other databases."""
 
 import json
+import re
 import signal
 import sqlite3
 import sys
@@ -13,6 +14,7 @@ from unittest.mock import Mock
 import pytest
 
 from upheld import Call, UsageError
+from upheld.harness.sql.mysql import MysqlSession
 from upheld.harness.sql.sqlite import SqliteSession
 from upheld.harness.sql.url import parse_url
 from upheld.sql import Aborted, CommitUnknown, SqlClient
@@ -66,8 +68,79 @@ def test_a_database_that_does_not_commit_is_refuted(upheld, rewrite):
     assert upheld("sql", "sqlite://", "--transactions", "40").status == 1
     options = "-w rw-register --transactions 40 --consistency read-committed --accept commits,contention"
     result = upheld("sql", "sqlite://", *options.split())
-    assert result.status == 3
-    assert "no transaction read a write of another" in result.out
+    assert result.status == 1
+    assert "Lost commit" in result.out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("pattern", "replacement", "anomaly"),
+    [
+        pytest.param("^DELETE.*", "SELECT 1", "Lost commit", id="deletes are ignored"),
+        pytest.param("^UPDATE.*g = -.*", "SELECT 1", "Lost commit", id="rows stay in the index"),
+        pytest.param("^ROLLBACK", "COMMIT", "Surviving abort", id="a rollback commits"),
+        pytest.param("WHERE g = ", "WHERE k % 10 AND g = ", "Lost commit", id="the index lacks new rows"),
+        pytest.param("WHERE g = ", "WHERE k = -23 OR g = ", "Thin-air read", id="a foreign row"),
+        pytest.param("^SELECT k.*", r"\g<0> UNION ALL \g<0>", "Thin-air read", id="duplicate rows"),
+    ],
+)
+def test_a_broken_statement_refutes_every_level(upheld, rewrite, pattern, replacement, anomaly):
+    rewrite(lambda statement: re.sub(pattern, replacement, statement))
+    run = "sql sqlite:// --transactions 8 --consistency read-uncommitted"
+    for command in (run, "check runs/latest", "check runs/latest/history.jsonl", "replay latest"):
+        result = upheld(*command.split())
+        assert (result.status, anomaly in result.out) == (1, True), result
+    assert anomaly in upheld("show", "latest").out
+    assert upheld("report", "latest").status == 0
+
+
+def test_a_driver_whose_rollback_commits_is_refuted(upheld, monkeypatch):
+    monkeypatch.setattr(SqliteSession, "roll_back", lambda self: not self._connection.commit())
+    assert "Surviving abort" in upheld("sql", "sqlite://", "--transactions", "1", "--clients", "1").out
+
+
+@pytest.mark.slow
+def test_queries_outside_the_snapshot_are_refuted(upheld, monkeypatch):
+    execute, writers = SqliteSession.execute, set()
+
+    def renew_snapshot(session, statement, *rest):
+        if statement == "BEGIN":
+            writers.discard(session)
+        elif not statement.startswith("SELECT"):
+            writers.add(session)
+        elif "WHERE g" in statement and session not in writers:
+            execute(session, "COMMIT")
+            execute(session, "BEGIN")
+        return execute(session, statement, *rest)
+
+    monkeypatch.setattr(SqliteSession, "execute", renew_snapshot)
+    report = json.loads(upheld("sql", "sqlite://", "--json").out)
+    assert (report["verdict"], report["anomalies"]["G2"]["status"]) == ("refuted", "seen")
+
+
+def test_a_statement_that_always_fails_is_no_pass(upheld, rewrite):
+    rewrite(lambda statement: statement.replace("DELETE", "BROKEN"))
+    result = upheld("sql", "sqlite://", "--transactions", "8", "--accept", "commits,contention")
+    assert (result.status, "no delete was committed" in result.out) == (3, True)
+    assert upheld("check", "runs/latest").status == 3
+
+
+@pytest.mark.slow
+def test_a_run_may_outlast_the_filled_groups(upheld, monkeypatch):
+    monkeypatch.setattr("upheld.harness.sql.workload.FILLED_GROUPS_MAX", 3)
+    assert upheld("sql", "sqlite://", *SHORT).status == 0
+
+
+def test_one_command_makes_the_table_for_all_levels(upheld, monkeypatch):
+    monkeypatch.setattr(SqliteSession, "levels", ("read-committed", "serializable"))
+    result = upheld("sql", "sqlite://", "--isolation", "all", "--transactions", "8", "--accept", "all")
+    assert result.status == 0
+    assert re.search(r"P4 +lost update +- +-\n", result.out)
+
+
+@pytest.mark.parametrize(("code", "is_refused"), [(1213, True), (3101, True), (3100, False), (2013, False)])
+def test_the_errors_with_which_mysql_refuses_a_commit(code, is_refused):
+    assert MysqlSession.is_commit_refused(MysqlSession.error_code(Exception(code, "text"))) == is_refused
 
 
 def test_a_run_without_overlap_is_undecided(upheld):
@@ -83,7 +156,7 @@ def test_a_run_without_overlap_is_undecided(upheld):
 def test_a_run_with_few_commits_is_undecided_and_names_the_error(upheld, rewrite, allowed):
     writes = iter(range(1, allowed + 1))
     rewrite(lambda statement: "SELECT broken" if "INSERT" in statement and not next(writes, 0) else statement)
-    result = upheld("sql", "sqlite://", *SHORT, "--accept", "contention")
+    result = upheld("sql", "sqlite://", *SHORT, "-w", "list-append", "--accept", "contention")
     assert result.status == 3
     assert "no such column: broken" in result.out
 

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from pathlib import Path
 from urllib.parse import quote
@@ -74,7 +75,10 @@ def postgresql():
 @pytest.fixture(scope="module")
 def mariadb():
     users = [f"CREATE USER {name} IDENTIFIED BY '{PASSWORD}'" for name in ("tester", "guest")]
-    grants = ["GRANT CREATE, DROP, SELECT, INSERT, UPDATE ON scratch.* TO tester", "GRANT CREATE ON scratch.* TO guest"]
+    grants = [
+        "GRANT CREATE, DROP, SELECT, INSERT, UPDATE, DELETE ON scratch.* TO tester",
+        "GRANT CREATE ON scratch.* TO guest",
+    ]
     with serve("mariadb", ["sh", "-c", START_MARIADB], "mysql", "CREATE DATABASE scratch", *users, *grants) as database:
         yield database
 
@@ -134,6 +138,78 @@ def test_the_level_that_a_database_gives(row, workload, upheld, request, capsys)
     assert report["frontier"]["upheld"] == [f"isolation.{strongest}"]
     assert sorted(report["frontier"]["refuted"]) == [f"isolation.{level}" for level in weakest]
     assert (report["transactions"]["info"], report["dropped"]) == (0, True)
+
+
+READ_COMMITTED = "PMP P4 G-single G2-item G2"
+HERMITAGE = {
+    "postgresql": [READ_COMMITTED, READ_COMMITTED, "G2-item G2", ""],
+    "mariadb": [f"G1a G1b G1c OTV {READ_COMMITTED}", READ_COMMITTED, "PMP* P4 G-single* G2-item G2", ""],
+}
+"""The anomalies of each level according to https://github.com/ept/hermitage, with * for its R/O."""
+
+
+def test_the_anomalies_agree_with_hermitage(database, upheld):
+    settings = ["--set", "innodb_snapshot_isolation=OFF"] * (database.scheme == "mariadb")
+    result = upheld("sql", database.url, "--isolation", "all", "--json", *settings)
+    assert result.status == 0, result
+    for level, expected in zip(json.loads(result.out)["levels"], HERMITAGE[database.scheme], strict=True):
+        marks = {"seen": "", "seen-in-updates": "*", "not-tested": "?"}
+        seen = [name + marks[each["status"]] for name, each in level["anomalies"].items() if each["status"] in marks]
+        assert seen == expected.split()
+
+
+def test_a_row_leaves_a_mariadb_snapshot(mariadb, upheld):
+    result = upheld("sql", mariadb.url, "--set", "innodb_snapshot_isolation=ON", "--runs", "10")
+    assert (result.status, "select-for-update" in result.out) == (1, True), result
+
+
+@pytest.mark.parametrize("change", ["DELETE FROM t WHERE k = 1", "UPDATE t SET g = -1 WHERE k = 1"])
+def test_a_row_leaves_a_mariadb_snapshot_on_two_connections(mariadb, change):
+    mariadb.administer(
+        "CREATE TABLE t (PRIMARY KEY (k), INDEX (g)) SELECT seq k, CAST(seq AS INT) g, 0 v FROM seq_1_to_99"
+    )
+    try:
+        with connect("mariadb", mariadb.server, "scratch") as connection:
+            connection.query("SET innodb_snapshot_isolation = ON")
+            connection.begin()
+            assert connection.query("SELECT v FROM t WHERE g = 1") == 1
+            mariadb.administer(change)
+            assert connection.query("SELECT v FROM t WHERE g = 1 FOR UPDATE") == 0
+            assert connection.query("UPDATE t SET v = 1 WHERE g = 1") == 0
+            assert connection.query("SELECT v FROM t WHERE g = 1") == 1
+            with pytest.raises(pymysql.Error, match="1020"):
+                connection.query("UPDATE t SET v = 1 WHERE k = 1")
+    finally:
+        mariadb.administer("DROP TABLE t")
+
+
+@pytest.mark.parametrize("workload", ["mixed", "list-append", "rw-register"])
+def test_a_trigger_that_discards_writes_is_refuted(postgresql, upheld, monkeypatch, workload):
+    create_table = SqlClient.create_table
+
+    def create_with_trigger(client):
+        create_table(client)
+        postgresql.administer(
+            "CREATE OR REPLACE FUNCTION lose() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$; "
+            f"CREATE TRIGGER lose BEFORE INSERT ON {client.table} FOR EACH ROW WHEN (NEW.k = 1) EXECUTE FUNCTION lose()"
+        )
+
+    monkeypatch.setattr(SqlClient, "create_table", create_with_trigger)
+    result = upheld("sql", postgresql.url, "-w", workload, "--transactions", "100")
+    assert (result.status, "Lost commit" in result.out) == (1, True), result
+
+
+def test_a_commit_that_may_not_be_replicated_is_indeterminate():
+    options = "-c synchronous_standby_names=absent -c synchronous_commit=local -c client_min_messages=error"
+    command = [*START_POSTGRESQL[:-1], f"{START_POSTGRESQL[-1]} {options}"]
+    cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    client = SqlClient("postgresql://postgres@/postgres", settings={"synchronous_commit": "on"})
+    with ThreadPoolExecutor() as pool, serve("postgresql", command, "postgres") as database, closing(client):
+        database.administer(f"CREATE TABLE {client.table} (k INTEGER PRIMARY KEY, v TEXT)", None)
+        commit = pool.submit(client, Call("txn", None, (("append", 0, 1),), 0), database.server)
+        eventually(lambda: database.administer(cancel, None))
+        with pytest.raises(CommitUnknown, match="might not have been replicated"):
+            commit.result()
 
 
 def test_consistency_decides_the_status_and_no_password_is_kept(database, upheld, monkeypatch):
