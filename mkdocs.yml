@@ -94,6 +94,7 @@ nav:
           - reference/maelstrom.md
           - reference/live.md
           - reference/live-faults.md
+          - reference/sql.md
           - reference/spec.md
           - reference/spec-test.md
       - Consistency models: consistency.md
