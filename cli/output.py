@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, fields, is_dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from time import monotonic
 from typing import TYPE_CHECKING, Annotated, Any, Concatenate, Final
 
@@ -146,6 +146,7 @@ class Output:
     def progress(self, text: str) -> ProgressLine:
         """Return a context manager that shows progress on standard error."""
         self.line = ProgressLine(text, silent=self.quiet)
+        self.control.show_progress = partial(setattr, self.line, "text")
         return self.line
 
 

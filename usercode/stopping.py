@@ -40,12 +40,14 @@ class RunControl:
     Attributes:
         time_limit_s: The wall time for the whole test, including shrinking, or None.
         notify: Called with each message that the user should see immediately.
+        show_progress: Called with a text that replaces the one on the progress line.
         stopped_by: What ended the test early, or None.
         store_error: Why a run could not be saved, or "".
     """
 
     time_limit_s: float | None = None
     notify: Callable[[str], None] = lambda _: None
+    show_progress: Callable[[str], None] = lambda _: None
     started_s: float = field(default_factory=monotonic)
     stopped_by: Literal["time-limit", "interrupt"] | None = None
     store_error: str = ""
