@@ -19,6 +19,7 @@ import psutil
 
 from ...histories.errors import UsageError
 from ...histories.text import escape
+from .supervisor import Descendants, list_processes
 
 KILL_TIMEOUT_S: Final = 30.0
 """The time to wait after SIGKILL. A process that outlasts it is stuck in the kernel."""
@@ -77,7 +78,7 @@ class ProcessTree:
             )
         assert self._supervisor.stdin is not None
         assert self._supervisor.stdout is not None
-        self._input, self._root = self._supervisor.stdin, psutil.Process(self._supervisor.pid)
+        self._input, self._descendants = self._supervisor.stdin, Descendants(self._supervisor.pid, list_processes())
         self._replies, self.has_reached_limit = self._supervisor.stdout, False
         problem = "interrupted"
         try:
@@ -97,10 +98,7 @@ class ProcessTree:
         return self._supervisor.poll()
 
     def processes(self) -> list[psutil.Process]:
-        try:
-            return self._root.children(recursive=True)
-        except psutil.NoSuchProcess:
-            return []
+        return self._descendants.find() if self._supervisor.returncode is None else []
 
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes()]

@@ -12,21 +12,63 @@ from __future__ import annotations
 import ctypes
 import json
 import os
-import pwd
 import select
 import signal
 import subprocess
 import sys
 import threading
+from collections import defaultdict
 from contextlib import suppress
 from typing import Any, Final
 
 import psutil
 
+if sys.platform != "win32":  # upheld imports `Descendants` on every platform
+    import pwd
+
 PR_SET_PDEATHSIG: Final = 1
 PR_SET_CHILD_SUBREAPER: Final = 36
 
 POLL_INTERVAL_S: Final = 0.25
+
+
+def list_processes() -> set[tuple[int, int]]:
+    """Return the ID of each process with the inode of its folder in /proc, which differs if the ID is used again."""
+    with os.scandir("/proc") as entries:
+        return {(int(entry.name), entry.inode()) for entry in entries if entry.name.isdigit()}
+
+
+class Descendants:
+    """Lists the descendants of a subreaper. `psutil.Process.children` would read every process of the machine each time.
+
+    An unrelated process never becomes a descendant, so it is examined only once.
+    """
+
+    def __init__(self, root: int, older: set[tuple[int, int]]) -> None:
+        """`older` is what `list_processes` returned before the root had any children."""
+        self._root, self._unrelated = root, {each for each in older if each[0] != root}
+
+    def find(self) -> list[psutil.Process]:
+        """Return the current descendants. This method is thread-safe."""
+        listed = list_processes()
+        unrelated, children = listed & self._unrelated, defaultdict(list)
+        for pid, _ in listed - unrelated:
+            with suppress(psutil.Error):
+                if pid != self._root:
+                    process = psutil.Process(pid)
+                    children[process.ppid()].append(process)
+        # A process whose parent has just exited is in neither tree, and is examined again next time.
+        outside = {each.pid for each in _below([0, *(pid for pid, _ in unrelated)], children)}
+        self._unrelated = unrelated | {each for each in listed if each[0] in outside}
+        return _below([self._root], children)
+
+
+def _below(roots: list[int], children: dict[int, list[psutil.Process]]) -> list[psutil.Process]:
+    """Remove the descendants of `roots` from `children`, and return them."""
+    found = [child for root in roots for child in children.pop(root, ())]
+    for process in found:
+        found.extend(children.pop(process.pid, ()))
+    return found
 
 
 def main() -> int:
@@ -35,6 +77,7 @@ def main() -> int:
     wake_reader, wake_writer = os.pipe()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: os.write(wake_writer, b"."))
+    descendants = Descendants(os.getpid(), list_processes())
     try:
         child = _start(request)
     except OSError as error:
@@ -47,14 +90,14 @@ def main() -> int:
     is_over_limit = False
     while not ready and not is_over_limit and os.getppid() == request["parent"]:  # a fork may keep the input open
         ready = select.select([0, wake_reader], [], [], POLL_INTERVAL_S)[0]
-        is_over_limit = request["memory_max"] is not None and _memory_in_use() > request["memory_max"]
+        is_over_limit = request["memory_max"] is not None and _memory_in_use(descendants) > request["memory_max"]
     if is_over_limit:
         _reply("memory")
     elif 0 not in ready or os.read(0, 1) != b"k":
-        _signal_all(signal.SIGTERM, signal.SIGCONT)
+        _signal_all(descendants, signal.SIGTERM, signal.SIGCONT)
         reaper.join(request["grace_s"])
     while reaper.is_alive():
-        _signal_all(signal.SIGKILL)
+        _signal_all(descendants, signal.SIGKILL)
         reaper.join(0.05)
     if request["afterwards"]:
         subprocess.run([word.replace("{pid}", str(child.pid)) for word in request["afterwards"]], check=False)  # noqa: S603
@@ -93,18 +136,18 @@ def _reap(child: subprocess.Popen[bytes], wake_writer: int) -> None:
     os.write(wake_writer, b".")
 
 
-def _memory_in_use() -> int:
+def _memory_in_use(descendants: Descendants) -> int:
     """Return the anonymous resident bytes of all descendants. Reserved addresses and mapped files do not count."""
     total = 0
-    for process in psutil.Process().children(recursive=True):
+    for process in descendants.find():
         with suppress(psutil.Error):
             memory = process.memory_info()
             total += memory.rss - memory.shared
     return total
 
 
-def _signal_all(*numbers: int) -> None:
-    for process in psutil.Process().children(recursive=True):
+def _signal_all(descendants: Descendants, *numbers: int) -> None:
+    for process in descendants.find():
         with suppress(psutil.Error):
             for number in numbers:
                 process.send_signal(number)

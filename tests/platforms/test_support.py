@@ -136,7 +136,7 @@ def test_only_linux_modules_can_reach_a_posix_import():
         for path, names in imports.items()
         if names & POSIX_MODULES and POSIX_MODULES.intersection(find_unguarded_imports(ast.parse(sources[path])))
     ]
-    assert "harness/servers/supervisor.py" in reaching
+    assert "harness/servers/loss_helper.py" in reaching
     for imported in reaching:  # the list grows
         assert imported.startswith(linux_only), f"{imported} imports a POSIX-only module, perhaps through {reaching}"
         name = module_name(imported)
