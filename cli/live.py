@@ -82,7 +82,8 @@ class ClusterOptions:
     jobs=Use(default=1),
     faults=Use(
         "Choose from pause, kill (or crash), restart, stop-all, partition, one-way, hold, slow, delay, reset, loss, "
-        "clock-offset, clock-step, power-loss, truncate, bit-flip, your own file.py:fault(server), or calm for none.",
+        "clock-offset, clock-step, power-loss, truncate, bit-flip, your own file.py:fault(server), or calm for none. "
+        "The profile full adds stop-all and power-loss to the default.",
         default="pause,kill,partition",
     ),
     keep_going=Use(default=True),
@@ -103,7 +104,9 @@ def live(
     consistency: Annotated[
         str | None, Option(metavar="C", help="Consistency model or isolation level. Default: linearizable.")
     ] = None,
-    seconds: Annotated[float, Option(unit="s", help="Duration of the workload and the faults.")] = 20,
+    seconds: Annotated[
+        float | None, Option(unit="s", help="Duration of the run. Default: until each kind of fault has hit each node.")
+    ] = None,
     interval: Annotated[float, Option(unit="s", help="Time from one fault to the next.")] = 4,
     overlap: Annotated[int, Option(min=1, metavar="N", help="Number of faults that are active at once.")] = 1,
     clients: Annotated[int | None, Option(min=1, help="Number of clients. Default: two per node.")] = None,
@@ -125,7 +128,7 @@ def live(
 
     Each server runs in its own directory, and stops when this command ends. With --hosts the servers run on other
     machines, and with --attach they are already running. The logs, plan and history are saved in the store. A
-    duration without a unit is in seconds.
+    duration without a unit is in seconds. With the defaults, a run takes about a minute, and its faults end within 108 seconds.
 
     With --runs, the result is the most severe verdict. The servers' directories stay in the store, so delete old runs
     if they are large. A run that is stopped early can be refuted, and is otherwise undecided; its check may take 5

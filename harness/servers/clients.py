@@ -13,7 +13,6 @@ from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.open_operation import OpenOperation
 from ...histories.recorder import SUCCESSOR, Recorder
-from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload
 from ..clients.call_thread import CallThread
@@ -96,10 +95,6 @@ class ClientContext:
     recovery_ns: int
     under_faults: threading.Event = field(default_factory=threading.Event)
     stopped: threading.Event = field(default_factory=threading.Event)
-
-    def sleep_until(self, time_ns: int) -> bool:
-        """Sleep, and return whether the run goes on."""
-        return not self.stopped.wait(max(0, time_ns - self.now_ns()) / SECOND)
 
 
 class LiveClient(RecordingClient):

@@ -27,7 +27,7 @@ from ..threads.modeled.subject import Subject
 from .custom_faults import FaultFunction
 from .evidence import FAKETIME_HINT
 from .faults import ACTIONS, FaultTargets
-from .generation import draw_faults, draw_operations, fault_names, plan_final_reads
+from .generation import draw_covering_faults, draw_faults, draw_operations, fault_names, plan_final_reads
 from .node import LiveNode, Server, accepts_connections
 from .plans import CLIENTS_MAX, SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
@@ -41,6 +41,9 @@ REFUSED: Final = (ConnectionRefusedError,)
 
 OVERLAP_MAX: Final = 10
 SETTLE_S: Final = 1.0
+
+DURATION_S: Final = 20.0
+"""The default duration of a run that has no generated faults to cover."""
 
 
 class ServerCluster:
@@ -139,7 +142,7 @@ class ServerCluster:
         ask: Callable[..., Any],
         model: Model[Any] | str,
         *,
-        seconds: float | str = 20.0,
+        seconds: float | str | None = None,
         faults: str | Sequence[str | FaultFunction] | Sequence[Fault] = "",
         interval: float | str = 4.0,
         actions: Collection[str] | None = None,
@@ -192,10 +195,12 @@ class ServerCluster:
                 `ask(call)` it chooses the server itself. `call.process` changes after each indeterminate operation.
                 It may be async, and may return an `Answer`.
             model: The model to check against.
-            seconds: The duration of the workload and the faults.
+            seconds: The duration of the workload and the faults. Default: until each kind of fault has hit each node,
+                which takes about a minute for three kinds and three nodes; or 20 with scheduled faults or none.
             faults: Fault names to generate faults from, such as "pause,kill,partition"; a list of such names and of
-                your own fault functions; or a list of scheduled faults.
-            interval: Seconds between generated faults.
+                your own fault functions; or a list of scheduled faults. "full" stands for those three, `stop-all` and
+                `power-loss`, which needs a cluster with `disks=True`.
+            interval: Seconds between timed faults, and the longest wait for a failover during a triggered one.
             actions: The model actions that the system supports. Default: all.
             draw: `draw(rng, number)` returns the operation with that number, such as `upheld.Call("put",
                 rng.choice("xy"), number)`. Default: the model's workload.
@@ -237,11 +242,11 @@ class ServerCluster:
         skipped = {name: self.can(name) for name, is_explicit in names.items() if not is_explicit}
         skipped |= {name: self.can(name) for name in names if self._targets.lookup(name).fault not in ACTIONS}
         skipped = {name: reason for name, reason in skipped.items() if reason}
-        heal_ns = nanoseconds("seconds", seconds)
+        heal_ns = nanoseconds("seconds", DURATION_S if seconds is None else seconds)
         recovery_ns = nanoseconds("recovery", recovery, least_ns=0)
         if settle is None:
             settle = max(SETTLE_S, recovery_ns / SECOND) if is_eventual(Question(consistency=consistency)) else SETTLE_S
-        final_ns = heal_ns + nanoseconds("settle", settle, least_ns=0)
+        settle_ns = nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
             variant=Path(next(iter(self._targets.nodes["n1"].command), "attached")).name,
@@ -249,10 +254,15 @@ class ServerCluster:
             seed=seed,
             nodes=len(self.servers),
             client_timeout_ns=nanoseconds("timeout", timeout),
-            phases=Phases(heal_ns, heal_ns, final_ns, final_ns + recovery_ns),
+            phases=Phases(heal_ns),
         )
         enabled, interval_ns = [name for name in names if name not in skipped], nanoseconds("interval", interval)
-        drawn = draw_faults(plan, enabled, interval_ns, has_leader=bool(self._targets.leader), overlap=overlap)
+        has_leader = bool(self._targets.leader)
+        if seconds is None and not scheduled and any(not self.can(name) for name in enabled):
+            drawn, heal_ns = draw_covering_faults(plan, enabled, interval_ns, has_leader=has_leader, overlap=overlap)
+        else:
+            drawn = draw_faults(plan, enabled, interval_ns, has_leader=has_leader, overlap=overlap)
+        plan = replace(plan, phases=Phases(heal_ns, heal_ns, heal_ns + settle_ns, heal_ns + settle_ns + recovery_ns))
         if draw is not None:
             calls = draw_operations(plan, started_model, draw, clients=clients, readers=readers, rate=rate)
             plan = replace(plan, operations=tuple(calls))
@@ -271,6 +281,7 @@ class ServerCluster:
             rate=rate,
             initial=msgspec.UNSET if initial is MISSING else thaw(initial),
             sessions=sessions,
+            probes=bool(scheduled or drawn),
         )
         plan = replace(plan, faults=(*scheduled, *drawn), settings=msgspec.to_builtins(settings))
         return self.replay(ask, plan, model=resolved_model, definite=definite)

@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import sched
-from collections.abc import Callable, Iterable
-from contextlib import suppress
+from bisect import bisect_left
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
 from dataclasses import dataclass, field
+from typing import Final
 
 from ...histories.event import Kind
-from ...histories.recorder import Recorder
+from ...impl.node import MS
 from ..plan import Fault
 from ..simulator.nemesis import fault_targets
-from .faults import FaultTargets, reported_name
+from .clients import ClientContext
+from .faults import STOPPING, reported_name
 from .network import EndFault
+from .probes import Probes, ReadBack
+
+POLL_INTERVAL_NS: Final = 50 * MS
 
 
 @dataclass
@@ -25,6 +31,7 @@ class InjectedFault:
         in_force_ns: The times between which it was fully in force.
         name: Its name in verdicts.
         log_sizes: The size of each node's log at `begin_ns`.
+        follows_write: Whether an acknowledged write triggered it.
     """
 
     fault: Fault
@@ -35,6 +42,7 @@ class InjectedFault:
     is_contradicted: bool = False
     in_force_ns: tuple[int, int] = (0, 0)
     name: str = ""
+    follows_write: bool = False
     log_sizes: dict[str, int] = field(default_factory=dict)
     was_all_synced: bool = False
 
@@ -42,16 +50,25 @@ class InjectedFault:
 class Nemesis:
     """Injects faults from the calling thread, so each waits until an earlier one has begun or ended.
 
+    With `probes`, writes are held back from each restart until the latest ones have been read back.
+
     Attributes:
         faults: The injected faults, in order of their start.
+        running_freely: Returns the context that the clients are in during timed faults.
     """
 
     def __init__(
-        self, targets: FaultTargets, recorder: Recorder, now_ns: Callable[[], int], sleep: Callable[[float], None]
+        self,
+        context: ClientContext,
+        probes: Probes | None,
+        sleep: Callable[[float], None],
+        on_begin: Callable[[], None],
     ) -> None:
         self.faults: list[InjectedFault] = []
-        self._targets, self._recorder, self._now_ns = targets, recorder, now_ns
-        self._scheduler = sched.scheduler(now_ns, sleep)
+        self.running_freely: Callable[[], AbstractContextManager[None]] = nullcontext
+        self._targets, self._recorder, self._now_ns = context.targets, context.recorder, context.now_ns
+        self._probes, self._recovery_ns, self._on_begin = probes, context.recovery_ns, on_begin
+        self._scheduler, self._free_load = sched.scheduler(context.now_ns, sleep), ExitStack()
         self._active: dict[int, EndFault] = {}
 
     @property
@@ -59,34 +76,75 @@ class Nemesis:
         """Whether a fault is in force."""
         return bool(self._active)
 
-    def inject(self, faults: Iterable[Fault], start_ns: int, heal_ns: int) -> None:
-        """Inject the faults at their times after `start_ns`, and return when all have ended, by `heal_ns`."""
+    def inject(self, faults: Sequence[Fault], start_ns: int, heal_ns: int) -> None:
+        """Inject the faults at their times after `start_ns`, and return when all have ended, by `heal_ns`.
+
+        With probes, a fault that began late ends before the next one is due, unless they were planned to overlap.
+        """
+        starts_ns = sorted(start_ns + (each.at_ns or 0) for each in faults) if self._probes else []
         for fault in faults:
-            self._scheduler.enterabs(start_ns + (fault.at_ns or 0), 1, self._begin, (fault, heal_ns))
+            at_ns = start_ns + (fault.at_ns or 0)
+            following = bisect_left(starts_ns, at_ns + (fault.undo_after_ns or heal_ns))
+            is_followed = following < len(starts_ns) and fault.fault != "clock-step"
+            end_by_ns = starts_ns[following] if is_followed else heal_ns
+            self._scheduler.enterabs(at_ns, 1, self._begin_timed, (fault, heal_ns, end_by_ns))
         self._scheduler.run()
 
     def abandon(self) -> None:
         """End the faults of a run that ended early. Errors are dropped, since the run's own is the one to report."""
         for number in list(self._active):
             with suppress(Exception):
-                self._end(number, self._now_ns())
+                self.end(number)
 
-    def _begin(self, planned: Fault, heal_ns: int) -> None:
-        fault, number = self._targets.resolve_targets(planned), len(self.faults)
+    def _begin_timed(self, planned: Fault, heal_ns: int, end_by_ns: int) -> None:
+        fault = self._targets.resolve_targets(planned)
+        if self._now_ns() > heal_ns:
+            late = self._add(planned, fault)
+            late.detail = "it came too late, because an earlier fault or the search for the leader took too long"
+            return
+        self._free_load.enter_context(self.running_freely())
+        number = self.begin(planned, fault)
+        lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
+        self._scheduler.enterabs(min(end_by_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end_timed, (number,))
+
+    def _end_timed(self, number: int) -> None:
+        fault = self.faults[number].fault
+        if self._probes and fault.fault in STOPPING - {"pause"}:
+            self._probes.hold_writes()
+            reads, deadline_ns = self._probes.read_back(self._targets.nodes), self._now_ns() + self._recovery_ns
+            self._scheduler.enter(0, 2, self._release_once_read, (self._probes, reads, fault, deadline_ns))
+        self.end(number)
+        if not self._active:
+            self._free_load.close()
+
+    def _release_once_read(self, probes: Probes, reads: ReadBack, fault: Fault, deadline_ns: int) -> None:
+        """During another fault, any node's answer is enough, because that fault needs writes and may silence a node."""
+        if reads.is_closed:  # a later restart has taken over
+            return
+        if reads.is_complete(() if self._active else fault.nodes) or self._now_ns() > deadline_ns:
+            probes.release()
+        else:
+            self._scheduler.enter(POLL_INTERVAL_NS, 2, self._release_once_read, (probes, reads, fault, deadline_ns))
+
+    def _add(self, planned: Fault, fault: Fault) -> InjectedFault:
         sizes = {server.name: server.log.stat().st_size for server in self._targets.servers}
         injected = InjectedFault(fault, self._now_ns(), self._now_ns(), name=reported_name(planned), log_sizes=sizes)
         self.faults.append(injected)
-        if injected.begin_ns > heal_ns:
-            injected.detail = "it came too late, because an earlier fault or the search for the leader took too long"
-            return
+        return injected
+
+    def begin(self, planned: Fault, fault: Fault, *, follows_write: bool = False) -> int:
+        """Inject `fault`, which is `planned` with its targets resolved, and return its index in `faults`."""
+        number, injected = len(self.faults), self._add(planned, fault)
         self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
         self._active[number] = self._targets.begin(fault)
-        lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
-        self._scheduler.enterabs(min(heal_ns, injected.begin_ns + lasts_ns), 0, self._end, (number, self._now_ns()))
+        injected.in_force_ns, injected.follows_write = (self._now_ns(), 0), follows_write
+        self._on_begin()
+        return number
 
-    def _end(self, number: int, in_force_since_ns: int) -> None:
+    def end(self, number: int) -> None:
+        """End the fault with this index."""
         injected = self.faults[number]
-        injected.in_force_ns = in_force_since_ns, self._now_ns()
+        injected.in_force_ns = injected.in_force_ns[0], self._now_ns()
         injected.fired, injected.detail, injected.is_contradicted, injected.was_all_synced = self._active.pop(number)()
         injected.end_ns, fault = self._now_ns(), injected.fault
         if fault.fault != "clock-step":

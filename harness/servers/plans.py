@@ -9,7 +9,7 @@ import msgspec
 from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
 from ...impl.node import SECOND
-from ..plan import Plan
+from ..plan import Fault, Occurrence, Plan
 from .faults import FaultTargets
 
 T = TypeVar("T")
@@ -18,6 +18,9 @@ SYSTEM: Final = "live"
 """The `system` of a plan for real servers, and the folder of its runs in the store."""
 
 CLIENTS_MAX: Final = 1_000
+
+ACKNOWLEDGEMENT: Final = Occurrence("*", "ack")
+"""The only trigger of a fault on real servers: the next write that any node acknowledges."""
 
 
 class LiveSettings(msgspec.Struct, frozen=True):
@@ -32,6 +35,7 @@ class LiveSettings(msgspec.Struct, frozen=True):
         clients, readers, rate: The numbers of the workload's clients and read-only clients, and their calls per second.
         initial: The initial value of the model.
         sessions: What a session lasts for: a `process`, which ends with an `info`, or a `client`.
+        probes: Whether extra clients read the latest writes back around faults. Plans of earlier releases have none.
     """
 
     model: str
@@ -44,6 +48,7 @@ class LiveSettings(msgspec.Struct, frozen=True):
     rate: float = 0.0
     initial: Any = msgspec.UNSET
     sessions: Literal["process", "client"] = "process"
+    probes: bool = False
 
 
 def settings_of(plan: Plan) -> LiveSettings:
@@ -69,6 +74,13 @@ def nanoseconds(name: str, duration: float | str, *, least_ns: int = 1) -> int:
     return round(seconds * SECOND)
 
 
+def nodes_hit(fault: Fault) -> tuple[str, ...]:
+    """Return the nodes that a fault with resolved targets hits. For a partition, that is its smallest side."""
+    if fault.cut:
+        return tuple(dict.fromkeys(node for link in fault.cut for node in link.split(">")))
+    return min(fault.sides, key=len, default=fault.nodes)
+
+
 def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
     """Raise `UsageError` if the plan is invalid for these servers."""
     settings = settings_of(plan)
@@ -83,7 +95,10 @@ def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
             )
     for fault in plan.faults:
         targets.check(fault)
-        if fault.on or fault.at_ns is None or not 0 <= fault.at_ns < plan.phases.heal_ns:
+        if fault.on == ACKNOWLEDGEMENT and settings.probes:
+            if fault.at_ns is not None or (fault.undo_after_ns or 0) <= 0:
+                raise UsageError(f"a triggered {fault.fault} needs an `undo_after_ns` above 0, and no `at_ns`")
+        elif fault.on or fault.at_ns is None or not 0 <= fault.at_ns < plan.phases.heal_ns:
             raise UsageError(
                 f"a {fault.fault} on real servers needs an `at_ns` between 0 and the heal at {plan.phases.heal_ns}"
             )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
@@ -11,23 +12,27 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind
 from ...histories.history import Header
 from ...histories.recorder import record
 from ...histories.values import freeze, identity
 from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
-from ...specs.workloads import Attempt, Workload
+from ...specs.workloads import Attempt, Workload, workload_for
 from ..clients.call_thread import in_background
 from ..clients.loop import OVERDUE_MAX_S, ClientLoop
-from ..plan import Plan, PlannedOperation
-from .clients import RETRY_DELAY_S, ClientContext, LiveClient, nodes_of_client
+from ..plan import Fault, Plan, PlannedOperation
+from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read, nodes_of_client
+from .explain import format_fault
 from .faults import FaultTargets, requested_name
 from .final_reads import FinalReader
 from .nemesis import Nemesis
 from .node import LiveNode, Server, accepts_connections
 from .opening import OpeningResult, run_opening
 from .plans import settings_of
+from .probes import PROBES_PER_NODE, Probes
+from .triggered import TriggeredFaults
 
 
 class LiveRun:
@@ -41,6 +46,7 @@ class LiveRun:
         reader: Makes the final reads.
         uncovered: The number of acknowledged writes that the workload's final reads did not cover.
         closed_nodes: The running nodes that did not open their ports again.
+        unreached: The number of triggered faults for which no time was left.
     """
 
     def __init__(
@@ -54,9 +60,12 @@ class LiveRun:
         workload: Workload | None,
         header: Header,
         definite: tuple[type[BaseException], ...],
+        show_progress: Callable[[str], None],
     ) -> None:
         self.targets, self.plan, self.path, self.workload = targets, plan, path, workload
-        self.uncovered, self.closed_nodes = 0, list[str]()
+        self.uncovered, self.unreached, self.closed_nodes = 0, 0, list[str]()
+        self._show_progress, self._planned_faults = show_progress, list[Fault]()
+        self._ended_early = threading.Event()
         self._settings, self._origin_ns, self._start_ns = settings_of(plan), time.monotonic_ns(), 0
         self.opening: OpeningResult | None = None
         self._client_futures: list[Future[Any]] = []
@@ -71,15 +80,25 @@ class LiveRun:
             recorder=record(path, header=header, definite=definite, clock=self._now_ns),
             now_ns=self._now_ns,
             seed=plan.seed,
-            count=count + 1,
+            count=count + PROBES_PER_NODE * len(targets.nodes) * self._settings.probes + 1,
             keeps_sessions=self._settings.sessions == "client",
             timeout_s=plan.client_timeout_ns / SECOND,
             recovery_ns=plan.phases.end_ns - plan.phases.final_ns,
         )
-        self._nemesis = Nemesis(targets, self._context.recorder, self._now_ns, self._sleep)
+        self._probes = self._new_probes(count) if self._settings.probes else None
+        self._nemesis = Nemesis(self._context, self._probes, self._sleep, self._show_fault)
         self.faults = self._nemesis.faults
         self._clients = [self._new_client(number) for number in range(count)]
+        self._clients += self._probes.clients if self._probes else ()
         self.reader = FinalReader(self._context, dict(zip(targets.servers, self._clients, strict=False)))
+
+    def _new_probes(self, first_number: int) -> Probes:
+        """Probes write only if the workload makes the calls, and has a writer on every node anyway."""
+        workload, operations = self.workload, self.plan.operations
+        with suppress(UsageError):  # no workload can be derived for this model
+            workload = workload or workload_for(self._context.model, {each.action for each in operations})
+        may_write = not operations and self._settings.clients >= len(self.targets.nodes)
+        return Probes(self._context, first_number, workload, may_write=may_write)
 
     def _new_client(self, number: int) -> LiveClient:
         settings, servers = self._settings, self.targets.servers
@@ -118,6 +137,9 @@ class LiveRun:
             if driving:
                 self.opening = run_opening(driving, self._clients[: self._settings.clients])
                 after_opening()
+                for attempt in self.opening.attempts:
+                    if self._probes and attempt.is_ok and driving.may_have_written(attempt):
+                        self._probes.remember(attempt.call)
             self._start_ns = self._now_ns()
             self._phase("storm")
             self._context.under_faults.set()
@@ -125,17 +147,21 @@ class LiveRun:
                 in_background(loop.run, client) if loop else in_background(self._run_planned, client)
                 for client in self._clients[: self._active or None]
             ]
-            faults = (each for each in self.plan.faults if requested_name(each) not in left_out)
-            self._nemesis.inject(faults, self._start_ns, self._heal_ns)
-            self._sleep(self._heal_ns - self._now_ns())
+            if loop and self._probes:
+                self._probes.holding_writes, self._nemesis.running_freely = loop.holding_writes, loop.running_freely
+            self._planned_faults = [each for each in self.plan.faults if requested_name(each) not in left_out]
+            self._inject_faults()
             if loop:
                 loop.stop()
             self._context.under_faults.clear()
             self._phase("heal")
+            self._show_progress("reading the final state")
             for node in self.targets.nodes.values():
                 node.start()
             for future in self._client_futures:
                 future.result()
+            if self._probes:
+                self._probes.wait()
             if driving:
                 self._close(driving)
             self._phase("quiet")
@@ -144,12 +170,34 @@ class LiveRun:
             self._read_back()
         finally:
             self._context.stopped.set()
+            self._ended_early.set()
+            if self._probes:
+                self._probes.release()
             if loop:
                 loop.stop()
             self._context.recorder.close()
             for client in self._clients:
                 client.close()
             self._nemesis.abandon()
+
+    def _inject_faults(self) -> None:
+        """Inject the timed faults, and then the triggered ones. If the plan has those, its heal is only a bound."""
+        self._nemesis.inject([each for each in self._planned_faults if not each.on], self._start_ns, self._heal_ns)
+        if self._probes is None or not any(each.on for each in self.plan.faults):
+            self._sleep(self._heal_ns - self._now_ns())
+            return
+        triggered = TriggeredFaults(self._context, self._nemesis, self._probes, self._sleep, self._heal_ns)
+        for fault in (each for each in self._planned_faults if each.on):
+            if self._now_ns() < self._heal_ns:
+                triggered.inject(fault)
+            else:
+                self.unreached += 1
+        self._ended_early.set()
+
+    def _show_fault(self) -> None:
+        count = f"fault {len(self.faults)} of {len(self._planned_faults)}"
+        bound_s = self.plan.phases.heal_ns / SECOND
+        self._show_progress(f"{count} in at most {bound_s:g} s: {format_fault(self.faults[-1].fault)}")
 
     @property
     def _heal_ns(self) -> int:
@@ -182,6 +230,8 @@ class LiveRun:
         )
 
     def _on_write(self, client: LiveClient, write: Attempt) -> None:
+        if self._probes:
+            self._probes.note_write(client, write.call)
         self._latest_write = write.call, client
 
     def _read_of_latest_write(self, client: LiveClient, workload: Workload) -> Call | None:
@@ -207,10 +257,17 @@ class LiveRun:
         own = [each for each in self.plan.operations if each.client == client.number and each.at_ns < final_ns]
         for planned in own:
             due_ns = self._start_ns + planned.at_ns
-            if not self._context.sleep_until(due_ns):
+            if self._ended_early.wait(max(0, due_ns - self._now_ns()) / SECOND):
                 return
-            if self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]:
-                client.send(_call_of(planned), self.targets.nodes[planned.node].server)
+            call = _call_of(planned)
+            is_write = not is_read(call, self._context.model, self.workload)
+            if is_write and self._probes:
+                self._probes.writes_allowed.wait()
+            is_due = self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]
+            if is_due and not self._context.stopped.is_set():
+                attempt = client.send(call, self.targets.nodes[planned.node].server)
+                if is_write and attempt.is_ok:
+                    self._on_write(client, attempt)
 
     def _read_back(self) -> None:
         attempts: list[Attempt] = [attempt for client in self._clients for attempt in client.attempts]
@@ -226,6 +283,9 @@ class LiveRun:
     def planned_final_reads(self) -> Sequence[Call]:
         """The final reads in the plan. Older plans list a read that changes nothing once for each node."""
         calls = [_call_of(each) for each in self.plan.operations if each.at_ns >= self.plan.phases.final_ns]
+        if any(each.on for each in self.plan.faults):  # the run has ended before its last operations
+            used = {identity(each.call.key) for client in self._clients for each in client.attempts}
+            calls = [each for each in calls if each.key is None or identity(each.key) in used]
         keys = (
             identity((each.action, each.key, each.argument)) if is_pure(self._context.model, each, 1) else number
             for number, each in enumerate(calls)

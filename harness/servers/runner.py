@@ -54,6 +54,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
 
     Attributes:
         has_finding: Whether a run was started and did not end upheld.
+        show_progress: Called with a description of how far the run is.
     """
 
     name = "servers"
@@ -62,6 +63,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     targets: FaultTargets
     folder: Path
     has_finding: bool = False
+    show_progress: Callable[[str], None] = lambda _: None
     _check_so_far: Callable[[RunControl], Verdict | None] = lambda _: None
 
     def why_unsupported(self, fault: str, /) -> str:
@@ -101,6 +103,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
             workload=workload,
             header=header,
             definite=request.definite,
+            show_progress=self.show_progress,
         )
         self._check_so_far = partial(_check_stopped, run, question, model, left_out, entries)
         run.perform(left_out, partial(self._require_empty_start, path, model))

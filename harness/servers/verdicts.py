@@ -50,6 +50,7 @@ from ..transactions import (
 from .data_flow import DataFlow
 from .evidence import fault_entries, node_entries
 from .explain import explain_with_faults, format_fault
+from .fault_coverage import nodes_by_fault, omission_notes, schedule_entries
 from .faults import reported_name, requested_name
 from .generation import fault_names
 from .notes import client_notes, disagreement_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
@@ -77,6 +78,7 @@ def check_run(
         *set_aside,
         *node_entries(run),
         *fault_entries(run, operations, flow, _required_faults(run, left_out)),
+        *schedule_entries(run),
         *unsuccessful_actions(history),
         *assertion_entries(run.failed_assertions),
         final_reads,
@@ -97,6 +99,7 @@ def check_run(
     evidence = {
         **verdict.evidence,
         "faults": dict(fired),
+        "nodes_hit": nodes_by_fault(run),
         "left_out": dict(left_out),
         "out_of_memory": [name for name, node in run.targets.nodes.items() if node.has_reached_limit],
         "injected": [{**asdict(each), "fault": format_fault(each.fault)} for each in run.faults],
@@ -121,6 +124,8 @@ def check_run(
         command = shell.join(["upheld", "check", display_path(run.path), *options])
         notes.insert(0, f"to search this history for longer: {command} --steps N")
     notes += [*client_notes(operations, verdict.coverage), *fault_notes(run, left_out), *server_notes(run)]
+    if not isinstance(verdict, Refuted):
+        notes += omission_notes(run, left_out)
     notes.append("this run used real time: the same plan may give another result")
     if not isinstance(verdict, Upheld):
         notes.append(f"plan, history and logs are in {display_path(folder)}")

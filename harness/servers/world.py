@@ -176,6 +176,7 @@ def run_on_new_cluster(
     with control.stoppable(enforces_limit=False), ExitStack() as stack, control.stoppable():
         servers = stack.enter_context(starting)
         config, servers.names_options = replace(config, nodes=len(servers)), True
+        servers.runner.show_progress = lambda text: control.show_progress(f"{SYSTEM}/{folder.name}: {text}")
         (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
         verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
     if control.stopped_by and not isinstance(verdict, Refuted):

@@ -24,8 +24,8 @@ LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", 
 
 @pytest.mark.slow
 def test_a_run_is_kept_shown_and_done_again(upheld):
-    first = json.loads(upheld(*LIVE, "--faults", "pause", "--seconds", 1, "--settle", 0, "--timeout", 30, "--json").out)
-    assert (first["verdict"], first["evidence"]["faults"]) == ("upheld", {"pause": 1})
+    first = json.loads(upheld(*LIVE, "--faults", "pause", "--seconds", 2, "--settle", 0, "--timeout", 30, "--json").out)
+    assert (first["verdict"], first["evidence"]["faults"]) == ("upheld", {"pause": 2})
     again = json.loads(upheld(*first["replay"].split()[1:], "--json").out)
     assert again["history"] != first["history"]
     assert Path(again["plan"]).read_bytes() == Path(first["plan"]).read_bytes()
@@ -93,11 +93,11 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
 def test_several_runs_with_a_custom_fault_are_summarized_replayed_and_reported(upheld, tmp_path):
     file = tmp_path / "faults.py"
     file.write_text("def mark(server):\n    with server.log.open('a') as log:\n        log.write('<marked>')\n")
-    options = ["--faults", f"{file}:mark", "--seconds", 0.3, "--settle", 0, "--timeout", 30]
+    options = ["--faults", f"{file}:mark", "--seconds", 1, "--settle", 0, "--timeout", 30]
     summary = json.loads(upheld(*LIVE, *options, "--runs", 2, "--seed", 5, "--json").out)
     assert (summary["verdict"], [run["seed"] for run in summary["runs"]]) == ("upheld", [5, 6])
     last = summary["runs"][1]
-    assert json.loads(upheld(*last["replay"].split()[1:], "--json").out)["evidence"]["faults"] == {"mark": 1}
+    assert json.loads(upheld(*last["replay"].split()[1:], "--json").out)["evidence"]["faults"] == {"mark": 2}
     upheld("report", last["folder"], "-o", tmp_path / "report.html")
     page = (tmp_path / "report.html").read_text()
     assert re.search(r"(?s)s: mark n\d</h3>.*&lt;marked&gt;", page)

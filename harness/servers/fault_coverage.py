@@ -1,0 +1,51 @@
+"""Which kinds of fault hit which nodes, and what a run left out."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from ...histories.coverage import CoverageEntry
+from ...histories.text import counted
+from ..clients.client_verdicts import format_seconds
+from .generation import WHOLE_CLUSTER
+from .plans import nodes_hit
+from .run import LiveRun
+
+
+def nodes_by_fault(run: LiveRun) -> dict[str, list[str]]:
+    """Return, for each kind of fault that was injected, the nodes on which it was tested."""
+    hit: dict[str, set[str]] = {each.name: set() for each in run.faults}
+    for each in run.faults:
+        if each.fired or each.was_all_synced:
+            sides = each.fault.sides
+            hit[each.name].update(nodes_hit(each.fault), *(side for side in sides if len(side) == 1))
+    return {name: [node for node in run.targets.nodes if node in nodes] for name, nodes in hit.items()}
+
+
+def schedule_entries(run: LiveRun) -> Iterator[CoverageEntry]:
+    """Yield an entry if the run reached its bound before it had injected all triggered faults."""
+    if run.unreached:
+        yield CoverageEntry(
+            kind="run",
+            name="schedule",
+            treatment="unchecked",
+            reason=f"reached its bound of {format_seconds(run.plan.phases.heal_ns)} with {counted(run.unreached, 'fault')} left",
+            remedy="if the servers need that long to recover, raise `interval`",
+        )
+
+
+def omission_notes(run: LiveRun, skipped: Collection[str]) -> Iterator[str]:
+    """Yield what a run without a refutation did not test, apart from the `skipped` faults, which have their own note."""
+    hit, nodes = nodes_by_fault(run), run.targets.nodes
+    missed = {name: [node for node in nodes if node not in own] for name, own in hit.items()}
+    gaps = [f"{name} of {', '.join(rest)}" for name, rest in missed.items() if rest]
+    if run.faults and not any(each.follows_write for each in run.faults):
+        gaps.append("faults right after an acknowledged write")
+    if gaps:
+        is_timed = run.plan.profile and not any(each.on for each in run.plan.faults)
+        yield f"not tested: {'; '.join(gaps)}" + (" (omit `seconds` to run until all are covered)" if is_timed else "")
+    named = {*hit, *skipped}
+    if any(each.fault.fault in {"crash", "power-loss"} and len(each.fault.nodes) == len(nodes) for each in run.faults):
+        named.add("stop-all")
+    if absent := [name for name in WHOLE_CLUSTER if name not in named]:
+        yield f"not tested: {' and '.join(absent)} (if the servers promise durability, set `faults` to full)"
