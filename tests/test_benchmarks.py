@@ -20,6 +20,7 @@ PRINTS = {
     "check_costs.py unrecognized --operations 100 --repeat 1": "memory",
     "porcupine/race.py --help": "--sample",
     "servers.py --connections 5 --idle 5": "during a fault",
+    "live.py --help": "--seeds",
     "isolation.py --help": "--adya",
     "mutants.py --help": "--histories",
     "guide.py --help": "--starts",
