@@ -53,7 +53,7 @@ def exercise(
     *,
     actions: Collection[str] | None = None,
     clients: int = 4,
-    operations: int = 30,
+    operations: int = 200,
     seed: int = 0,
     definite: tuple[type[BaseException], ...] = (),
     path: Path | str | None = None,
