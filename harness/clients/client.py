@@ -15,6 +15,7 @@ from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import Refuted, Verdict, with_keyword_advice
 from ...histories.coverage import CoverageEntry
+from ...histories.durations import parse_duration
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
@@ -25,6 +26,7 @@ from ...histories.values import Value, to_json
 from ...specs.model import Call, Model, acknowledgements, get_with_initial, model_name
 from ...specs.objects import MODELS, MultiRegister, model_named
 from ...specs.workloads import Workload, workload_for
+from ...specs.workloads.locks import set_long_holds
 from ..transactions import (
     asking_for_levels,
     is_about_isolation,
@@ -43,6 +45,7 @@ from .client_verdicts import (
     final_reads_entry,
     qualify_verdict,
     unsuccessful_actions,
+    with_lease_note,
 )
 from .update_results import set_aside_optional_results
 
@@ -61,12 +64,14 @@ def exercise(
     timeout: float = 10.0,
     accept: Collection[str] = (),
     consistency: str | None = None,
+    hold_locks: float | str = 0,
 ) -> Verdict:
-    """Run concurrent clients against a system, as fast as it responds, and check the history.
+    """Run concurrent clients against a system, and check the history.
 
         exercise(lambda call: ask_server(call.action, call.key, call.argument), "kv")
 
     The clients run the model's workload: first in turns, then all at once, and then one of them reads everything back.
+    While all run at once, they often begin a step together on one key, and some calls stall briefly inside `invoke`.
     The verdict is undecided instead of upheld if an action never succeeded, if the final reads miss an acknowledged
     write, if a call did not return or failed an assertion, or if all operations returned the same result.
 
@@ -81,7 +86,7 @@ def exercise(
         actions: The model actions that the system supports. Default: all.
         clients: The number of clients. Each is a thread.
         operations: The approximate number of operations per client while all run at once.
-        seed: The random seed for the operations. It does not control their timing.
+        seed: The random seed for the operations. It does not control their timing, which can also change them.
         definite: Exceptions that mean the operation had no effect.
         path: The file in which to record the history. By default it is not saved.
         initial: The initial value, as for `--initial`: the contents of the object, or its size if the model has one.
@@ -90,6 +95,8 @@ def exercise(
         accept: The names of the unchecked coverage entries that must not make the verdict undecided, or `["all"]`.
         consistency: Comma-separated consistency models or isolation levels that must hold. Default: linearizability,
             which for transactions is strict serializability.
+        hold_locks: The time for which some locks are held, in seconds or as a string such as "500ms". It finds leases
+            that expire under their holder, and is added to `timeout`.
 
     Raises:
         UsageError: An argument is invalid, a result is not a JSON value, or a recording already exists at `path`.
@@ -106,6 +113,8 @@ def exercise(
         initial = read_initial(invoke, workload, workload.initial_read, timeout)
         workload = workload_for(with_initial_value(model, initial), actions)
         entries.append(first_read_entry(initial))
+    set_long_holds(workload, parse_duration(hold_locks, "hold_locks"))
+    timeout += workload.long_hold_s  # an acquire may block for that long
     workload.may_repeat = consistency in {None, "linearizable"}
     question = asking_for_levels(Question(model=workload.model, consistency=consistency, accept=accept))
     if is_about_isolation(question) and not isinstance(workload.model, MultiRegister):
@@ -134,6 +143,7 @@ def exercise(
         results = [result for client in pool for result in client.results]
         reads = not acknowledgements(workload.model).keys() >= workload.actions
         verdict = qualify_verdict(add_entries(verdict, entries, accept=accept), history, results, reads=reads)
+    verdict = with_lease_note(verdict, workload.long_hold_s)
     verdict = with_levels(verdict, assessment.to_json()["frontier"])
     notes = [f"not checked: {entry}" for entry in set_aside if entry.treatment == "accepted"]
     counts = [f"{count:,} of the calls raised {name}" for name, count in sorted(raised.items())]

@@ -94,6 +94,14 @@ def _with_successes(verdict: Verdict, begin_ns: int, completions: Sequence[Event
     return replace(verdict, evidence=evidence, notes=(*verdict.notes, *(notes if times else ())))
 
 
+def with_lease_note(verdict: Verdict, long_hold_s: float) -> Verdict:
+    """Add to a refutation that locks were held for a long time, if they were."""
+    if not (long_hold_s and isinstance(verdict, Refuted)):
+        return verdict
+    note = f"some locks were held for {long_hold_s:g} s, so a lease may have expired; the model has no expiry"
+    return replace(verdict, notes=(*verdict.notes, note))
+
+
 def format_seconds(time_ns: int) -> str:
     """Format a duration, as in `1.250 s`."""
     return f"{time_ns / 1_000_000_000:.3f} s"

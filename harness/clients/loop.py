@@ -66,6 +66,7 @@ class ClientLoop(Generic[C]):
         with self._changed:
             self.is_stopped = True
             self._changed.notify_all()
+        self._rounds.close()
 
     def holding_writes(self) -> AbstractContextManager[None]:
         """Make each client wait before its next call of a write action. Calls that have begun go on."""

@@ -56,6 +56,7 @@ class Rounds:
         self._changed = threading.Condition()
         self._awaited = set(clients)
         self._due_s: dict[int, float] = {}
+        self._is_closed = False
 
     def join(self, client: int, due_s: float) -> Round:
         """Wait for the next round and return it. `due_s` is the time at which the client's next call is due."""
@@ -64,7 +65,7 @@ class Rounds:
             self._awaited.discard(client)
             self._due_s[client] = due_s
             timeout_s = max(WAIT_MAX_S, due_s - time.monotonic())
-            self._changed.wait_for(lambda: self.current is not previous or not self._awaited, timeout_s)
+            self._changed.wait_for(lambda: self.current is not previous or not self._awaited or self._is_closed, timeout_s)
             if self.current is previous:
                 self.current = self._draw(start_s=fmean(self._due_s.values()))
                 self._awaited, self._due_s = set(self._due_s), {}
@@ -75,6 +76,12 @@ class Rounds:
         """Stop waiting for this client."""
         with self._changed:
             self._awaited.discard(client)
+            self._changed.notify_all()
+
+    def close(self) -> None:
+        """Stop waiting for any client, now and later."""
+        with self._changed:
+            self._is_closed = True
             self._changed.notify_all()
 
     def _draw(self, start_s: float) -> Round:

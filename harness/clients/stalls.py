@@ -54,11 +54,11 @@ class Stalls:
         self._point_counts: dict[str, deque[int]] = {}
 
     def call(self, action: str, invoke: Callable[[], T], limit_s: float) -> T:
-        """Call `invoke` on this thread. Recent calls of the same action tell how many points it is likely to have."""
+        """Call `invoke` on this thread. It stalls for up to `limit_s`, and not at all if that is 0."""
         if not limit_s or sys.getprofile() is not None:
             return invoke()
         counts = self._point_counts.setdefault(action, deque([1], RECENT_CALLS))
-        chosen = self._rng.below(max(counts))
+        chosen = self._rng.below(max(counts))  # recent calls tell how many points this one is likely to have
         longest_s = min(limit_s, STALL_CALLS * max(CALL_MIN_S, median(self._durations_s)))
         points, stalled_s, start_s = 0, 0.0, time.perf_counter()
 
@@ -82,16 +82,16 @@ class Stalls:
             self._durations_s.append(time.perf_counter() - start_s - stalled_s)
 
 
-def _folder_of(function: Callable[..., Any]) -> Path | None:
+def _folder_of(function: Callable[..., Any]) -> str | None:
     while isinstance(function, partial):
         function = function.func
     function = inspect.unwrap(function)
     try:
-        return Path(inspect.getfile(function if inspect.isroutine(function) else type(function))).parent
+        return str(Path(inspect.getfile(function if inspect.isroutine(function) else type(function))).parent)
     except (TypeError, OSError):  # it is built in, or was defined interactively
         return None
 
 
 @cache
-def _is_client_file(file: str, folder: Path | None) -> bool:
-    return owner(file) == "user" or Path(file).parent == folder
+def _is_client_file(file: str, folder: str | None) -> bool:
+    return owner(file) == "user" or str(Path(file).parent) == folder
