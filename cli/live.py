@@ -111,6 +111,7 @@ def live(
     overlap: Annotated[int, Option(min=1, metavar="N", help="Number of faults that are active at once.")] = 1,
     clients: Annotated[int | None, Option(min=1, help="Number of clients. Default: two per node.")] = None,
     readers: Annotated[int, Option(min=0, metavar="N", help="Number of additional clients that only read.")] = 0,
+    hold_locks: Annotated[float, Option(unit="s", help="Time to hold some locks, to find leases that expire.")] = 0,
     sessions: Annotated[
         str, Option(metavar="KIND", help="A session is a process, which ends at a timeout, or a client.")
     ] = "process",
@@ -173,6 +174,7 @@ def live(
         "overlap": overlap,
         "readers": readers,
         "sessions": sessions,
+        "hold_locks": hold_locks,
         **({} if initial is None else {"initial": json_value(initial)}),
     }
     run = partial(_run_once, config, fault_names(faults, custom.values()), workload, draw)

@@ -160,6 +160,7 @@ class ServerCluster:
         readers: int = 0,
         initial: Any = MISSING,
         sessions: Literal["process", "client"] = "process",
+        hold_locks: float | str = 0,
     ) -> Verdict:
         """Run a workload under faults, heal, read the final state from each server, and check the history.
 
@@ -220,6 +221,7 @@ class ServerCluster:
             initial: The initial value, as for `upheld.exercise`.
             sessions: What session guarantees apply to: each `process`, which ends with an `info`, or each `client`. Use
                 `client` if your client keeps its session or token after an `info`.
+            hold_locks: The time for which some locks are held. If `acquire` blocks, set `timeout` above it.
 
         Raises:
             UsageError: An argument is invalid, a result is not a JSON value, or the cluster has already been used for a
@@ -282,6 +284,7 @@ class ServerCluster:
             initial=msgspec.UNSET if initial is MISSING else thaw(initial),
             sessions=sessions,
             probes=bool(scheduled or drawn),
+            hold_locks_ns=nanoseconds("hold_locks", hold_locks, least_ns=0),
         )
         plan = replace(plan, faults=(*scheduled, *drawn), settings=msgspec.to_builtins(settings))
         return self.replay(ask, plan, model=resolved_model, definite=definite)

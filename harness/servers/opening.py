@@ -26,7 +26,7 @@ class OpeningResult(NamedTuple):
 def run_opening(workload: Workload, clients: Sequence[LiveClient]) -> OpeningResult:
     """Run the workload's turns with clients that have made no call yet."""
     for client in clients:
-        client.skips_after_ns = OPENING_MAX_NS
+        client.skips_after_ns = OPENING_MAX_NS + round(workload.long_hold_s * SECOND)
     latest: dict[LiveClient, Future[Any]] = {}
     for turn in workload.opening(len(clients)):
         client = clients[turn.client % len(clients)]

@@ -33,6 +33,7 @@ class LiveSettings(msgspec.Struct, frozen=True):
         actions: The actions of the model's workload. It makes the final reads, and all other calls unless the plan
             lists them. Empty if the plan lists every call.
         clients, readers, rate: The numbers of the workload's clients and read-only clients, and their calls per second.
+        hold_locks_ns: The time for which the workload holds some locks.
         initial: The initial value of the model.
         sessions: What a session lasts for: a `process`, which ends with an `info`, or a `client`.
         probes: Whether extra clients read the latest writes back around faults. Plans of earlier releases have none.
@@ -46,6 +47,7 @@ class LiveSettings(msgspec.Struct, frozen=True):
     clients: Annotated[int, msgspec.Meta(ge=0, le=CLIENTS_MAX)] = 0
     readers: Annotated[int, msgspec.Meta(ge=0, le=CLIENTS_MAX)] = 0
     rate: float = 0.0
+    hold_locks_ns: int = 0
     initial: Any = msgspec.UNSET
     sessions: Literal["process", "client"] = "process"
     probes: bool = False
@@ -86,6 +88,8 @@ def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
     settings = settings_of(plan)
     if not plan.operations and not (settings.actions and settings.clients and settings.rate > 0):
         raise UsageError("the plan has no operations")
+    if plan.operations and settings.hold_locks_ns:
+        raise UsageError("only the model's own workload can hold locks; omit `draw` or `hold_locks`")
     for operation in plan.operations:
         if not 0 <= operation.client < 2 * CLIENTS_MAX:
             raise UsageError(f"an operation has the client {operation.client}; use 0 to {2 * CLIENTS_MAX - 1}")

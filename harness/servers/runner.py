@@ -23,6 +23,7 @@ from ...impl.node import SECOND
 from ...specs.model import Call, Model, model_name
 from ...specs.objects import MODELS
 from ...specs.workloads import Workload, workload_for
+from ...specs.workloads.locks import set_long_holds
 from ...usercode.stopping import RunControl
 from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
@@ -88,6 +89,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
                 initial = self._read_initial(request, workload, workload.initial_read)
                 model, entries = with_initial_value(given, initial), [first_read_entry(initial)]
                 workload = workload_for(model, settings.actions)
+            set_long_holds(workload, settings.hold_locks_ns / SECOND)
         question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
         reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}

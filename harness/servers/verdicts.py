@@ -36,6 +36,7 @@ from ..clients.client_verdicts import (
     format_seconds,
     qualify_verdict,
     unsuccessful_actions,
+    with_lease_note,
 )
 from ..clients.update_results import set_aside_optional_results
 from ..transactions import (
@@ -106,6 +107,7 @@ def check_run(
     }
     # The client function says what a missing value is, so there is no other reading of a null result.
     verdict = without_advice(verdict, "nil-read")
+    verdict = with_lease_note(verdict, run.workload.long_hold_s if run.workload else 0)
     notes = list(verdict.notes)
     final_ns = Timeline(Evidence(history)).begin_ns("final") or 0
     if isinstance(verdict, Refuted):
