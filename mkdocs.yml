@@ -92,6 +92,7 @@ nav:
           - reference/services.md
           - reference/stress.md
           - reference/maelstrom.md
+          - reference/exercise.md
           - reference/live.md
           - reference/live-faults.md
           - reference/sql.md

@@ -65,7 +65,9 @@ class Rounds:
             self._awaited.discard(client)
             self._due_s[client] = due_s
             timeout_s = max(WAIT_MAX_S, due_s - time.monotonic())
-            self._changed.wait_for(lambda: self.current is not previous or not self._awaited or self._is_closed, timeout_s)
+            self._changed.wait_for(
+                lambda: self.current is not previous or not self._awaited or self._is_closed, timeout_s
+            )
             if self.current is previous:
                 self.current = self._draw(start_s=fmean(self._due_s.values()))
                 self._awaited, self._due_s = set(self._due_s), {}

@@ -23,7 +23,10 @@ COMMANDS = {
 def exercised(name):
     store, apply = SUBJECTS["shared"](SUBJECTS[name]), SUBJECTS["apply"]
     verdict = exercise(
-        lambda call: apply(store, call.action, call.key, call.argument), "kv", actions=SUBJECTS["ACTIONS"]
+        lambda call: apply(store, call.action, call.key, call.argument),
+        "kv",
+        actions=SUBJECTS["ACTIONS"],
+        operations=30,
     )
     return type(verdict).__name__.lower()
 

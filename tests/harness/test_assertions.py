@@ -68,7 +68,9 @@ def test_an_assertion_in_a_client_function_is_no_pass_unless_declared(definite, 
             raise AssertionError("rare")
         return values.get(call.key) if call.action == "get" else values.update({call.key: call.argument})
 
-    verdict = exercise(invoke, "kv", actions=["get", "put"], clients=1, definite=definite, accept=["contention"])
+    verdict = exercise(
+        invoke, "kv", actions=["get", "put"], clients=1, definite=definite, accept=["contention"], operations=30
+    )
     assert isinstance(verdict, expected)
     assert "1 of the calls raised AssertionError" in verdict.notes
 

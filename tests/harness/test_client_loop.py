@@ -96,8 +96,8 @@ def test_the_rate_limits_calls_and_a_stop_ends_all_waiting(new_loop):
 @pytest.mark.parametrize(("file", "expected"), [("/project/store.py", {1, 2, 3}), ("/site-packages/store.py", {3})])
 def test_stalls_are_short_and_reach_other_files_of_the_user_only(monkeypatch, file, expected):
     module, done, lengths = {}, [], defaultdict(list)
-    exec(compile("def work(done): done.append(1); done.append(2); done.append(3)", file, "exec"), module)  # noqa: S102
-    clock = SimpleNamespace(sleep=lambda seconds: lengths[len(done)].append(seconds), perf_counter=time.perf_counter)
+    exec(compile("def work(done): done.append(1); done.append(2); done.append(3)", file, "exec"), module)
+    clock = SimpleNamespace(sleep=lambda seconds: lengths[len(done)].append(seconds), perf_counter=time.perf_counter)  # noqa: PLW0108
     monkeypatch.setattr(stalls, "time", clock)
 
     def client():

@@ -38,7 +38,7 @@ def refusing(call: Call) -> Any:
 
 
 def nothing_proven(**options: Any) -> str:
-    verdict = exercise(model="kv", actions=ACTIONS, **options)
+    verdict = exercise(model="kv", actions=ACTIONS, operations=30, **options)
     assert isinstance(verdict, Undecided)
     assert verdict.is_vacuous
     assert verdict.reason.startswith("nothing was proven: ")
@@ -75,7 +75,7 @@ def test_equal_results_that_the_model_allows_prove_nothing() -> None:
 
 
 def test_it_is_told_how_many_operations_succeeded_in_each_part_of_the_run() -> None:
-    verdict = exercise(store(), "kv", actions=ACTIONS)
+    verdict = exercise(store(), "kv", actions=ACTIONS, operations=30)
     assert isinstance(verdict, Upheld)
     counts = verdict.evidence["successes"]
     assert (len(counts), sum(counts)) == (10, verdict.operations)
@@ -93,7 +93,7 @@ def test_of_a_server_that_dies_the_verdict_covers_what_came_before_and_says_sinc
         time.sleep(0.005)
         raise ConnectionResetError("gone")
 
-    verdict = exercise(dies, "kv", actions=ACTIONS, accept=["final-reads"])
+    verdict = exercise(dies, "kv", actions=ACTIONS, operations=30, accept=["final-reads"])
     assert isinstance(verdict, Upheld)
     assert verdict.evidence["successes"][-1] == 0
     silent_s = verdict.evidence["silent_ns"] / 1e9

@@ -101,7 +101,7 @@ def test_none_from_cas_is_a_match_only_if_a_mismatch_raises(checks, raises, expe
 def test_conflict_of_a_cas_is_not_taken_for_a_mismatch(raises, expected):
     calls = count()
     invoke = failing(silent_cas(checks=True, raises=raises), lambda call: call.action == "cas" and next(calls) == 8)
-    verdict = exercise(invoke, "cas-register", clients=1, definite=(Exception,))
+    verdict = exercise(invoke, "cas-register", clients=1, definite=(Exception,), operations=30)
     assert isinstance(verdict, expected)
 
 
@@ -137,7 +137,7 @@ def test_cas_is_tried_with_each_kind_of_mismatch(matches, expected):
 
 def test_key_that_cannot_be_read_is_undecided() -> None:
     invoke = failing(Store(model_named("kv")), lambda call: (call.action, call.key) == ("get", "y"))
-    verdict = exercise(invoke, "kv", actions=["get", "put"])
+    verdict = exercise(invoke, "kv", actions=["get", "put"], operations=30)
     assert isinstance(verdict, Undecided)
     assert unchecked(verdict) == ["final-reads"]
     assert "acknowledged writes may be lost, because final reads failed" in verdict.reason
@@ -168,7 +168,9 @@ def test_queue_that_raises_when_empty_is_covered_by_the_elements_that_it_returne
 
 def test_call_that_hangs_ends_the_run_undecided() -> None:
     store, calls, released = Store(model_named("register")), count(), threading.Event()
-    verdict = exercise(lambda call: released.wait() if next(calls) == 9 else store(call), "register", timeout=0.2)
+    verdict = exercise(
+        lambda call: released.wait() if next(calls) == 9 else store(call), "register", timeout=0.2, operations=30
+    )
     released.set()
     assert isinstance(verdict, Undecided)
     assert "timeouts" in unchecked(verdict)

@@ -86,6 +86,7 @@ def test_sequential_model_reads_an_empty_list(read, expected):
 
 
 def exercised(transact, model="list-append", **options):
+    options.setdefault("operations", 30)
     return exercise(lambda call: transact(call.argument), model, definite=(AbortedError,), **options)
 
 

@@ -56,7 +56,7 @@ def test_store_of_strings_must_keep_an_empty_one(empty, expected):
         data[call.key] = (data.get(call.key, "") if call.action == "append" else "") + call.argument
         return None
 
-    assert isinstance(exercise(perform, "kv", actions=["get", "put", "append"], clients=1), expected)
+    assert isinstance(exercise(perform, "kv", actions=["get", "put", "append"], clients=1, operations=30), expected)
 
 
 def test_maelstrom_expects_only_integers_and_keeps_even_keys_in_its_range():
@@ -69,6 +69,8 @@ def test_maelstrom_expects_only_integers_and_keeps_even_keys_in_its_range():
 @pytest.mark.parametrize("clients", [2, 4])
 def test_new_keys_do_not_depend_on_a_clients_share_of_the_opening(clients):
     keys = {number: set() for number in range(clients)}
-    exercise(lambda call: keys[call.process].add(call.key), "kv", actions=["get", "put"], clients=clients, operations=30)
+    exercise(
+        lambda call: keys[call.process].add(call.key), "kv", actions=["get", "put"], clients=clients, operations=30
+    )
     numbers = [{int(key[1:]) for key in own if key.startswith("k")} for own in keys.values()]
     assert set.union(*numbers) <= set(range(5))
