@@ -61,8 +61,10 @@ def main() -> int:
     options = parser.parse_args()
     extra = {"hold_locks": options.hold_locks} if options.hold_locks else {}
     with (
-        upheld.cluster(REDIS, nodes=1) as redis,
-        upheld.cluster(POSTGRES, nodes=1, ready=is_ready, user=None if os.getuid() else "postgres") as postgres,
+        upheld.cluster(REDIS, nodes=1, startup=300) as redis,
+        upheld.cluster(
+            POSTGRES, nodes=1, startup=300, ready=is_ready, user=None if os.getuid() else "postgres"
+        ) as postgres,
         TemporaryDirectory() as folder,
     ):
         shared = redis[0].port, postgres[0].port, Path(folder, "kv.db"), {}, threading.Lock()

@@ -136,7 +136,7 @@ def test_cas_is_tried_with_each_kind_of_mismatch(matches, expected):
 
 
 def test_key_that_cannot_be_read_is_undecided() -> None:
-    invoke = failing(Store(model_named("kv")), lambda call: (call.action, call.key) == ("get", "y"))
+    invoke = failing(Store(model_named("kv")), lambda call: (call.action, call.key) == ("get", "m3"))
     verdict = exercise(invoke, "kv", actions=["get", "put"], operations=30)
     assert isinstance(verdict, Undecided)
     assert unchecked(verdict) == ["final-reads"]
