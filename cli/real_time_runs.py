@@ -1,4 +1,4 @@
-"""What `live` and `sql` share: the loop over seeds, and the summary."""
+"""What `live` and `sql` share: the report of each run, and the summary."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tempfile import mkdtemp
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..usercode.stopping import RunControl
-from .output import Output
+from .output import Output, print_error
 from .shared_options import SharedOptions
 from .status import Status
 
@@ -54,6 +54,7 @@ def run_seeds(output: Output, shared: SharedOptions, system: str, run: RunOnce, 
         run: Makes one run.
         activity: The progress message of a single run.
     """
+    from ..harness.campaigns.seed_loop import SeedLoop
     from ..reports.verdicts import render_verdict_briefly
     from ..usercode.ownership import display_path
 
@@ -61,31 +62,29 @@ def run_seeds(output: Output, shared: SharedOptions, system: str, run: RunOnce, 
     seeds, store = range(first, first + runs), _writable_store(shared.store, system, control)
     reports: dict[int, RunReport] = {}
 
-    def add(seed: int, report: RunReport | None) -> bool:
-        """Record and announce a result, and return whether more runs may start."""
-        if report is not None:
-            reports[seed], folder = report, report.fields["folder"]
-            if runs > 1:
-                output.show(lambda: render_verdict_briefly(f"seed {seed} ({system}/{folder.name})", report.verdict))
-                line.text = f"{len(reports)} of {runs} runs done"
-            if runs > 1 and report.fields["verdict"] == "refuted":
+    def add(result: tuple[int, RunReport]) -> bool:
+        seed, report = result
+        reports[seed], folder, has_failed = report, report.fields["folder"], report.fields["verdict"] == "refuted"
+        if runs > 1:
+            output.show(lambda: render_verdict_briefly(f"seed {seed} ({system}/{folder.name})", report.verdict))
+            line.text = f"{len(reports)} of {runs} runs done"
+            if has_failed:
                 control.notify(f"seed {seed} was refuted; the run is saved in {display_path(folder)}")
-                return shared.keep_going
-        return True
+        return bool(has_failed)
 
-    def has_failed() -> bool:
-        return any(each.fields["verdict"] == "refuted" for each in reports.values())
-
-    with output.progress(activity) as line, control.after_failure(has_failed, enforces_limit=False):
-        if (jobs := min(shared.jobs or 1, runs)) > 1:
-            from .real_time_workers import run_in_workers
-
-            run_in_workers(partial(run, store), seeds, jobs, control, add)
-        else:
-            for seed in seeds:
-                if control.should_stop() or not add(seed, run(store, seed, output.print_error, control)):
-                    break
+    jobs = min(shared.jobs or 1, runs)
+    warn = print_error if jobs > 1 else output.print_error
+    with output.progress(activity) as line:
+        loop = SeedLoop(seeds, add, control, shared.keep_going, enforces_limit=False)
+        loop.run_each_once(partial(_run_seed, run, store, warn), jobs, warn)
     return reports[first].print(output) if runs == 1 and reports else _print_summary(output, reports, runs)
+
+
+def _run_seed(
+    run: RunOnce, store: Path, warn: Callable[[str], None], seed: int, control: RunControl
+) -> tuple[int, RunReport] | None:
+    report = run(store, seed, warn, control)
+    return (seed, report) if report else None
 
 
 def _writable_store(store: Path, system: str, control: RunControl) -> Path:

@@ -7,12 +7,14 @@ So a worker that is slow to start, crashes or cannot load the user's code costs 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
+from itertools import chain
 from time import monotonic
 from typing import Any, Final, TypeVar
 
 from ...usercode.blame import format_exception
-from .executors import Job, Local
+from .executors import Job
+from .worker_group import WorkerGroup
 
 T = TypeVar("T")
 
@@ -24,7 +26,8 @@ class Lookahead(AbstractContextManager["Lookahead"]):
     """Up to `jobs` workers that run the next of the `seeds`. They are killed at the end of the `with` block."""
 
     def __init__(self, jobs: int, seeds: range, notify: Callable[[str], None]) -> None:
-        self._executor = Local.unrestricted(jobs)
+        self.workers = WorkerGroup(jobs, repeats_seeds=True)
+        self._executor = self.workers.executor
         self._jobs, self._seeds, self._notify, self._started_s = jobs, seeds, notify, monotonic()
         self._work: object = None
         self._key = ""
@@ -32,7 +35,7 @@ class Lookahead(AbstractContextManager["Lookahead"]):
         self._results: dict[int, Any] = {}
 
     def __exit__(self, *_failure: object) -> None:
-        self.close()
+        self.workers.close()
 
     def is_worthwhile(self, seed: int) -> bool:
         """Return whether workers are running, or would save time if they started at `seed`."""
@@ -56,12 +59,8 @@ class Lookahead(AbstractContextManager["Lookahead"]):
         return result
 
     def drain(self) -> Iterator[Any]:
-        """Start no more seeds, and yield the results that were not asked for, including those still to come."""
-        self._executor.cancel(self._key)
-        yield from filter(None, self._results.values())
-        for _ in range(self._jobs):
-            with suppress(Exception):  # each worker may fail
-                yield from (each.result for each in self._executor.completed() if each.key == self._key and each.result)
+        """Stop the workers, and return the results that were not asked for, including those still to come."""
+        return chain(filter(None, self._results.values()), (each.result for each in self.workers.stop(self._key)))
 
     def close(self) -> None:
         """Kill the workers, and leave all remaining seeds to the search."""

@@ -11,7 +11,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from functools import partial
 from hashlib import blake2b
-from itertools import chain, takewhile
+from itertools import chain
 from pathlib import Path
 from typing import Any, Final, Literal
 
@@ -22,6 +22,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...usercode.stopping import NOTHING_TO_SHRINK, RunControl, controlling
 from ..campaigns.executors import available_cores
 from ..campaigns.lookahead import Lookahead
+from ..campaigns.seed_loop import SeedLoop
 from ..campaigns.stop_file import interrupting_at
 from ..campaigns.store import Store, clear_running
 from ..plan import Expectation, Plan, Program, Timing, read_plan, write_plan
@@ -45,7 +46,6 @@ from .world import MaelstromResult, MaelstromWorld
 
 GO_BINARY_ADVICE: Final = "to run Go in virtual time, pass the package instead of a binary, as in --bin ./cmd/node"
 VIRTUAL_TIME_NEEDS_LINUX: Final = "virtual time needs Linux, unless the program itself uses cooperative time"
-STOP_FILE: Final = "stop"
 RESUMED_STARTS_MAX: Final = 1_000
 
 
@@ -77,27 +77,21 @@ def run_campaign(
     forget_builds()
     with ExitStack() as stack:
         control = stack.enter_context(controlling(control))
-        temporary = stack.enter_context(tempfile.TemporaryDirectory(prefix="upheld-", ignore_cleanup_errors=True))
         lookahead = stack.enter_context(Lookahead(jobs or available_cores(), seeds, control.notify))
         chooser = _TimeModeChooser(list(modes), is_forced, store, progress, trace, control)
         if sys.platform != "linux" and not is_forced:
             chooser.rejected_modes.append(VIRTUAL_TIME_NEEDS_LINUX)
-        runner = _SeedRunner(setup, chooser, lookahead, Path(temporary), delegates_real_time=bool(jobs))
+        runner = _SeedRunner(setup, chooser, lookahead, delegates_real_time=bool(jobs))
         tally = _Tally(setup, store, control, accepts_undecided)
-        runs = chain(runner.calibrate(), map(runner.run, takewhile(lambda _: not control.should_stop(), seeds)))
-        with control.stoppable():
-            for checked in runs:
-                tally.add(checked)
-                if checked.anomaly:
-                    break
-        if tally.result and tally.result.checked.anomaly and not control.stopped_by:
+
+        def shrink_failure() -> None:
             if not keep_going:
                 lookahead.close()
-            if tally.result.checked.program.time != "real":
+            if tally.result and tally.result.checked.program.time != "real":
                 tally.result = _Shrinker(tally.result, starts_max, progress, control).shrink(tally.outcomes.total())
-            with control.after_failure():
-                for checked in runs if keep_going else ():
-                    tally.add(checked)
+
+        loop = SeedLoop(seeds, tally.add, control, keep_going)
+        loop.run(chain(runner.calibrate(), map(runner.run, loop.remaining_seeds())), shrink_failure)
         for checked in runner.check_stopped_runs() if control.stopped_by else ():
             tally.add_stopped(checked)
         return tally.conclude(len(seeds), tuple(chooser.rejected_modes))
@@ -115,7 +109,7 @@ class _Tally:
     outcomes: Counter[type[Verdict]] = dataclasses.field(default_factory=Counter)
     tried: set[str] = dataclasses.field(default_factory=set)
 
-    def add(self, checked: ProgramRun) -> None:
+    def add(self, checked: ProgramRun) -> bool:
         self.outcomes[type(checked.verdict)] += 1
         self.tried |= kinds_begun(checked.run)
         saves = bool(checked.anomaly) or not isinstance(self.setup, Search)
@@ -125,6 +119,7 @@ class _Tally:
             self.result = MaelstromResult(checked, self._save(checked) if saves else None)
         elif saves:
             self._save(checked)
+        return bool(checked.anomaly)
 
     def add_stopped(self, checked: ProgramRun) -> None:
         """Add a run that was checked after the campaign had stopped. It is counted only if it failed."""
@@ -169,12 +164,11 @@ class _Tally:
 
 @dataclass
 class _SeedRunner:
-    """Runs seeds in this process or in workers, whose temporary files and stop file are in `temporary`."""
+    """Runs seeds in this process or in workers."""
 
     setup: Setup
     chooser: _TimeModeChooser
     lookahead: Lookahead
-    temporary: Path
     delegates_real_time: bool
 
     def calibrate(self) -> Iterator[ProgramRun]:
@@ -222,7 +216,7 @@ class _SeedRunner:
         if self.lookahead.is_worthwhile(seed) and (self.delegates_real_time or program.time != "real"):
             chooser.progress(f"seed {seed}")
             world = MaelstromWorld(trace=chooser.trace, prefers_cooperative=not chooser.is_forced)
-            work = _Work(self.setup, program, plan.settings, world, self.temporary)
+            work = _Work(self.setup, program, plan.settings, world, self.lookahead.workers.stop_file)
             checked = self.lookahead.result(work, seed)
         if checked is None or checked.is_stopped:
             return self._run_here(plan)
@@ -234,7 +228,6 @@ class _SeedRunner:
 
     def check_stopped_runs(self) -> list[ProgramRun]:
         """Return the runs that were in progress in any process, and the failures of workers that were ahead."""
-        (self.temporary / STOP_FILE).touch()
         runs: list[ProgramRun] = []
         checked = chain((check() for check in self.chooser.stopped), self.lookahead.drain())
         check_after_stop(partial(runs.extend, checked), self.chooser.control)
@@ -246,20 +239,20 @@ class _SeedRunner:
 
 @dataclass(frozen=True)
 class _Work:
-    """Runs one seed in a worker. The parent removes the temporary folder."""
+    """Runs one seed in a worker. The parent removes the folder of the stop file."""
 
     setup: Setup
     program: Program
     settings: Mapping[str, Any]
     world: MaelstromWorld
-    temporary: Path
+    stop: Path
 
     def __call__(self, seed: int) -> ProgramRun | None:
         """Return the checked run, or the part of it before the stop file appeared, if any."""
-        tempfile.tempdir, stop, checked = str(self.temporary), self.temporary / STOP_FILE, None
+        tempfile.tempdir, checked = str(self.stop.parent), None
         stopped: list[Callable[[], ProgramRun]] = []
-        with suppress(KeyboardInterrupt), interrupting_at(stop):
-            if not stop.exists():
+        with suppress(KeyboardInterrupt), interrupting_at(self.stop):
+            if not self.stop.exists():
                 plan = replace(self.setup.plan(seed), program=self.program, settings=self.settings)
                 checked = dataclasses.replace(self.world, on_stop=stopped.append).run(plan)
         return stopped[0]() if stopped else checked

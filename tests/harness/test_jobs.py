@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from upheld import Undecided, Upheld, stress
-from upheld.harness.campaigns import lookahead
+from upheld.harness.campaigns import executors, lookahead
 from upheld.harness.threads import delegation
 from upheld.harness.threads.testbed import Testbed as ThreadTestbed
 from upheld.usercode.stopping import RunControl
@@ -162,8 +162,8 @@ class Flaky:
     ],
 )
 def test_a_failure_that_only_workers_saw_is_no_pass(tmp_path, monkeypatch, failure, evidence):
-    start = lookahead.Local.unrestricted
-    monkeypatch.setattr(lookahead.Local, "unrestricted", lambda _: start(1))  # so that the same run always fails
+    start = executors.Local.unrestricted
+    monkeypatch.setattr(executors.Local, "unrestricted", lambda _: start(1))  # so that the same run always fails
     path = tmp_path / f"{tmp_path.name}.py"
     path.write_text(FLAKY.format(parent=os.getpid(), failure=failure), encoding="utf-8")
     verdict = stress(f"{path}:Flaky", runs=60, jobs=2).verdict

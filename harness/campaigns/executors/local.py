@@ -36,8 +36,11 @@ class Local:
     """A pool of worker processes, each with its own connection.
 
     If a seed kills its worker, a new worker continues the block. A seed is lost only if it hangs or also kills the new
-    worker, so it is not blamed for state left by an earlier seed or for an external signal.
+    worker, so it is not blamed for state left by an earlier seed or for an external signal. Without `repeats_seeds`,
+    it is lost the first time.
     """
+
+    repeats_seeds = True
 
     def __init__(
         self,
@@ -124,7 +127,7 @@ class Local:
         self._check_exit(worker, culprit, reason)
         if culprit is not None:
             remaining.remove(culprit)
-            if is_certain or (worker.block.key, culprit) in self._suspects:
+            if is_certain or not self.repeats_seeds or (worker.block.key, culprit) in self._suspects:
                 yield SeedResult(worker.block.key, culprit, None, lost=f"seed {culprit} {reason}")
             else:
                 self._suspects.add((worker.block.key, culprit))
