@@ -150,3 +150,10 @@ def test_default_prefix_overrides_a_configuration_for_interactive_use(hosts, set
     via = hosts.arguments["via"].replace("-F none", f"-F {tmp_path}/config")
     with cluster(COMMAND, folder=tmp_path / "run", **hosts.arguments | {"via": via}) as servers:
         assert servers.servers[0].run("echo hello") == "hello\n"
+
+
+def test_run_ends_on_coverage(hosts, tmp_path):
+    with cluster(SERVER, folder=tmp_path / "run", **hosts.arguments) as servers:
+        verdict = servers.exercise(ask, "kv", **OPTIONS | {"seconds": None, "rate": 20})
+    assert type(verdict) is Upheld, verdict
+    assert verdict.evidence["nodes_hit"] == {name: ["n1", "n2", "n3"] for name in ("pause", "crash", "partition")}
