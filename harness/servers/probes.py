@@ -118,7 +118,7 @@ class Probes:
         self.writes_allowed.set()
         self._context, self._workload, self._may_write = context, workload, may_write
         self._by_node = {server.name: self.clients[index :: len(servers)] for index, server in enumerate(servers)}
-        self._recent_reads: deque[Call] = deque(maxlen=RECENT_READS_MAX)
+        self._recent_reads: deque[tuple[Call, Call]] = deque(maxlen=RECENT_READS_MAX)
         self._hold, self._reading = ExitStack(), ExitStack()
 
     def note_write(self, client: LiveClient, write: Call) -> None:
@@ -130,7 +130,8 @@ class Probes:
     def remember(self, write: Call) -> None:
         """Make this the latest write to read back."""
         with suppress(NotImplementedError):  # not every object can be read without changing it
-            self._recent_reads.extendleft(self._workload.reads_of(write) if self._workload else ())
+            for read in self._workload.reads_of(write) if self._workload else ():
+                self._recent_reads.appendleft((read, write))
 
     def hold_writes(self) -> None:
         """Hold back the workload's writes until `release`, unless there is nothing to read back."""
@@ -145,9 +146,15 @@ class Probes:
         self.writes_allowed.set()
 
     def read_back(self, nodes: Collection[str]) -> ReadBack:
-        """Begin to read the latest writes on these nodes, newest first. This ends any earlier reads."""
+        """Begin to read the latest writes on these nodes, newest first. This ends any earlier reads.
+
+        A write without a value, such as a delete, is read last, because a stale or empty node may well agree with it.
+        """
         self._reading.close()
-        reads = list(dict.fromkeys(self._recent_reads.copy()))
+        latest: dict[Call, Call] = {}
+        for read, write in self._recent_reads.copy():
+            latest.setdefault(read, write)
+        reads = sorted(latest, key=lambda read: latest[read].argument is None)
         read_back = ReadBack(self._context, {node: self._by_node[node] for node in nodes}, reads)
         self._reading.callback(read_back.close)
         return read_back

@@ -15,7 +15,7 @@ from typing import Any
 from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind
 from ...histories.history import Header
-from ...histories.recorder import record
+from ...histories.recorder import SUCCESSOR, record
 from ...histories.values import freeze, identity
 from ...impl.node import SECOND
 from ...specs.model import Call, Model, is_pure
@@ -115,6 +115,10 @@ class LiveRun:
     def failed_assertions(self) -> list[str]:
         """A description of each assertion that failed in the client function."""
         return [text for client in self._clients for text in client.failed_assertions]
+
+    def is_probe(self, process: object) -> bool:
+        """Return whether this process of the history belongs to a probe."""
+        return bool(self._probes and isinstance(process, int) and process % SUCCESSOR >= self._probes.clients[0].number)
 
     @property
     def is_past_opening(self) -> bool:

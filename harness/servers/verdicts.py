@@ -117,7 +117,8 @@ def check_run(
             settle = format_seconds(run.plan.phases.final_ns - run.plan.phases.quiet_ns)
             notes.append(f"the replicas had {settle} to converge; if they need longer, raise `settle`")
     else:
-        notes += [*disagreement_notes(flow, final_ns), *indeterminacy_notes(operations, flow, final_ns)]
+        tried_once = [each for each in operations if not run.is_probe(each.process)]
+        notes += [*disagreement_notes(flow, final_ns), *indeterminacy_notes(tried_once, flow, final_ns)]
     if is_read and (lost := flow.lost_writes(final_ns)):
         notes.insert(0, lost_writes_note(lost, flow.acknowledged_writes, is_allowed=isinstance(verdict, Upheld)))
         evidence["lost_writes"] = len(lost)
