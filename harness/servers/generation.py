@@ -88,7 +88,8 @@ def draw_faults(
     partitions take other shapes than one isolated node.
     """
     rng, faults = SeededRng(stream(plan.seed, "faults")), []
-    needed = max(len(names), plan.nodes if set(names).isdisjoint(WHOLE_CLUSTER) else 1)
+    hitting_all = (*WHOLE_CLUSTER, "partition", "hold", "slow") if plan.nodes == 2 else WHOLE_CLUSTER
+    needed = max(len(names), plan.nodes if set(names).isdisjoint(hitting_all) else 1)
     count = max(-(-needed // overlap), plan.phases.heal_ns // interval_ns) if names else 0
     remaining: list[str] = []
     hits, hits_by_name = Counter[str](), Counter[tuple[str, str]]()
