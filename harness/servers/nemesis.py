@@ -79,7 +79,8 @@ class Nemesis:
     def inject(self, faults: Sequence[Fault], start_ns: int, heal_ns: int) -> None:
         """Inject the faults at their times after `start_ns`, and return when all have ended, by `heal_ns`.
 
-        With probes, a fault that began late ends before the next one is due, unless they were planned to overlap.
+        With probes, the time that it takes to inject a fault does not shorten it. It still ends before the next one is due,
+        unless they were planned to overlap.
         """
         starts_ns = sorted(start_ns + (each.at_ns or 0) for each in faults) if self._probes else []
         for fault in faults:
@@ -105,7 +106,8 @@ class Nemesis:
         self._free_load.enter_context(self.running_freely())
         number = self.begin(planned, fault)
         lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
-        self._scheduler.enterabs(min(end_by_ns, self.faults[number].begin_ns + lasts_ns), 0, self._end_timed, (number,))
+        since_ns = self._now_ns() if self._probes else self.faults[number].begin_ns
+        self._scheduler.enterabs(min(end_by_ns, since_ns + lasts_ns), 0, self._end_timed, (number,))
 
     def _end_timed(self, number: int) -> None:
         fault = self.faults[number].fault
