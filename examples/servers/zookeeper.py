@@ -1,6 +1,6 @@
-"""Show that ZooKeeper's reads are stale during a partition, unless the client calls `sync` first.
+"""Show that ZooKeeper's reads are stale during a partition, unless the client writes first.
 
-python zookeeper.py [sync]
+python zookeeper.py [sync | write]
 """
 
 import socket
@@ -49,7 +49,9 @@ def ask(call: Call, server: Server) -> int | None:
         client.set(path, str(call.argument).encode())
         return None
     if "sync" in sys.argv:
-        client.sync(path)
+        client.sync(path)  # needs no quorum, so an isolated leader can still answer
+    elif "write" in sys.argv:
+        client.set("/", b"")
     data = client.exists(path) and client.get(path)[0]
     return int(data) if data else None
 
