@@ -49,7 +49,12 @@ def ask(call: Call, server: Server) -> Answer:
         return perform(call, moved.host)
 
 
+def put(_: object, number: int) -> Call:
+    """Write a new key each time, so that every primary gets some."""
+    return Call("put", f"k{number}", number)
+
+
 cut = [] if "calm" in sys.argv else [Fault(fault="partition", sides=(("n1",),), at_ns=2_000_000_000)]
 with cluster(REDIS, nodes=6, network="namespaces", port=6379, setup=setup, ready=ready) as servers:
     refused = (redis.exceptions.ClusterDownError, redis.exceptions.MovedError)
-    print(servers.exercise(ask, "kv", actions=["get", "put"], seconds=10, faults=cut, settle=5, definite=refused))
+    print(servers.exercise(ask, "kv", draw=put, seconds=10, rate=20, faults=cut, settle=5, definite=refused))
