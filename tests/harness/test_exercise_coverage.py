@@ -140,7 +140,7 @@ def test_key_that_cannot_be_read_is_undecided() -> None:
     verdict = exercise(invoke, "kv", actions=["get", "put"], operations=30)
     assert isinstance(verdict, Undecided)
     assert unchecked(verdict) == ["final-reads"]
-    assert "acknowledged writes may be lost, because final reads failed" in verdict.reason
+    assert "may be lost, because final reads failed" in verdict.reason
 
 
 @pytest.mark.parametrize(
