@@ -39,6 +39,7 @@ class Relay:
 
 class Packet(Message, frozen=True):
     text: str  # a message must be immutable, so it holds the dictionary as JSON
+    wrapped_kind: str  # lets upheld aim faults at each kind of message
 
 
 class Wrapper:
@@ -48,7 +49,7 @@ class Wrapper:
         self.relay = Relay(context.id, context.peers[0], self.send)
 
     def send(self, to, message):
-        self.out.send(to, Packet(json.dumps(message)))
+        self.out.send(to, Packet(json.dumps(message), "done" if "done" in message else "commands"))
 
     def on_start(self, out):
         out.set_timer("tick", 10 * MS)
