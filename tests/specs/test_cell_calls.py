@@ -5,6 +5,7 @@ from itertools import islice
 import pytest
 
 from upheld import Refuted, Upheld, exercise
+from upheld.harness.clients.rounds import Round, Rounds
 from upheld.harness.maelstrom.operations import KeyLimits, KeyPool, registers
 from upheld.harness.randomness import SeededRng, stream
 from upheld.specs.objects import model_named
@@ -67,10 +68,12 @@ def test_maelstrom_expects_only_integers_and_keeps_even_keys_in_its_range():
 
 
 @pytest.mark.parametrize("clients", [2, 4])
-def test_new_keys_do_not_depend_on_a_clients_share_of_the_opening(clients):
+def test_clients_reach_each_new_key_together_whatever_their_share_of_the_opening(clients, monkeypatch):
+    monkeypatch.setattr(Rounds, "join", lambda *_: Round())  # a synchronized round has its own key
     keys = {number: set() for number in range(clients)}
     exercise(
         lambda call: keys[call.process].add(call.key), "kv", actions=["get", "put"], clients=clients, operations=30
     )
     numbers = [{int(key[1:]) for key in own if key.startswith("k")} for own in keys.values()]
-    assert set.union(*numbers) <= set(range(5))
+    assert set.intersection(*numbers)
+    assert set.union(*numbers) == set(range(5))
