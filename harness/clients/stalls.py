@@ -56,21 +56,24 @@ class Stalls:
     def call(self, action: str, invoke: Callable[[], T], limit_s: float) -> T:
         """Call `invoke` on this thread. It stalls for up to `limit_s`, and not at all if that is 0."""
         if not limit_s or sys.getprofile() is not None:
-            return invoke()
+            # Only these calls are timed. The others also wait for stalled clients, so stalls would lengthen each other.
+            start_s = time.perf_counter()
+            result = invoke()
+            self._durations_s.append(time.perf_counter() - start_s)
+            return result
         counts = self._point_counts.setdefault(action, deque([1], RECENT_CALLS))
         chosen = self._rng.below(max(counts))  # recent calls tell how many points this one is likely to have
         longest_s = min(limit_s, STALL_CALLS * max(CALL_MIN_S, median(self._durations_s)))
-        points, stalled_s, start_s = 0, 0.0, time.perf_counter()
+        points = 0
 
         def on_event(frame: FrameType, event: str, _argument: object) -> None:
-            nonlocal points, stalled_s
+            nonlocal points
             if event in {"call", "c_call"}:
                 return
             caller = frame.f_back if event == "return" else frame
             if caller is not None and _is_client_file(caller.f_code.co_filename, self._folder):
                 if points == chosen:
-                    stalled_s = longest_s * self._rng.random()
-                    time.sleep(stalled_s)
+                    time.sleep(longest_s * self._rng.random())
                 points += 1
 
         sys.setprofile(on_event)
@@ -79,7 +82,6 @@ class Stalls:
         finally:
             sys.setprofile(None)
             counts.append(max(1, points))
-            self._durations_s.append(time.perf_counter() - start_s - stalled_s)
 
 
 def _folder_of(function: Callable[..., Any]) -> str | None:

@@ -112,6 +112,19 @@ def test_stalls_are_short_and_reach_other_files_of_the_user_only(monkeypatch, fi
     assert sys.getprofile() is None
 
 
+def test_waiting_for_a_stalled_client_does_not_lengthen_stalls(monkeypatch):
+    lengths, waits = [], []
+    monkeypatch.setattr(stalls, "time", SimpleNamespace(sleep=lengths.append, perf_counter=lambda: sum(waits)))
+
+    def client():
+        waits.append(1 if sys.getprofile() else 0.001)
+
+    staller = stalls.Stalls(client, 0, 0)
+    for limit_s in [0, 1, 1, 1] * 20:
+        staller.call("put", client, limit_s)
+    assert 0.003 < max(lengths) <= 0.004
+
+
 RACE = """
 import sys, upheld
 
