@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 from itertools import takewhile
 from pathlib import Path
@@ -60,7 +60,7 @@ class SeedLoop(Generic[T]):
             return
         workers = WorkerGroup(jobs, repeats_seeds=False)
         with control.after_failure(lambda: self._has_failed, enforces_limit=False), workers:
-            work = partial(_run_in_worker, run, replace(control, notify=warn), workers.stop_file)
+            work = partial(_run_in_worker, run, control.time_limit_s, control.started_s, warn, workers.stop_file)
             workers.executor.submit(Job("runs", work, self.seeds))
             try:
                 self.run(self._collect(workers))
@@ -77,10 +77,10 @@ class SeedLoop(Generic[T]):
                 workers.executor.cancel("runs")
 
     def _receive(self, reply: SeedResult, *, records_stop: bool) -> T | None:
-        result, own = reply.result
-        self.control.store_error = self.control.store_error or own.store_error
+        result, stopped_by, store_error = reply.result
+        self.control.store_error = self.control.store_error or store_error
         if records_stop:
-            self.control.stopped_by = self.control.stopped_by or own.stopped_by
+            self.control.stopped_by = self.control.stopped_by or stopped_by
         return cast("T | None", result)
 
     def _add(self, run: T | None) -> bool:
@@ -92,10 +92,15 @@ class SeedLoop(Generic[T]):
 
 
 def _run_in_worker(
-    run: Callable[[int, RunControl], object], template: RunControl, stop: Path, seed: int
-) -> tuple[object, RunControl]:
-    control, result = replace(template), None
+    run: Callable[[int, RunControl], object],
+    limit_s: float | None,
+    started_s: float,
+    warn: Callable[[str], None],
+    stop: Path,
+    seed: int,
+) -> tuple[object, str | None, str]:
+    control, result = RunControl(time_limit_s=limit_s, started_s=started_s, notify=warn), None
     with control.stoppable(enforces_limit=False), interrupting_at(stop):
         if not (stop.exists() or control.should_stop()):
             result = run(seed, control)
-    return result, control
+    return result, control.stopped_by, control.store_error

@@ -278,3 +278,9 @@ def test_invalid_usage_is_explained_without_the_password(upheld, monkeypatch, co
     assert message in result.err
     assert "hunter2" not in result.out + result.err
     assert not list(Path().iterdir())
+
+
+@pytest.mark.slow
+def test_runs_in_workers(upheld):
+    result = upheld("sql", "sqlite://", "--transactions", "8", "--accept", "all", "--runs", "2", "--jobs", "2")
+    assert (result.status, "2 runs: 2 upheld" in result.out) == (0, True)

@@ -1,5 +1,8 @@
 """The loop over seeds stops at a failure, and never repeats a run against a real system."""
 
+from functools import partial
+from threading import Lock
+
 import pytest
 
 from upheld import UsageError
@@ -33,3 +36,10 @@ def test_a_run_whose_worker_died_is_not_repeated(tmp_path, monkeypatch):
     with pytest.raises(UsageError, match=r"seed 0 .*--jobs 1"):
         loop.run_each_once(__import__("dying_run").run, 2, print)
     assert (tmp_path / "dying_run.py.log").read_text() == "started"
+
+
+@pytest.mark.slow
+def test_a_run_that_cannot_be_sent_to_a_worker_is_an_error():
+    loop = SeedLoop(range(2), bool, RunControl(), keep_going=True)
+    with pytest.raises(TypeError, match="pickle"):
+        loop.run_each_once(partial(print, Lock()), 2, print)

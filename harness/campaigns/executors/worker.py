@@ -90,11 +90,11 @@ class Worker:
         return cls(process, connection, shared, mmap(shared.fileno(), POSITION_BYTES), memory_max, [setup])
 
     def assign(self, block: Job) -> None:
-        """Send a block to the worker."""
+        """Send a block to the worker. If it cannot be pickled, the worker stays idle."""
+        message = pickle.dumps(block.work), tuple(block.seeds)
         self.block = block
         self._since = time.monotonic()
         self.seeds.extend(block.seeds)
-        message = pickle.dumps(block.work), tuple(block.seeds)
         if self.has_started:
             self._send(message)
         else:
