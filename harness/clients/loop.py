@@ -4,7 +4,7 @@ The loop mixes three kinds of load, because each finds bugs that the others miss
 begin one step at the same moment and on the same key. In a free round, each makes several steps at its own pace. In some
 rounds of either kind, calls stall inside the client.
 
-The world owns the threads, and calls `ClientLoop.run` on one for each client. Any thread may call the other methods.
+The world owns the threads, and calls `ClientLoop.run` on one for each client. Any thread may call `stop`.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
 from math import inf
 from typing import Final, Generic, TypeVar
 
@@ -38,6 +37,8 @@ class ClientLoop(Generic[C]):
     Args:
         timeout_s: The world's timeout for a call. Stalls stay far below it.
         rate: The average number of calls per second of all clients together.
+        runs_freely: Returns whether rounds and stalls are suspended. Called before each step.
+        before_write: Called before each call of a write action. It may block, to hold the write back.
         on_write: Called with the client and the attempt, on the client's thread, as soon as an acknowledged write has
             been recorded. The client makes no other call until it returns.
         extra_call: Called before each step. The client makes the call that it returns, if any, in place of the step.
@@ -51,42 +52,21 @@ class ClientLoop(Generic[C]):
         seed: int,
         timeout_s: float,
         rate: float = inf,
+        runs_freely: Callable[[], bool] = lambda: False,
+        before_write: Callable[[], object] = lambda: None,
         on_write: Callable[[C, Attempt], None] = lambda _client, _attempt: None,
         extra_call: Callable[[C], Call | None] = lambda _client: None,
     ) -> None:
         self._workload, self._on_write, self._extra_call = workload, on_write, extra_call
         self._seed, self._gap_s = seed, len(clients) / rate
         self._rounds = Rounds((client.number for client in clients), seed, stall_limit(timeout_s, len(clients)))
-        self._changed = threading.Condition()
-        self._requests = {"hold writes": 0, "run freely": 0}
-        self.is_stopped = False
+        self._runs_freely, self._before_write = runs_freely, before_write
+        self._stopped = threading.Event()
 
     def stop(self) -> None:
         """Let each client complete its step without delay, give back what it holds, and return from `run`."""
-        with self._changed:
-            self.is_stopped = True
-            self._changed.notify_all()
+        self._stopped.set()
         self._rounds.close()
-
-    def holding_writes(self) -> AbstractContextManager[None]:
-        """Make each client wait before its next call of a write action. Calls that have begun go on."""
-        return self._requesting("hold writes")
-
-    def running_freely(self) -> AbstractContextManager[None]:
-        """Suspend rounds and stalls, from each client's next step."""
-        return self._requesting("run freely")
-
-    @contextmanager
-    def _requesting(self, name: str) -> Iterator[None]:
-        """Requests may overlap, and may end on another thread than they began on."""
-        with self._changed:
-            self._requests[name] += 1
-        try:
-            yield
-        finally:
-            with self._changed:
-                self._requests[name] -= 1
-                self._changed.notify_all()
 
     def run(self, client: C, operations: float = inf) -> None:
         """Run one client on this thread."""
@@ -97,7 +77,7 @@ class ClientLoop(Generic[C]):
             for current in self._round_of_each_step(client, pacer):
                 before = len(client.attempts)
                 self._sleep_until(current.start_s if current.is_synchronized else pacer.due_s)
-                if self.is_stopped:
+                if self._stopped.is_set():
                     break
                 looping.enter(current)
                 if call := self._extra_call(client):
@@ -117,13 +97,13 @@ class ClientLoop(Generic[C]):
 
     def _round_of_each_step(self, client: C, pacer: _Pacer) -> Iterator[Round]:
         while True:
-            while self._requests["run freely"]:
+            while self._runs_freely():
                 self._rounds.leave(client.number)
                 yield Round()
             current = self._rounds.join(client.number, pacer.due_s)
             for _ in range(current.steps):
                 yield current
-                if self._rounds.current is not current or self._requests["run freely"]:
+                if self._rounds.current is not current or self._runs_freely():
                     break
 
     def _perform(self, looping: _LoopClient[C], send: Callable[[Call], Attempt], call: Call) -> Attempt:
@@ -132,8 +112,7 @@ class ClientLoop(Generic[C]):
         if not looping.round.is_synchronized:  # otherwise the gaps delay the next round, so the calls stay together
             self._sleep_until(looping.pacer.due_s)
         if call.action in self._workload.write_actions:
-            with self._changed:
-                self._changed.wait_for(lambda: self.is_stopped or not self._requests["hold writes"])
+            self._before_write()
         looping.pacer.advance()
         attempt = send(call)
         if attempt.is_ok and self._workload.may_have_written(attempt):
@@ -142,8 +121,7 @@ class ClientLoop(Generic[C]):
 
     def _sleep_until(self, time_s: float) -> None:
         if (delay_s := time_s - time.monotonic()) > 0:
-            with self._changed:
-                self._changed.wait_for(lambda: self.is_stopped, delay_s)
+            self._stopped.wait(delay_s)
 
 
 class _Pacer:

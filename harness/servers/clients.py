@@ -79,6 +79,7 @@ class ClientContext:
         keeps_sessions: Whether a client stays in its session after an `info`.
         recovery_ns: The time for which a call that must succeed is retried.
         under_faults: Set until the faults end. The time for recovery counts only from then.
+        writes_allowed: Set from the end of the opening, unless the probes hold writes back.
         stopped: Set when the run is over.
     """
 
@@ -94,6 +95,7 @@ class ClientContext:
     timeout_s: float
     recovery_ns: int
     under_faults: threading.Event = field(default_factory=threading.Event)
+    writes_allowed: threading.Event = field(default_factory=threading.Event)
     stopped: threading.Event = field(default_factory=threading.Event)
 
 

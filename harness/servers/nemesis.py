@@ -5,7 +5,7 @@ from __future__ import annotations
 import sched
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -54,7 +54,7 @@ class Nemesis:
 
     Attributes:
         faults: The injected faults, in order of their start.
-        running_freely: Returns the context that the clients are in during timed faults.
+        is_timed_active: Whether a timed fault is being injected or is in force.
     """
 
     def __init__(
@@ -65,10 +65,10 @@ class Nemesis:
         on_begin: Callable[[], None],
     ) -> None:
         self.faults: list[InjectedFault] = []
-        self.running_freely: Callable[[], AbstractContextManager[None]] = nullcontext
+        self.is_timed_active = False
         self._targets, self._recorder, self._now_ns = context.targets, context.recorder, context.now_ns
         self._probes, self._recovery_ns, self._on_begin = probes, context.recovery_ns, on_begin
-        self._scheduler, self._free_load = sched.scheduler(context.now_ns, sleep), ExitStack()
+        self._scheduler = sched.scheduler(context.now_ns, sleep)
         self._active: dict[int, EndFault] = {}
 
     @property
@@ -103,7 +103,7 @@ class Nemesis:
             late = self._add(planned, fault)
             late.detail = "it came too late, because an earlier fault or the search for the leader took too long"
             return
-        self._free_load.enter_context(self.running_freely())
+        self.is_timed_active = True
         number = self.begin(planned, fault)
         lasts_ns = heal_ns if fault.undo_after_ns is None or fault.fault == "clock-step" else fault.undo_after_ns
         since_ns = self._now_ns() if self._probes else self.faults[number].begin_ns
@@ -116,8 +116,7 @@ class Nemesis:
             reads, deadline_ns = self._probes.read_back(self._targets.nodes), self._now_ns() + self._recovery_ns
             self._scheduler.enter(0, 2, self._release_once_read, (self._probes, reads, fault, deadline_ns))
         self.end(number)
-        if not self._active:
-            self._free_load.close()
+        self.is_timed_active = self.is_active
 
     def _release_once_read(self, probes: Probes, reads: ReadBack, fault: Fault, deadline_ns: int) -> None:
         """During another fault, any node's answer is enough, because that fault needs writes and may silence a node."""

@@ -10,7 +10,7 @@ import threading
 from collections import deque
 from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import Future
-from contextlib import AbstractContextManager, ExitStack, nullcontext, suppress
+from contextlib import ExitStack, suppress
 from functools import partial
 from typing import Any, Final
 
@@ -102,8 +102,6 @@ class Probes:
         may_write: Whether the probes may add writes to those of the plan's clients.
 
     Attributes:
-        holding_writes: Returns a context in which the workload's clients begin no write.
-        writes_allowed: Set unless writes are held back.
         on_write: Called with a client, on its thread, when its write has been acknowledged.
     """
 
@@ -112,14 +110,11 @@ class Probes:
     ) -> None:
         servers = context.targets.servers
         self.clients = [Probe(context, *each) for each in enumerate(servers * PROBES_PER_NODE, first_number)]
-        self.holding_writes: Callable[[], AbstractContextManager[None]] = nullcontext
         self.on_write: Callable[[LiveClient], None] | None = None
-        self.writes_allowed = threading.Event()
-        self.writes_allowed.set()
         self._context, self._workload, self._may_write = context, workload, may_write
         self._by_node = {server.name: self.clients[index :: len(servers)] for index, server in enumerate(servers)}
         self._recent_reads: deque[tuple[Call, Call]] = deque(maxlen=RECENT_READS_MAX)
-        self._hold, self._reading = ExitStack(), ExitStack()
+        self._reading = ExitStack()
 
     def note_write(self, client: LiveClient, write: Call) -> None:
         """Record that a write has been acknowledged."""
@@ -136,14 +131,12 @@ class Probes:
     def hold_writes(self) -> None:
         """Hold back the workload's writes until `release`, unless there is nothing to read back."""
         if self._recent_reads:
-            self.writes_allowed.clear()
-            self._hold.enter_context(self.holding_writes())
+            self._context.writes_allowed.clear()
 
     def release(self) -> None:
         """Stop reading, and let the workload write again."""
         self._reading.close()
-        self._hold.close()
-        self.writes_allowed.set()
+        self._context.writes_allowed.set()
 
     def read_back(self, nodes: Collection[str]) -> ReadBack:
         """Begin to read the latest writes on these nodes, newest first. This ends any earlier reads.

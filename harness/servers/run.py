@@ -147,12 +147,11 @@ class LiveRun:
             self._start_ns = self._now_ns()
             self._phase("storm")
             self._context.under_faults.set()
+            self._context.writes_allowed.set()
             self._client_futures = [
                 in_background(loop.run, client) if loop else in_background(self._run_planned, client)
                 for client in self._clients[: self._active or None]
             ]
-            if loop and self._probes:
-                self._probes.holding_writes, self._nemesis.running_freely = loop.holding_writes, loop.running_freely
             self._planned_faults = [each for each in self.plan.faults if requested_name(each) not in left_out]
             self._inject_faults()
             if loop:
@@ -229,6 +228,8 @@ class LiveRun:
             seed=self.plan.seed,
             timeout_s=self._context.timeout_s,
             rate=self._settings.rate,
+            runs_freely=lambda: self._nemesis.is_timed_active,
+            before_write=self._context.writes_allowed.wait,
             on_write=self._on_write,
             extra_call=partial(self._read_of_latest_write, workload=workload),
         )
@@ -265,8 +266,8 @@ class LiveRun:
                 return
             call = _call_of(planned)
             is_write = not is_read(call, self._context.model, self.workload)
-            if is_write and self._probes:
-                self._probes.writes_allowed.wait()
+            if is_write:
+                self._context.writes_allowed.wait()
             is_due = self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]
             if is_due and not self._context.stopped.is_set():
                 attempt = client.send(call, self.targets.nodes[planned.node].server)

@@ -56,14 +56,14 @@ def test_a_client_that_missed_a_round_is_not_awaited_again(monkeypatch):
 
 def test_free_running_has_neither_rounds_nor_stalls(new_loop):
     profiles = set()
-    loop, (client,) = new_loop(1, lambda _: profiles.add(sys.getprofile()))
-    with loop.running_freely():
-        loop.run(client, 40)
+    loop, (client,) = new_loop(1, lambda _: profiles.add(sys.getprofile()), runs_freely=lambda: True)
+    loop.run(client, 40)
     assert (keys_of(client, "r"), profiles) == ([], {None})
 
 
 def test_the_thread_that_saw_a_write_can_hold_back_the_next(new_loop):
-    hold, threads, has_written = ExitStack(), [], threading.Event()
+    allowed, threads, has_written = threading.Event(), [], threading.Event()
+    allowed.set()
 
     def on_write(client, attempt):
         assert client.attempts[-1] is attempt
@@ -71,15 +71,15 @@ def test_the_thread_that_saw_a_write_can_hold_back_the_next(new_loop):
         if has_written.is_set():
             loop.stop()
         else:
-            hold.enter_context(loop.holding_writes())
+            allowed.clear()
             has_written.set()
 
-    loop, (client,) = new_loop(1, on_write=on_write)
+    loop, (client,) = new_loop(1, before_write=allowed.wait, on_write=on_write)
     running = client.thread.submit(lambda: loop.run(client))
     has_written.wait()
     time.sleep(0.05)
     assert len(threads) == 1
-    hold.close()
+    allowed.set()
     running.result()
     assert threads == [client.thread.ident] * 2
 
