@@ -7,6 +7,8 @@ from collections.abc import Collection, Iterator
 from ...histories.coverage import CoverageEntry
 from ...histories.text import counted
 from ..clients.client_verdicts import format_seconds
+from .evidence import why_no_effect
+from .explain import format_fault
 from .generation import WHOLE_CLUSTER
 from .plans import nodes_hit
 from .run import LiveRun
@@ -23,15 +25,22 @@ def nodes_by_fault(run: LiveRun) -> dict[str, list[str]]:
 
 
 def schedule_entries(run: LiveRun) -> Iterator[CoverageEntry]:
-    """Yield an entry if the run reached its bound before it had injected all triggered faults."""
-    if run.unreached:
-        yield CoverageEntry(
-            kind="run",
-            name="schedule",
-            treatment="unchecked",
-            reason=f"reached its bound of {format_seconds(run.plan.phases.heal_ns)} with {counted(run.unreached, 'fault')} left",
-            remedy="if the servers need that long to recover, raise `interval`",
-        )
+    """Yield an entry if the triggered faults did not test what they were planned for."""
+    hit, triggered = nodes_by_fault(run), [each for each in run.faults if each.fault.on]
+    # A kind that hit no node has its own entry.
+    missed = [each for each in triggered if hit[each.name] and set(nodes_hit(each.fault)) - set(hit[each.name])]
+    if triggered and not any(each.follows_write for each in triggered):
+        reason = "no write was acknowledged while a fault waited for one"
+        remedy = "check that the servers accept writes after a fault, or raise `rate` or `interval`"
+    elif run.unreached:
+        reason = f"reached its bound of {format_seconds(run.plan.phases.heal_ns)} with {counted(run.unreached, 'fault')} left"
+        remedy = "if the servers need that long to recover, raise `interval`"
+    elif missed:
+        reason = f"{format_fault(missed[0].fault)} never took effect: {why_no_effect(missed[0])}"
+        remedy = "check that every node takes part in the cluster"
+    else:
+        return
+    yield CoverageEntry(kind="run", name="schedule", treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def omission_notes(run: LiveRun, skipped: Collection[str]) -> Iterator[str]:

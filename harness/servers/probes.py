@@ -118,9 +118,9 @@ class Probes:
 
     def note_write(self, client: LiveClient, write: Call) -> None:
         """Record that a write has been acknowledged."""
+        self.remember(write)  # first, because `on_write` wakes the thread that reads it back
         if on_write := self.on_write:
             on_write(client)
-        self.remember(write)
 
     def remember(self, write: Call) -> None:
         """Make this the latest write to read back."""

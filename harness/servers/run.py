@@ -46,7 +46,7 @@ class LiveRun:
         reader: Makes the final reads.
         uncovered: The number of acknowledged writes that the workload's final reads did not cover.
         closed_nodes: The running nodes that did not open their ports again.
-        unreached: The number of triggered faults for which no time was left.
+        unreached: The number of triggered faults that the bound left out or cut short.
     """
 
     def __init__(
@@ -193,7 +193,7 @@ class LiveRun:
         for fault in (each for each in self._planned_faults if each.on):
             if self._now_ns() < self._heal_ns:
                 triggered.inject(fault)
-            else:
+            if self._now_ns() >= self._heal_ns:
                 self.unreached += 1
         self._ended_early.set()
 

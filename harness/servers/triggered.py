@@ -12,8 +12,8 @@ Each goes through these steps. The workload's writes are held back except in ste
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Collection
-from contextlib import suppress
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager, suppress
 from typing import Final
 
 import psutil
@@ -28,6 +28,9 @@ from .probes import Probes
 
 CONNECT_TIME_NS: Final = SECOND
 """The time for reads before the fault, which open the probes' connections. A paused node cannot accept one."""
+
+ACKNOWLEDGEMENT_TIME_NS: Final = 4 * SECOND
+"""The time to wait for an acknowledgement, even if the fault is shorter."""
 
 SEND_TIME_NS: Final = 200 * MS
 """The time in which a probe's call is expected to reach its node."""
@@ -53,9 +56,10 @@ class TriggeredFaults:
         others = [node for node in context.targets.nodes if node not in hit]
         self._wait(probes.read_back(hit).is_complete, CONNECT_TIME_NS)
         probes.release()
-        follows_write = self._stop_at_next_write(hit if fault.fault in STOPPING else (), limit_ns)
-        probes.hold_writes()
-        number = self._nemesis.begin(planned, fault, follows_write=follows_write)
+        wait_ns = max(limit_ns, ACKNOWLEDGEMENT_TIME_NS)
+        with self._stopping_at_next_write(hit if fault.fault in STOPPING else (), wait_ns) as follows_write:
+            probes.hold_writes()
+            number = self._nemesis.begin(planned, fault, follows_write=follows_write)
         end_ns = context.now_ns() + limit_ns
         if fault.fault not in STOPPING:
             writes = probes.write(hit)
@@ -71,12 +75,25 @@ class TriggeredFaults:
         self._wait(lambda: reads.is_complete(hit), context.recovery_ns)
         probes.release()
 
-    def _stop_at_next_write(self, nodes: Collection[str], limit_ns: int) -> bool:
-        """Return whether a write was acknowledged in time. Processes on other hosts are left to the fault itself."""
+    @contextmanager
+    def _stopping_at_next_write(self, nodes: Collection[str], limit_ns: int) -> Iterator[bool]:
+        """Yield whether a write was acknowledged in time. The block must begin the fault; if it fails, the nodes resume.
+
+        Processes on other hosts are left to the fault itself.
+        """
         processes = []
         for pid in (pid for node in nodes for pid in self._context.targets.nodes[node].pids()):
             with suppress(psutil.NoSuchProcess):
                 processes.append(psutil.Process(pid))
+        try:
+            yield self._stop_at_next_write(processes.copy(), limit_ns)
+        except BaseException:
+            for process in processes:
+                with suppress(psutil.NoSuchProcess):
+                    process.resume()
+            raise
+
+    def _stop_at_next_write(self, processes: list[psutil.Process], limit_ns: int) -> bool:
         acknowledged, lock = threading.Event(), threading.Lock()
 
         def stop(_: LiveClient) -> None:

@@ -92,6 +92,10 @@ class LockWorkload(Workload):
         self.finish(client)
         return 0 if is_read else sum(each.is_ok for each in releases)
 
+    def may_have_written(self, attempt: Attempt) -> bool:
+        """Count a granted lock as a write, since a fault can make the system forget it."""
+        return attempt.call.action == "acquire" and attempt.outcome is not Kind.FAIL and attempt.result is not False
+
     def _keep(self, client: Client) -> None:
         """Wait before the release. Two holders of a semaphore may both find a long hold due, which is harmless."""
         if self.long_hold_s and self._held[client.number] and time.monotonic() >= self._next_long_hold_s:

@@ -2,12 +2,13 @@
 
 import os
 import subprocess
+import threading
 from itertools import product
 
 import psutil
 import pytest
 from msgspec.structs import replace
-from probing import KV, MS, PROBE, REPLICA, ask, say, unchecked
+from probing import KV, MS, PROBE, REPLICA, ask, eventually, has_recorded, say, unchecked
 
 from upheld import Call, Fault, Plan, Refuted, Upheld, UsageError, cluster, read_history
 from upheld.harness.plan import Phases, read_plan
@@ -121,6 +122,59 @@ def test_run_that_reaches_its_bound_is_undecided():
     with cluster(KV, nodes=1) as servers:
         verdict = servers.exercise(ask, "kv", faults=[triggered("pause")] * 20, seconds=0.5, **OPTIONS)
     assert "schedule" in unchecked(verdict)
+
+
+@pytest.mark.slow
+def test_run_in_which_no_write_triggers_a_fault_is_undecided(tmp_path, monkeypatch):
+    monkeypatch.setattr("upheld.harness.servers.triggered.ACKNOWLEDGEMENT_TIME_NS", 0)
+
+    def read_only_after_the_opening(call, server):
+        if call.action == "put" and has_recorded(tmp_path, '"storm"'):
+            raise ConnectionRefusedError
+        return ask(call, server)
+
+    with cluster(KV, nodes=1, folder=tmp_path / "run") as servers:
+        verdict = servers.exercise(read_only_after_the_opening, "kv", faults="pause", interval=0.1, **OPTIONS)
+    assert unchecked(verdict) == ["schedule"]
+    assert "no write was acknowledged" in verdict.reason
+
+
+@pytest.mark.slow
+def test_run_in_which_a_kind_misses_a_node_is_undecided(monkeypatch):
+    monkeypatch.setattr("upheld.harness.servers.triggered.NEW_WRITES", 0)
+    with cluster(KV, nodes=2) as servers:
+        node = servers.runner.targets.nodes["n2"]
+        monkeypatch.setattr(node.processes, "pause", lambda: False)
+        faults = [replace(triggered("pause", nodes=(name,)), undo_after_ns=500 * MS) for name in ("n1", "n2")]
+        verdict = servers.exercise(ask, "kv", faults=faults, seconds=60, **OPTIONS)
+    assert unchecked(verdict) == ["schedule"]
+    assert "pause n2 never took effect" in verdict.reason
+
+
+@pytest.mark.slow
+def test_granted_lock_triggers_a_fault():
+    lock = threading.Lock()
+
+    def use_lock(call):
+        return lock.acquire(blocking=False) if call.action == "acquire" else lock.release()
+
+    with cluster(PROBE, nodes=1) as servers:
+        verdict = servers.exercise(use_lock, "mutex", faults=[triggered("pause")], seconds=60, settle=0, timeout=30)
+    assert (type(verdict), verdict.evidence["injected"][0]["follows_write"]) == (Upheld, True)
+
+
+@pytest.mark.slow
+def test_interrupt_right_after_the_trigger_leaves_no_process_stopped(monkeypatch):
+    def interrupt(_):
+        eventually(lambda: process.status() == psutil.STATUS_STOPPED)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("upheld.harness.servers.probes.Probes.hold_writes", interrupt)
+    with cluster(KV, nodes=1) as servers:
+        process = psutil.Process(*servers.runner.targets.nodes["n1"].pids())
+        with pytest.raises(KeyboardInterrupt):
+            servers.exercise(ask, "kv", faults=[triggered("pause")], seconds=60, **OPTIONS)
+        assert process.status() != psutil.STATUS_STOPPED
 
 
 @pytest.mark.slow
