@@ -50,7 +50,9 @@ def fault_entries(
             since_ns, until_ns = injected.in_force_ns
             begun = operations[bisect_right(times, since_ns) : bisect_left(times, until_ns)]
             during = [each for each in begun if each.outcome is Kind.OK and (each.completed_ns or 0) < until_ns]
-            if injected.is_contradicted:
+            if injected.is_contradicted and kind == "power-loss":
+                problems.append((injected.detail, Advice("run the server directly, with all its files in its folder")))
+            elif injected.is_contradicted:
                 problems.append(
                     (injected.detail, Advice(_REACH_THE_SERVER if injected.fault.fault in STOPPING else ""))
                 )

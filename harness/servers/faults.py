@@ -27,7 +27,7 @@ from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
 from .network import Effect, EndFault, ServerNetwork
 from .node import LiveNode, Server, stop_all
-from .power_loss import append_only_files, why_unsuitable
+from .power_loss import append_only_files, unsynced_open_files, why_unsuitable
 
 NAMED_FILES_MAX: Final = 3
 
@@ -169,6 +169,7 @@ def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
         if node.processes is not None:
             node.processes.pause()
     append_only = append_only_files(pid for node in nodes for pid in node.pids())
+    outside = [name for node in nodes for name in _unsynced_outside(node)]
     stop_all(nodes, kill=True)
     results = [result for node in nodes if node.lose_unsynced and (result := node.lose_unsynced(append_only))]
     if not results:
@@ -177,12 +178,19 @@ def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
     details = [f"discarded {sum(lost.values()):,} unsynced bytes of {_name_files(list(lost))}"] if lost else []
     if kept := [name for each in results for name in each.kept]:
         details.append(f"only lazyfs could discard the unsynced changes to {_name_files(kept)}")
+    if outside:
+        details.append(f"could not discard unsynced data outside the server's folder, in {_name_files(outside)}")
     if details:
-        return Effect(bool(lost), "; ".join(details))
+        return Effect(bool(lost), "; ".join(details), is_contradicted=bool(outside))
     if all(each.doubt for each in results):
         return Effect(fired=False, detail=f"the server lost nothing; {results[0].doubt}")
     detail = "all file data was already on the disk (renamed and replaced files are not tested)"
     return Effect(fired=False, detail=detail, was_all_synced=True)
+
+
+def _unsynced_outside(node: LiveNode) -> list[str]:
+    paths = unsynced_open_files(node.pids()) - {node.server.log.resolve()}
+    return sorted(str(path) for path in paths if not path.is_relative_to(node.server.folder.resolve()))
 
 
 def _name_files(names: Sequence[str]) -> str:

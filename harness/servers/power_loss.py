@@ -82,6 +82,23 @@ def append_only_files(pids: Iterable[int]) -> set[str]:
     return appended - others
 
 
+def unsynced_open_files(pids: Iterable[int]) -> set[Path]:
+    """Return the files that these processes have open for writing, and that are known to hold unsynced data."""
+    written: set[Path] = set()
+    for pid in pids:
+        with suppress(psutil.Error):
+            written.update(Path(file.path) for file in psutil.Process(pid).open_files() if file.mode != "r")
+    return set(filter(_is_unsynced, written))
+
+
+def _is_unsynced(path: Path) -> bool:
+    try:
+        with path.open("rb") as file:
+            return is_dirty(file.fileno())
+    except OSError:
+        return False
+
+
 class NativeDisk:
     """A server's folder on a suitable file system. A thread replaces the control file whenever it has been flushed."""
 

@@ -9,9 +9,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
-from probing import PROBE, eventually
+from probing import KV, MS, PROBE, ask, eventually, unchecked
 
-from upheld import UsageError, cluster
+from upheld import Fault, UsageError, cluster
 from upheld.harness.servers.disks import why_no_lazyfs
 from upheld.harness.servers.power_loss import NativeDisk, append_only_files, why_unsuitable
 from upheld.harness.servers.unsynced import discard_unwritten, is_dirty, unwritten_ranges
@@ -143,3 +143,19 @@ def test_tmpfs_is_refused():
         servers.fault("power-loss"),
     ):
         pass
+
+
+@pytest.mark.parametrize(("name", "is_outside"), [("../data", True), ("data", False)])
+@pytest.mark.slow
+def test_losing_another_file_is_no_pass_if_data_is_outside_the_folder(folder, name, is_outside):
+    if not why_no_lazyfs():
+        pytest.skip("lazyfs does not say what was lost")
+    command = ["sh", "-c", f'exec 3>>{name}; echo data >&3; echo 1 >>pid; echo started; exec "$@"', "sh", *KV, "--sync"]
+    faults = [Fault(fault="power-loss", at_ns=0, undo_after_ns=MS)]
+    with (folder / "control").open("wb", buffering=0) as control:
+        control.write(b"x")
+        with cluster(command, nodes=1, disks=True, folder=folder / "run") as servers:
+            verdict = servers.exercise(ask, "kv", faults=faults, seconds=1, settle=0, timeout=30, recovery=60)
+        if not is_dirty(control.fileno()):
+            pytest.skip("the file system was flushed, or the kernel does not report dirty pages")
+    assert ("power-loss" in unchecked(verdict)) == is_outside
