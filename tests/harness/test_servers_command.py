@@ -109,3 +109,31 @@ def test_help_works_on_every_public_name():
     for name in package.__all__:
         value = getattr(package, name)
         assert isinstance(value, str) or pydoc.render_doc(value)
+
+
+LEASE = """
+import threading, time
+
+guard, expiry = threading.Lock(), []
+
+def ask(call):
+    with guard:
+        if call.action == "release":
+            return expiry.clear()
+        is_free = not expiry or expiry[-1] < time.monotonic()
+        if is_free:
+            expiry.append(time.monotonic() + {lease_s})
+        return is_free
+"""
+
+
+@pytest.mark.parametrize(("lease_s", "status"), [(0.5, 1), (3_600, 0)])
+@pytest.mark.slow
+def test_holding_locks_finds_a_lease_that_expires(upheld, tmp_path, lease_s, status):
+    file = tmp_path / f"lease{status}.py"
+    file.write_text(LEASE.format(lease_s=lease_s))
+    options = ["--model", "mutex", "--faults", "calm", "--seconds", 0.2, "--settle", 0, "--timeout", 30, "--json"]
+    result = upheld(*LIVE, "--client", f"{file}:ask", "--hold-locks", "600ms", *options)
+    assert (result.status, "a lease may have expired" in result.out) == (status, bool(status))
+    plan = json.loads(Path(json.loads(result.out)["plan"]).read_text())
+    assert plan["settings"]["hold_locks_ns"] == 600 * MS
