@@ -55,7 +55,7 @@ def test_fault_does_not_count_if_another_process_serves_the_port():
 def test_data_that_goes_around_a_partition_is_undecided_and_names_the_option(transport):
     with cluster([*REPLICA, "{host}:{n1.port}", transport, "{peers}"], nodes=2) as servers:
         fault = Fault(fault="partition", sides=(("n1",),), at_ns=0)
-        verdict = servers.exercise(ask, "kv", faults=[fault], **BRIEFLY | {"seconds": 1})
+        verdict = servers.exercise(ask, "kv", faults=[fault], **BRIEFLY | {"seconds": 3})
     assert isinstance(verdict, Undecided)
     assert re.search(r'data crossed the partition n1 \| n2: .* network="namespaces"', verdict.reason)
 
