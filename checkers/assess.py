@@ -205,6 +205,9 @@ class _Assessor:
             validate_initial_by_key(self.inferred, question.ids)
             start = describe_start(self.history, question.outside)
             recorded = coverage_of(history, checks_failures=self.inferred.name.startswith("versioned-"))
+            allows_stale_reads = self.is_about_isolation and question.ids != (STRICT,)
+            if allows_stale_reads and self.models.isolation is not None:
+                recorded = recorded.with_entries(self.models.isolation.coverage_entries())
             self.assessment.coverage = recorded.with_entries((*self.inferred.coverage, start))
 
     def _read_write_problem(self) -> str:

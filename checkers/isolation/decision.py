@@ -3,12 +3,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from ... import native
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...specs.consistency.lattice import Conclusion, Contradiction, Word, frontier, propagate, stronger, weaker
@@ -19,7 +21,7 @@ from ..reads_from.relation import NotApplicable, Outside
 from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from .commit_order import CommitOrder
-from .durability import find_durability_anomaly
+from .durability import FINAL_SESSION, find_durability_anomaly, unchecked_commits
 from .encoding import Encoding, encode
 from .evidence import count_table_evidence
 from .levels import CAUSAL, LEVELS, READ_UNCOMMITTED, REPEATABLE_READ, Level
@@ -183,6 +185,12 @@ class IsolationCheck:
     def durability_anomaly(self) -> ReadAnomaly | None:
         encoding = self.encoding
         return find_durability_anomaly(encoding) if self.outside == "nothing" else None
+
+    def coverage_entries(self) -> Iterator[CoverageEntry]:
+        """Yield an entry if the header announces final reads that do not cover the committed writes."""
+        if FINAL_SESSION in self.history.header.extra:
+            with suppress(NotApplicable):  # the verdict gives the reason
+                yield from unchecked_commits(self.encoding, is_complete=self.outside == "nothing")
 
     @cached_property
     def _levels(self) -> Mapping[str, Level]:

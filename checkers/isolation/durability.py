@@ -10,6 +10,8 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
+from ...histories.coverage import CoverageEntry
+from ...histories.text import counted
 from ...histories.values import same
 from ..reads_from.relation import NotApplicable
 from .encoding import Encoding
@@ -31,12 +33,41 @@ def find_durability_anomaly(encoding: Encoding) -> ReadAnomaly | None:
         return None
     if encoding.candidates or not history.header.has_real_time:
         raise NotApplicable(f"{FINAL_SESSION} in the header needs real-time order, and unique values for each key")
-    is_final = [same(each.session, history.header.extra[FINAL_SESSION]) for each in history.operations]
     committed: defaultdict[int, list[int]] = defaultdict(list)
-    for write in (table.is_write & (table.outcome == OK)[table.owner]).nonzero()[0].tolist():
+    for write in _committed_writes(table):
         committed[table.key[write]].append(write)
-    reads = (read for read in table.is_read.nonzero()[0].tolist() if is_final[table.owner[read]])
+    reads = _final_reads(encoding)
     return next((each for read in reads for each in _anomalies(table, read, committed[table.key[read]])), None)
+
+
+def unchecked_commits(encoding: Encoding, *, is_complete: bool) -> Iterator[CoverageEntry]:
+    """Yield an unchecked entry unless the final session, which the header must name, read after each committed write."""
+    table = encoding.table
+    last_read = {table.key[read]: table.began[table.owner[read]] for read in _final_reads(encoding) if is_complete}
+    count = sum(
+        int(last_read.get(table.key[write], -1) < table.ended[table.owner[write]]) for write in _committed_writes(table)
+    )
+    if count:
+        cause = (
+            "no final read followed" if is_complete else "final reads need a complete history with known initial values"
+        )
+        yield CoverageEntry(
+            kind="run",
+            name="final-reads",
+            treatment="unchecked",
+            reason=f"{counted(count, 'committed write')} may be lost, because {cause}",
+            remedy=f"check the whole history, in which the {FINAL_SESSION} reads every written key at the end",
+        )
+
+
+def _committed_writes(table: Table) -> list[int]:
+    return [*(table.is_write & (table.outcome == OK)[table.owner]).nonzero()[0].tolist()]
+
+
+def _final_reads(encoding: Encoding) -> Iterator[int]:
+    history, table = encoding.history, encoding.table
+    is_final = [same(each.session, history.header.extra[FINAL_SESSION]) for each in history.operations]
+    return (read for read in table.is_read.nonzero()[0].tolist() if is_final[table.owner[read]])
 
 
 def _anomalies(table: Table, read: int, committed: list[int]) -> Iterator[ReadAnomaly]:

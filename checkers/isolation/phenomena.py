@@ -20,6 +20,7 @@ from ...histories.queries import LOCKING_QUERY
 from .encoding import Encoding
 from .reference.dependencies import Dependency, read_dependencies
 from .reference.reads import Observations, Read
+from .table import FAIL
 
 PHENOMENA: Final = {
     "G0": "write cycle",
@@ -106,6 +107,7 @@ class _Dependencies:
     def searches(self) -> Iterator[tuple[str, Examples, Examples]]:
         """Yield each anomaly that the history could show, its examples, and those in updates if they count separately."""
         encoding, observed, none = self.encoding, self.observed, iter(())
+        table = encoding.table
         lockers = {observed.owner[step] for step, each in enumerate(encoding.accesses) if each.name == LOCKING_QUERY}
         updaters = observed.updaters | lockers
         by_readers = [each for each in self.misses if each[0].reader not in updaters]
@@ -116,8 +118,10 @@ class _Dependencies:
         flow = _Graph(observed.committed, ww, self.shown)
         if observed.lists:
             yield "G0", _Graph(observed.committed, ww).cycles(ww), none
-        yield "G1a", self._dirty_reads("G1a"), none
-        yield "G1b", self._dirty_reads("G1b"), none
+        if FAIL in table.outcome[table.owner[table.is_write]]:
+            yield "G1a", self._dirty_reads("G1a"), none
+        if any(len(steps) > 1 for writers in observed.writes.values() for steps in writers.values()):
+            yield "G1b", self._dirty_reads("G1b"), none
         yield "G1c", flow.cycles(self.shown), none
         yield "OTV", self._vanished(), none
         yield "P4", self._lost_updates(), none

@@ -187,3 +187,27 @@ def test_final_reads(history, phases, final, kind):
 def test_the_anomalies_that_are_seen(history, transactions, seen):
     found = find_phenomena(encode(history(transactions)))
     assert [name + "*" * (each.status != "seen") for name, each in found.items() if each.operations] == seen.split()
+
+
+def test_dirty_reads_are_not_tested_without_writes_that_could_cause_them(history):
+    found = find_phenomena(encode(history([[append("x", 1)], [r("x", 1)]])))
+    assert [found[name].status for name in ("G1a", "G1b", "G1c")] == ["not-tested", "not-tested", "not-seen"]
+
+
+@pytest.mark.parametrize(
+    ("final", "outside"),
+    [
+        pytest.param([], "nothing", id="no reads"),
+        pytest.param([[r("x"), "fail"]], "nothing", id="a failed read"),
+        pytest.param([[r("y")]], "nothing", id="another key"),
+        pytest.param([[r("x")]], "start", id="an unknown start"),
+    ],
+)
+def test_final_reads_that_check_nothing_are_no_pass(history, final, outside):
+    recorded = history([[append("x", 1)]], [[r("x")]], final, final_session=2)
+    assert "1 committed write may be lost" in check(recorded, RC, outside=outside).reason
+    assert isinstance(check(recorded, RC, outside=outside, accept=["final-reads"]), Upheld)
+
+
+def test_strict_serializability_needs_no_final_session(history):
+    assert isinstance(assess(history([[append("x", 1)]], [[r("x", 1)]], final_session=2)).verdict, Upheld)
