@@ -185,11 +185,12 @@ class Follower:
             self._question = replace(self._question, prefers_isolation=False)  # the search needs only the tails
             assessment = assess(history, self._question)
         self.last, self._notes = assessment.verdict, (*history.notes, *assessment.about.notes)
-        is_final = assessment.about.model is not None and history.header.order == "lines"
+        model: Any = assessment.about.model
+        is_final = (model is not None or self.last.checker == "isolation") and history.header.order == "lines"
         self.is_refuted = is_final and isinstance(self.last, Refuted) and not _awaits_rows(history, self._question)
         is_affordable = not self._has_large_state and self._reread_lines <= REREADS_MAX * self._lines
-        if is_final and is_affordable and self._lines >= self._window and _is_plain(history, assessment):
-            model: Any = assessment.about.model
+        can_use_tails = is_final and model is not None and is_affordable
+        if can_use_tails and self._lines >= self._window and _is_plain(history, assessment):
             self._coverage = self.last.coverage
             self._shapes.update(shapes_of(history, history.coverage, _acknowledged(model)))
             with suppress(UpheldError):  # the events need the interpretation that only `assess` applies

@@ -61,7 +61,8 @@ def interpret_transactions(view: OperationView, model: Model[Any] | None) -> Kno
         steps = step_names(view)
     if not steps:
         return _unsupported(view) if model is None and are_opaque(view) else None
-    has_queries = model is None and not steps.isdisjoint(QUERIES) and all(map(_is_known_step, _all_steps(view)))
+    may_query = model is None or type(model) is ListAppend  # the verdict on lists with queries names this model
+    has_queries = may_query and not steps.isdisjoint(QUERIES) and all(map(_is_known_step, _all_steps(view)))
     if not has_queries and not steps <= {"r", "w", "append"}:
         if model is not None or steps <= LOG_STEPS:
             return log() if model is None else named_workload(model)
@@ -69,10 +70,10 @@ def interpret_transactions(view: OperationView, model: Model[Any] | None) -> Kno
     rename_to_transactions(view)
     _take_reads_from_arguments(view)
     _ignore_uniform_level(view)
-    if model is not None:
-        workload = named_workload(model)
-    elif has_queries:
+    if has_queries:
         workload = KnownWorkload("store with queries")
+    elif model is not None:
+        workload = named_workload(model)
     elif "append" not in steps:
         workload = long_forks() if is_long_fork_workload(view) else guess_workload(view)
     else:

@@ -55,8 +55,10 @@ _ANOMALY_SYNONYMS: Final = {
 def anomaly_named(name: str) -> str | None:
     """Return the kind of anomaly with this name here or in Elle, or None.
 
-    Elle says `-process` for `-session`, and marks cycles without predicates, the only ones here, with `-item`.
+    Elle says `-process` for `-session`, and marks cycles without predicates with `-item`. Here only G2 has both names.
     """
+    if _plain(name) == "g2":
+        return "G2"
     word = _plain(name).replace("-item", "").replace("-process", "-session")
     word = _ANOMALY_SYNONYMS.get(word, word)
     return next((kind for kind in ANOMALIES if kind.lower().replace("-item", "") == word), None)
