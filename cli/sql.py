@@ -133,16 +133,17 @@ def _run_each_level(
     from ..harness.sql.world import SqlWorld
     from ..reports.sql import render_sql_levels
 
-    results = list(SqlWorld(url, store, warn).run_each_level(plan, seed, control))
-    if not results:
+    results = SqlWorld(url, store, warn).run_each_level(plan, seed, control)
+    reports = [_report(result) for result in results.values() if result]
+    if not reports:
         return None
-    reports = [_report(result) for result in results]
     outcome = most_severe_name(each.fields["verdict"] for each in reports)
     worst = next(each for each in reports if each.fields["verdict"] == outcome)
     fields = {**worst.fields, "levels": [each.fields for each in reports]}
+    verdict = worst.verdict
     if control.stopped_by and outcome == "upheld":
-        fields["verdict"] = "undecided"
-    return RunReport(worst.subject, fields, worst.verdict, partial(render_sql_levels, results))
+        fields["verdict"], verdict = "undecided", {**verdict, "verdict": "undecided", "reason": control.reason}
+    return RunReport(worst.subject, fields, verdict, partial(render_sql_levels, results, control.reason))
 
 
 def print_sql_result(output: Output, result: SqlResult) -> Status:

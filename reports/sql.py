@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from ..checkers.isolation.phenomena import PHENOMENA
@@ -30,13 +30,19 @@ def render_sql_result(result: SqlResult, subject: str) -> Prose:
     )
 
 
-def render_sql_levels(results: Sequence[SqlResult], subject: str) -> Prose:
+def render_sql_levels(by_level: Mapping[str, SqlResult | None], stop_reason: str, subject: str) -> Prose:
     """Render a run at each of a database's levels, and one table of their anomalies."""
     parts: list[Prose] = []
+    results = [each for each in by_level.values() if each]
     for result in results:
         parts += _render_run(result, subject)
         parts.append(unwrapped(f"the run is saved in {display_path(result.folder)}", "dim"))
-    return Passage(*parts, *_render_anomalies(results))
+    parts += _render_anomalies(results)
+    if missing := [level for level, result in by_level.items() if not result]:
+        parts.append(
+            unwrapped(f"undecided at {', '.join(missing)}: {stop_reason or 'an error ended the test'}", "bold")
+        )
+    return Passage(*parts)
 
 
 def _render_run(result: SqlResult, subject: str) -> Iterator[Prose]:

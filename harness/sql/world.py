@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from functools import partial
@@ -16,7 +16,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.isolation.phenomena import Occurrence, find_phenomena
-from ...checkers.verdict import Verdict
+from ...checkers.verdict import Refuted, Verdict
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError, no_such
 from ...histories.files import read_history
@@ -78,13 +78,19 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
             raise KeyboardInterrupt
         return result
 
-    def run_each_level(self, plan: SqlPlan, seed: int, control: RunControl) -> Iterator[SqlResult]:
-        """Make a separate run at each level that the database can be set to, until stopped."""
-        for level in SESSIONS[self._url.scheme].levels:
-            if control.should_stop():
-                return
-            if result := self.run_until_stopped(msgspec.structs.replace(plan, isolation=level, seed=seed), control):
-                yield result
+    def run_each_level(self, plan: SqlPlan, seed: int, control: RunControl) -> dict[str, SqlResult | None]:
+        """Make a separate run at each level that the database can be set to. After a stop, the results are None."""
+        results: dict[str, SqlResult | None] = dict.fromkeys(SESSIONS[self._url.scheme].levels)
+
+        def has_failed() -> bool:
+            return any(isinstance(each, Refuted) for result in results.values() if result for each in result.verdicts)
+
+        with control.after_failure(has_failed, enforces_limit=False):
+            for level in results:
+                if not control.should_stop():
+                    at_level = msgspec.structs.replace(plan, isolation=level, seed=seed)
+                    results[level] = self.run_until_stopped(at_level, control)
+        return results
 
     def run_until_stopped(self, plan: SqlPlan, control: RunControl) -> SqlResult | None:
         """Run, check and save the plan. If it is stopped, check the history so far, or return None if that fails.
@@ -174,20 +180,20 @@ def _check(
 ) -> SqlResult:
     history = read_history(folder / "history.jsonl")
     activity = measure_activity(history, client.rolled_back if isinstance(client, MixedClient) else ())
-    entries = [*entries, *activity_entries(activity), *unobserved_writes(history)]
+    shortfalls = [*activity_entries(activity), *unobserved_writes(history)]
     if isinstance(client, MixedClient):
-        entries += statement_entries(history, client.workload.rollbacks)
+        shortfalls += statement_entries(history, client.workload.rollbacks)
     assessment = assess(
         history, consistency=plan.consistency or database.documented, frontier=frontier, accept=plan.accept
     )
-    verdicts = [add_entries(verdict, entries, accept=plan.accept) for verdict in assessment.verdicts]
+    verdicts = [add_entries(verdict, [*entries, *shortfalls], accept=plan.accept) for verdict in assessment.verdicts]
     levels = assessment.to_json()["frontier"] if frontier else None
     if levels and verdicts[0].coverage.unchecked:
         levels["upheld"] = []
     check, anomalies = assessment.models.isolation, None
     if frontier and check is not None and not check.durability_anomaly:
         anomalies = find_phenomena(check.encoding)
-        if verdicts[0].coverage.unchecked:
+        if shortfalls or verdicts[0].coverage.unchecked:  # accepting a shortfall does not test an anomaly
             anomalies = {
                 name: each if each.operations else Occurrence("not-tested") for name, each in anomalies.items()
             }

@@ -17,9 +17,12 @@ from upheld import Call, UsageError
 from upheld.harness.sql.mysql import MysqlSession
 from upheld.harness.sql.sqlite import SqliteSession
 from upheld.harness.sql.url import parse_url
+from upheld.harness.sql.world import SqlWorld
 from upheld.sql import Aborted, CommitUnknown, SqlClient
+from upheld.usercode.stopping import RunControl
 
 SHORT = ("--transactions", "300", "--set", "synchronous=OFF")
+ALONE = ("--transactions", "1", "--clients", "1", "--accept", "all")
 APPEND, READ = Call("txn", None, (("append", 0, 1),), 0), Call("txn", None, (("r", 0, None),), 0)
 
 
@@ -51,6 +54,8 @@ def test_sqlite_needs_no_setup_and_other_commands_take_the_run(upheld):
     assert "rare anomalies need longer runs" in result.out
     assert "required: isolation.serializable, because SQLite documents" in result.out
     assert "isolation.serializable.strict" in result.out
+    assert re.search(r"P4 +lost update +-\n", result.out)
+    assert upheld("check", "runs/latest/history.jsonl", "--model", "list-append").status == 0
     for command in ("check runs/latest", "show latest", "report latest", "replay latest"):
         assert upheld(*command.split()).status == 0, command
     assert upheld("runs").out.count("sql/sqlite-") == 2
@@ -133,9 +138,25 @@ def test_a_run_may_outlast_the_filled_groups(upheld, monkeypatch):
 
 def test_one_command_makes_the_table_for_all_levels(upheld, monkeypatch):
     monkeypatch.setattr(SqliteSession, "levels", ("read-committed", "serializable"))
-    result = upheld("sql", "sqlite://", "--isolation", "all", "--transactions", "8", "--accept", "all")
+    result = upheld("sql", "sqlite://", "--isolation", "all", *ALONE)
     assert result.status == 0
-    assert re.search(r"P4 +lost update +- +-\n", result.out)
+    assert re.search(r"P4 +lost update +\? +\?\n", result.out)  # one client cannot lose an update
+
+
+def test_a_stop_between_levels_names_those_that_are_left(upheld, monkeypatch):
+    monkeypatch.setattr(SqliteSession, "levels", ("read-committed", "serializable"))
+    monkeypatch.setattr(RunControl, "remaining_s", property(lambda _: 0 if saved.called else None))
+    monkeypatch.setattr(SqlWorld, "save", saved := Mock())
+    result = upheld("sql", "sqlite://", "--isolation", "all", "--runs", "2", *ALONE)
+    assert (result.status, "undecided" in result.out.splitlines()[0]) == (3, True)
+    assert "undecided at serializable: the time limit was reached" in result.out
+
+
+def test_an_error_at_one_level_does_not_hide_a_refutation_at_another(upheld, monkeypatch, rewrite):
+    monkeypatch.setattr(SqliteSession, "levels", ("serializable", "unsupported"))
+    rewrite(lambda statement: re.sub(r"^DELETE.*", "SELECT 1", statement))
+    result = upheld("sql", "sqlite://", "--isolation", "all", *ALONE)
+    assert (result.status, "Lost commit" in result.out, "undecided at unsupported" in result.out) == (1, True, True)
 
 
 @pytest.mark.parametrize(("code", "is_refused"), [(1213, True), (3101, True), (3100, False), (2013, False)])
@@ -284,3 +305,15 @@ def test_invalid_usage_is_explained_without_the_password(upheld, monkeypatch, co
 def test_runs_in_workers(upheld):
     result = upheld("sql", "sqlite://", "--transactions", "8", "--accept", "all", "--runs", "2", "--jobs", "2")
     assert (result.status, "2 runs: 2 upheld" in result.out) == (0, True)
+
+
+@pytest.mark.parametrize(("name", "refutes_repeatable_read"), [("G2", False), ("g2-item", True)])
+def test_explain_distinguishes_the_two_kinds_of_skew(upheld, name, refutes_repeatable_read):
+    assert ("isolation.repeatable-read" in upheld("explain", name).out) == refutes_repeatable_read
+
+
+@pytest.mark.slow
+def test_following_queries_ends_at_a_refutation(upheld, rewrite):
+    rewrite(lambda statement: re.sub(r"^DELETE.*", "SELECT 1", statement))
+    upheld("sql", "sqlite://", *ALONE)
+    assert upheld("check", "runs/latest/history.jsonl", "--follow").status == 1
