@@ -26,6 +26,7 @@ from rich.text import Text
 
 from ..histories.event import PHASES, Event, Kind, Operation
 from ..histories.history import History
+from ..histories.queries import single_key_steps
 from ..histories.text import counted
 from ..histories.trace import Note
 from ..histories.values import to_json
@@ -74,7 +75,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
             return False
         if self.key is None:
             return True
-        keys = (operation.key, *(key for _, key, _ in micro_operations(operation.argument)))
+        keys = (operation.key, *(key for _, key, _ in single_key_steps(micro_operations(operation.argument))))
         return any(self.key in {to_json(key), str(key)} for key in keys)
 
     def is_in_time(self, event: Event) -> bool:
