@@ -15,7 +15,7 @@ from ...histories.event import Kind, Operation
 from ..clients.client_verdicts import format_seconds
 from .data_flow import DataFlow
 from .explain import format_call, format_fault
-from .faults import STOPPING
+from .faults import STOPPING, name_files
 from .nemesis import InjectedFault
 from .network import affected_links
 from .node import LiveNode
@@ -60,6 +60,9 @@ def fault_entries(
                 problems.append((answer, Advice(f"{_NAME_THE_NODE}; {_REACH_THE_SERVER}")))
             elif crossing := _crossing(injected, during, flow, run.targets.nodes):
                 problems.append((crossing, replace(bypass, ending=f"{bypass.ending}; {_NAME_THE_NODE}")))
+        if untested := _files_that_kept_everything(own):
+            reason = f"{name_files(untested)} had unsynced changes, but none could be discarded"
+            problems.append((reason, Advice("install lazyfs, which also discards overwrites")))
         fired = sum(each.fired for each in own)
         if not fired and not any(each.was_all_synced for each in own):
             cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"
@@ -70,6 +73,11 @@ def fault_entries(
     if network.bypasses:
         reason = f"{network.bypasses[0]}, so network faults do not affect it"
         yield _with_remedy(bypass, kind="run", name="bypass", treatment="unchecked", reason=reason)
+
+
+def _files_that_kept_everything(faults: Sequence[InjectedFault]) -> list[str]:
+    lost = {name for each in faults for name in each.lost_files}
+    return sorted({name for each in faults for name in each.kept_files} - lost)
 
 
 def _with_remedy(remedy: Advice, **fields: Any) -> CoverageEntry:

@@ -175,13 +175,19 @@ def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
     if not results:
         return None
     lost = {name: count for each in results for name, count in each.lost.items()}
-    details = [f"discarded {sum(lost.values()):,} unsynced bytes of {_name_files(list(lost))}"] if lost else []
+    details = [f"discarded {sum(lost.values()):,} unsynced bytes of {name_files(list(lost))}"] if lost else []
     if kept := [name for each in results for name in each.kept]:
-        details.append(f"only lazyfs could discard the unsynced changes to {_name_files(kept)}")
+        details.append(f"only lazyfs could discard the unsynced changes to {name_files(kept)}")
     if outside:
-        details.append(f"could not discard unsynced data outside the server's folder, in {_name_files(outside)}")
+        details.append(f"could not discard unsynced data outside the server's folder, in {name_files(outside)}")
     if details:
-        return Effect(bool(lost), "; ".join(details), is_contradicted=bool(outside))
+        return Effect(
+            bool(lost),
+            "; ".join(details),
+            is_contradicted=bool(outside),
+            lost_files=tuple(lost),
+            kept_files=tuple(kept),
+        )
     if all(each.doubt for each in results):
         return Effect(fired=False, detail=f"the server lost nothing; {results[0].doubt}")
     detail = "all file data was already on the disk (renamed and replaced files are not tested)"
@@ -193,7 +199,7 @@ def _unsynced_outside(node: LiveNode) -> list[str]:
     return sorted(str(path) for path in paths if not path.is_relative_to(node.server.folder.resolve()))
 
 
-def _name_files(names: Sequence[str]) -> str:
+def name_files(names: Sequence[str]) -> str:
     rest = len(names) - NAMED_FILES_MAX
     return escape(", ".join(names[:NAMED_FILES_MAX])) + (f" and {rest:,} more" if rest > 0 else "")
 

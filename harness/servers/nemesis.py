@@ -27,7 +27,7 @@ class InjectedFault:
 
     Attributes:
         begin_ns, end_ns: The times at which upheld began to inject it, and had ended it.
-        fired, detail, is_contradicted, was_all_synced: Its `Effect`.
+        fired, detail, is_contradicted, was_all_synced, lost_files, kept_files: Its `Effect`.
         in_force_ns: The times between which it was fully in force.
         name: Its name in verdicts.
         log_sizes: The size of each node's log at `begin_ns`.
@@ -45,6 +45,8 @@ class InjectedFault:
     follows_write: bool = False
     log_sizes: dict[str, int] = field(default_factory=dict)
     was_all_synced: bool = False
+    lost_files: tuple[str, ...] = ()
+    kept_files: tuple[str, ...] = ()
 
 
 class Nemesis:
@@ -146,7 +148,8 @@ class Nemesis:
         """End the fault with this index."""
         injected = self.faults[number]
         injected.in_force_ns = injected.in_force_ns[0], self._now_ns()
-        injected.fired, injected.detail, injected.is_contradicted, injected.was_all_synced = self._active.pop(number)()
+        effect = self._active.pop(number)()
+        vars(injected).update(effect._asdict())
         injected.end_ns, fault = self._now_ns(), injected.fault
         if fault.fault != "clock-step":
             self._recorder.event("nemesis", Kind.INFO, f"undo-{fault.fault}", value=fault_targets(fault))

@@ -31,12 +31,15 @@ class Effect(NamedTuple):
         detail: What it did, or why it had no effect, as a phrase.
         is_contradicted: Whether `detail` is evidence that the fault did not do what it should.
         was_all_synced: Whether a power loss had no effect because the servers had synced everything. They passed its test.
+        lost_files, kept_files: The files whose unsynced data a power loss discarded, and those in which it could not.
     """
 
     fired: bool
     detail: str = ""
     is_contradicted: bool = False
     was_all_synced: bool = False
+    lost_files: tuple[str, ...] = ()
+    kept_files: tuple[str, ...] = ()
 
 
 EndFault: TypeAlias = Callable[[], Effect]

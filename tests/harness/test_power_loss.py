@@ -145,12 +145,19 @@ def test_tmpfs_is_refused():
         pass
 
 
-@pytest.mark.parametrize(("name", "is_outside"), [("../data", True), ("data", False)])
+@pytest.mark.parametrize(
+    ("opening", "is_untested"),
+    [
+        pytest.param("exec 3>>../data", True, id="outside the folder"),
+        pytest.param("echo old | dd of=data conv=fsync; exec 3<>data", True, id="overwritten"),
+        pytest.param("exec 3>>data", False, id="appended"),
+    ],
+)
 @pytest.mark.slow
-def test_losing_another_file_is_no_pass_if_data_is_outside_the_folder(folder, name, is_outside):
+def test_losing_another_file_is_no_pass_if_the_data_cannot_be_lost(folder, opening, is_untested):
     if not why_no_lazyfs():
         pytest.skip("lazyfs does not say what was lost")
-    command = ["sh", "-c", f'exec 3>>{name}; echo data >&3; echo 1 >>pid; echo started; exec "$@"', "sh", *KV, "--sync"]
+    command = ["sh", "-c", f'{opening}; echo data >&3; echo 1 >>pid; echo started; exec "$@"', "sh", *KV, "--sync"]
     faults = [Fault(fault="power-loss", at_ns=0, undo_after_ns=MS)]
     with (folder / "control").open("wb", buffering=0) as control:
         control.write(b"x")
@@ -158,4 +165,4 @@ def test_losing_another_file_is_no_pass_if_data_is_outside_the_folder(folder, na
             verdict = servers.exercise(ask, "kv", faults=faults, seconds=1, settle=0, timeout=30, recovery=60)
         if not is_dirty(control.fileno()):
             pytest.skip("the file system was flushed, or the kernel does not report dirty pages")
-    assert ("power-loss" in unchecked(verdict)) == is_outside
+    assert ("power-loss" in unchecked(verdict)) == is_untested
