@@ -61,8 +61,8 @@ def fault_entries(
             elif crossing := _crossing(injected, during, flow, run.targets.nodes):
                 problems.append((crossing, replace(bypass, ending=f"{bypass.ending}; {_NAME_THE_NODE}")))
         if untested := _files_that_kept_everything(own):
-            reason = f"{name_files(untested)} had unsynced changes, but none could be discarded"
-            problems.append((reason, Advice("install lazyfs, which also discards overwrites")))
+            reason = f"{name_files(untested)} had changes that may not have been synced, but none could be undone"
+            problems.append((reason, Advice("for overwrites, install lazyfs; changes to a directory cannot be undone")))
         fired = sum(each.fired for each in own)
         if not fired and not any(each.was_all_synced for each in own):
             cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"

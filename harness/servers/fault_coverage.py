@@ -50,6 +50,8 @@ def omission_notes(run: LiveRun, skipped: Collection[str]) -> Iterator[str]:
     gaps = [f"{name} of {', '.join(rest)}" for name, rest in missed.items() if rest]
     if run.faults and not any(each.follows_write for each in run.faults):
         gaps.append("faults right after an acknowledged write")
+    if run.untried_actions:
+        gaps.append(f"power-loss right after {', '.join(sorted(run.untried_actions))}")
     if gaps:
         is_timed = run.plan.profile and not any(each.on for each in run.plan.faults)
         yield f"not tested: {'; '.join(gaps)}" + (" (omit `seconds` to run until all are covered)" if is_timed else "")

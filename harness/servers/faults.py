@@ -180,6 +180,9 @@ def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
         details.append(f"only lazyfs could discard the unsynced changes to {name_files(kept)}")
     if outside:
         details.append(f"could not discard unsynced data outside the server's folder, in {name_files(outside)}")
+    if folders := [each.changed_folder for each in results if each.changed_folder and not each.lost]:
+        details.append(f"could not undo the creation, renaming or deletion of a file in {name_files(folders)}")
+        kept += folders
     if details:
         return Effect(
             bool(lost),

@@ -37,11 +37,13 @@ class LossResult:
         lost: The number of bytes that each file lost.
         kept: The files with unsynced data that could not be discarded.
         doubt: Why there is no evidence that the server itself synced the other data, or "".
+        changed_folder: The directory that was changed after the last write to any file, or "".
     """
 
     lost: dict[str, int] = field(default_factory=dict)
     kept: list[str] = field(default_factory=list)
     doubt: str = ""
+    changed_folder: str = ""
 
 
 def why_unsuitable(folder: Path) -> str:
@@ -118,6 +120,7 @@ class NativeDisk:
         result = LossResult(doubt="no file in its folder was written since the file system was last flushed")
         with self._lock:
             control = os.fstat(self._control.fileno())
+            result.changed_folder = self._folder_changed_last(control.st_mtime_ns)
             for path, status in self._files():
                 name = str(path.relative_to(self._folder.parent))
                 if status.st_mtime_ns > control.st_mtime_ns:
@@ -142,6 +145,14 @@ class NativeDisk:
                 )
             self._renew_control()
         return result
+
+    def _folder_changed_last(self, since_ns: int) -> str:
+        """Find a server that commits by renaming or deleting a file. The kernel does not say if that was synced."""
+        written_ns = max([since_ns + 1, *(status.st_mtime_ns for _, status in self._files())])
+        for folder, _, _, descriptor in os.fwalk(self._folder):
+            if os.fstat(descriptor).st_mtime_ns >= written_ns:
+                return str(Path(folder).relative_to(self._folder.parent))
+        return ""
 
     def _files(self) -> Iterator[tuple[Path, os.stat_result]]:
         """Yield the regular files, without following symbolic links."""

@@ -102,7 +102,8 @@ class Probes:
         may_write: Whether the probes may add writes to those of the plan's clients.
 
     Attributes:
-        on_write: Called with a client, on its thread, when its write has been acknowledged.
+        on_write: Called with a client and its write, on its thread, when the write has been acknowledged.
+        write_actions: The actions of the acknowledged writes.
     """
 
     def __init__(
@@ -110,7 +111,8 @@ class Probes:
     ) -> None:
         servers = context.targets.servers
         self.clients = [Probe(context, *each) for each in enumerate(servers * PROBES_PER_NODE, first_number)]
-        self.on_write: Callable[[LiveClient], None] | None = None
+        self.on_write: Callable[[LiveClient, Call], None] | None = None
+        self.write_actions: set[str] = set()
         self._context, self._workload, self._may_write = context, workload, may_write
         self._by_node = {server.name: self.clients[index :: len(servers)] for index, server in enumerate(servers)}
         self._recent_reads: deque[tuple[Call, Call]] = deque(maxlen=RECENT_READS_MAX)
@@ -120,10 +122,11 @@ class Probes:
         """Record that a write has been acknowledged."""
         self.remember(write)  # first, because `on_write` wakes the thread that reads it back
         if on_write := self.on_write:
-            on_write(client)
+            on_write(client, write)
 
     def remember(self, write: Call) -> None:
         """Make this the latest write to read back."""
+        self.write_actions.add(write.action)
         with suppress(NotImplementedError):  # not every object can be read without changing it
             for read in self._workload.reads_of(write) if self._workload else ():
                 self._recent_reads.appendleft((read, write))

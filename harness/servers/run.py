@@ -47,6 +47,7 @@ class LiveRun:
         uncovered: The number of acknowledged writes that the workload's final reads did not cover.
         closed_nodes: The running nodes that did not open their ports again.
         unreached: The number of triggered faults that the bound left out or cut short.
+        untried_actions: The write actions that none of the triggered power losses followed.
     """
 
     def __init__(
@@ -65,6 +66,7 @@ class LiveRun:
         self.targets, self.plan, self.path, self.workload = targets, plan, path, workload
         self.uncovered, self.unreached, self.closed_nodes = 0, 0, list[str]()
         self._show_progress, self._planned_faults = show_progress, list[Fault]()
+        self.untried_actions: set[str] = set()
         self._ended_early = threading.Event()
         self._settings, self._origin_ns, self._start_ns = settings_of(plan), time.monotonic_ns(), 0
         self.opening: OpeningResult | None = None
@@ -195,6 +197,7 @@ class LiveRun:
                 triggered.inject(fault)
             if self._now_ns() >= self._heal_ns:
                 self.unreached += 1
+        self.untried_actions = triggered.untried_actions
         self._ended_early.set()
 
     def _show_fault(self) -> None:

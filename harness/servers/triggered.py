@@ -19,6 +19,7 @@ from typing import Final
 import psutil
 
 from ...impl.node import MS, SECOND
+from ...specs.model import Call
 from ..plan import Fault
 from .clients import ClientContext, LiveClient
 from .faults import STOPPING
@@ -47,6 +48,13 @@ class TriggeredFaults:
     ) -> None:
         self._context, self._nemesis, self._probes = context, nemesis, probes
         self._sleep, self._heal_ns = sleep, heal_ns
+        self._actions_before_power_loss: set[str] = set()
+
+    @property
+    def untried_actions(self) -> set[str]:
+        """The write actions that no power loss has followed, once one has. A server may sync only some of them."""
+        tried = self._actions_before_power_loss
+        return self._probes.write_actions - tried if tried else set()
 
     def inject(self, planned: Fault) -> None:
         """Wait for an acknowledgement, inject the fault, and return when the cluster has recovered from it."""
@@ -57,9 +65,13 @@ class TriggeredFaults:
         self._wait(probes.read_back(hit).is_complete, CONNECT_TIME_NS)
         probes.release()
         wait_ns = max(limit_ns, ACKNOWLEDGEMENT_TIME_NS)
-        with self._stopping_at_next_write(hit if fault.fault in STOPPING else (), wait_ns) as follows_write:
+        is_power_loss = fault.fault == "power-loss"
+        awaited = self.untried_actions if is_power_loss else ()
+        with self._stopping_at_next_write(hit if fault.fault in STOPPING else (), wait_ns, awaited) as write:
             probes.hold_writes()
-            number = self._nemesis.begin(planned, fault, follows_write=follows_write)
+            number = self._nemesis.begin(planned, fault, follows_write=write is not None)
+        if is_power_loss and write is not None:
+            self._actions_before_power_loss.add(write.action)
         end_ns = context.now_ns() + limit_ns
         if fault.fault not in STOPPING:
             writes = probes.write(hit)
@@ -76,28 +88,37 @@ class TriggeredFaults:
         probes.release()
 
     @contextmanager
-    def _stopping_at_next_write(self, nodes: Collection[str], limit_ns: int) -> Iterator[bool]:
-        """Yield whether a write was acknowledged in time. The block must begin the fault; if it fails, the nodes resume.
+    def _stopping_at_next_write(
+        self, nodes: Collection[str], limit_ns: int, actions: Collection[str]
+    ) -> Iterator[Call | None]:
+        """Yield the next acknowledged write, with one of `actions` if there are any, or None if none comes in time.
 
-        Processes on other hosts are left to the fault itself.
+        The block must begin the fault; if it fails, the nodes resume. Processes on other hosts are left to the
+        fault itself.
         """
         processes = []
         for pid in (pid for node in nodes for pid in self._context.targets.nodes[node].pids()):
             with suppress(psutil.NoSuchProcess):
                 processes.append(psutil.Process(pid))
         try:
-            yield self._stop_at_next_write(processes.copy(), limit_ns)
+            yield self._stop_at_next_write(processes.copy(), limit_ns, actions)
         except BaseException:
             for process in processes:
                 with suppress(psutil.NoSuchProcess):
                     process.resume()
             raise
 
-    def _stop_at_next_write(self, processes: list[psutil.Process], limit_ns: int) -> bool:
+    def _stop_at_next_write(
+        self, processes: list[psutil.Process], limit_ns: int, actions: Collection[str]
+    ) -> Call | None:
         acknowledged, lock = threading.Event(), threading.Lock()
+        writes: list[Call] = []
 
-        def stop(_: LiveClient) -> None:
+        def stop(_: LiveClient, write: Call) -> None:
+            if actions and write.action not in actions:
+                return
             with lock:
+                writes.append(write)
                 while processes:
                     with suppress(psutil.NoSuchProcess):
                         processes.pop().suspend()
@@ -105,7 +126,8 @@ class TriggeredFaults:
 
         self._probes.on_write = stop
         try:
-            return acknowledged.wait(min(limit_ns, self._heal_ns - self._context.now_ns()) / SECOND)
+            acknowledged.wait(min(limit_ns, self._heal_ns - self._context.now_ns()) / SECOND)
+            return writes[0] if writes else None
         finally:
             with lock:  # a client that is late must not stop a process after the fault has ended
                 self._probes.on_write = None
@@ -114,7 +136,7 @@ class TriggeredFaults:
     def _wait_for_writes(self, nodes: Collection[str], limit_ns: int) -> None:
         writers: list[LiveClient] = []
 
-        def count(client: LiveClient) -> None:
+        def count(client: LiveClient, _: Call) -> None:
             if any(server.name in nodes for server in client.servers):
                 writers.append(client)
 

@@ -118,7 +118,8 @@ def test_only_a_sync_by_the_server_leaves_no_doubt(folder, disk, lose):
         if not is_dirty(file.fileno()):
             pytest.skip("the kernel does not report dirty pages")
         os.fsync(file)
-        assert vars(lose()) == {"lost": {}, "kept": [], "doubt": ""}
+        result = lose()
+        assert (result.lost, result.kept, result.doubt) == ({}, [], "")
         assert lose().doubt.startswith("no file in its folder was written")
         os.pwrite(file.fileno(), b"overwritten", 0)
         assert lose().kept == ["n1/data"]
@@ -166,3 +167,13 @@ def test_losing_another_file_is_no_pass_if_the_data_cannot_be_lost(folder, openi
         if not is_dirty(control.fileno()):
             pytest.skip("the file system was flushed, or the kernel does not report dirty pages")
     assert ("power-loss" in unchecked(verdict)) == is_untested
+
+
+@pytest.mark.parametrize(("is_renamed", "expected"), [(True, "n1"), (False, "")])
+def test_a_commit_by_renaming_is_noticed(folder, lose, is_renamed, expected):
+    (folder / "new").touch()
+    time.sleep(0.05)  # file times are coarse
+    (folder / "new").write_text("data")
+    if is_renamed:
+        (folder / "new").replace(folder / "data")
+    assert lose().changed_folder == expected

@@ -202,3 +202,23 @@ def test_descendants_agree_with_psutil():
         shell.stdout.readline()
         assert below_shell.find() == psutil.Process(shell.pid).children() != []
         assert set(own.find()) == set(psutil.Process().children(recursive=True))
+
+
+@pytest.mark.parametrize("losses", [1, 2])
+@pytest.mark.slow
+def test_each_power_loss_follows_another_action(losses):
+    with cluster([*KV, "--sync"], nodes=1, disks=True) as servers:
+        if reason := servers.can("power-loss"):
+            pytest.skip(reason)
+        values, lock = {}, threading.Lock()
+
+        def use_map(call):
+            with lock:
+                if call.action == "get":
+                    return values.get(call.key)
+                values[call.key] = call.argument
+                return None
+
+        options = OPTIONS | {"actions": ["get", "put", "delete"], "faults": [triggered("power-loss")] * losses}
+        verdict = servers.exercise(use_map, "kv", seconds=60, **options)
+    assert any("power-loss right after" in note for note in verdict.notes) == (losses == 1)
