@@ -72,7 +72,9 @@ def test_a_standby_of_postgresql_reads_stale(folder):
 
 
 @needs_namespaces
-@pytest.mark.parametrize(("argument", "pattern"), [("plain", r"Refuted.*get\(.* must return"), ("write", "Upheld")])
+@pytest.mark.parametrize(
+    ("argument", "pattern"), [("plain", r"Refuted.*get\(.* (must|cannot) return"), ("write", "Upheld")]
+)
 def test_zookeeper_reads_are_stale_without_a_write(folder, argument, pattern):
     assert re.match(rf"(?s){pattern}.*faults: \d partition", finding("zookeeper.py", folder, argument))
 

@@ -73,10 +73,9 @@ def test_redis_survives_a_power_loss_only_if_it_syncs(appendfsync, expected, tmp
             return json.loads(client.get(call.key) or "null")
 
     command = f"redis-server --bind {{host}} --port {{port}} --appendonly yes --appendfsync {appendfsync}"
-    faults = [upheld.Fault(fault="power-loss", at_ns=n * 1_500 * MS, undo_after_ns=100 * MS) for n in range(1, 5)]
     with upheld.cluster(command, nodes=1, disks=True, memory="500M", folder=tmp_path) as cluster:
         require(cluster, "power-loss")
-        verdict = cluster.exercise(ask, "kv", actions=["get", "put"], faults=faults, seconds=7, rate=30, timeout=5)
+        verdict = cluster.exercise(ask, "kv", actions=["get", "put"], faults="power-loss", timeout=5)
     assert type(verdict) is expected, verdict
 
 
