@@ -49,7 +49,7 @@ from .features import count_successes, count_uses
 from .handler_errors import find_fatal_error
 from .notes import missing_kinds, recorded_kinds
 from .properties import Property
-from .screening import screen, with_short_ending
+from .screening import screen, with_both_endings, with_short_ending
 from .source import line_recorder
 from .store import Store
 from .variation import Variation
@@ -398,11 +398,12 @@ class RunGroup:
         plan = self.plan(seed, style=ROUNDS)
         if plan.style != ROUNDS:
             return None
-        plans, doubtful = [plan], None
+        plans, doubtful, unreported = [plan], None, set[str]()
         variant = self.system.variant(self.variant)
         if has_independent_requests(variant.workloads[self.workload]):
             short = self._run_once(with_short_ending(plan))
             plans = screen(plan, short, variant, (each for each in self.properties if each.claim in claims))
+            unreported = {error.site for error in short.errors}
         for whole in plans:
             result = self._check_plan(whole, claims, seed)
             if result.has_failed(claims):
@@ -410,6 +411,12 @@ class RunGroup:
             is_undecided = any(summary.may_have_failed for summary in result.judged.values())
             if doubtful is None and (is_undecided or result.errors or result.findings):
                 doubtful = write_plan(whole).decode(), result
+                unreported -= {error.site for error in result.errors}
+        if unreported:  # these exceptions need the early requests of the short ending
+            whole = with_both_endings(plan, short, variant)
+            result = self._check_plan(whole, (), seed)
+            if doubtful is None or result.fatal_error:
+                return write_plan(whole).decode(), result
         return doubtful
 
     def _check_plan(self, plan: Plan, claims: Sequence[str], seed: int) -> RunResult:

@@ -19,6 +19,7 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
 from upheld.harness.campaigns.screening import with_both_endings, with_short_ending
 from upheld.harness.plan import Fault, Link, Plan, PlannedOperation, parse_plan, write_plan
+from upheld.harness.simulator.clock import EPOCH_NS
 from upheld.harness.simulator.messages import message_kind
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import draw_plan, has_rounds
@@ -320,6 +321,28 @@ def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
 def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
     assert try_early_requests(needs_heal=True, must_be_last=False) is None
     assert try_early_requests(needs_heal=False, must_be_last=True) is None
+
+
+class DeliberateCrashError(Exception):
+    pass
+
+
+@pytest.mark.parametrize(("error", "is_fatal"), [(AttributeError, True), (DeliberateCrashError, False)])
+def test_an_exception_in_the_short_ending_is_reported(error: type, *, is_fatal: bool) -> None:
+    class FailsOnEarlyReads(LeasedStore):
+        def on_message(self, sender: str, message: Any, out: Any) -> None:
+            now_ns = self.context.clock.wall_ns() - EPOCH_NS
+            if not isinstance(message, Envelope) and short.final_ns <= now_ns < short.final_ns + 5 * MS:
+                raise error
+            super().on_message(sender, message, out)
+
+    group = dataclasses.replace(group_of(FailsOnEarlyReads), profile="partition")
+    plan = group.plan(0, style="rounds")
+    short = with_short_ending(plan).phases
+    assert not group.run(plan).errors
+    saved, result = group.try_rounds(group.claims, 0)
+    assert bool(result.fatal_error) == is_fatal
+    assert result.errors[0].site == group.run(parse_plan(saved.encode())).errors[0].site
 
 
 @pytest.mark.parametrize("drops_late", [False, True])
