@@ -14,10 +14,14 @@ from ..histories.coverage import ACCEPT_ALL, Coverage, CoverageEntry, OutcomeCou
 from ..histories.event import Kind
 from ..histories.fields import IGNORED_SO_FAR, account_for_fields
 from ..histories.history import History
+from ..histories.text import counted
 from .advice import Advice
 from .evidence import waive_evidence
 from .parts import Part
 from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, finding_fields
+
+FINAL_READS: Final = "final-reads"
+"""The name of the coverage entry for the acknowledged writes."""
 
 NAMED_ENTRIES_MAX: Final = 5
 """The number of unchecked entries that the reason of an undecided verdict describes."""
@@ -97,6 +101,12 @@ def add_entries(verdict: Verdict, entries: Iterable[CoverageEntry], *, accept: C
     """Return the verdict with more coverage entries, under the rule of `with_coverage`."""
     coverage = verdict.coverage.with_entries(entries)
     return with_coverage(replace(verdict, coverage=coverage), coverage, accept=accept)
+
+
+def unread_writes_entry(count: int, cause: str, remedy: str) -> CoverageEntry:
+    """Return the entry for acknowledged writes that no final read covers."""
+    reason = f"{counted(count, 'acknowledged write')} may be lost, because {cause}"
+    return CoverageEntry(kind="run", name=FINAL_READS, treatment="unchecked", reason=reason, remedy=remedy)
 
 
 def _ambiguous_in(anomaly: Anomaly, entries: Sequence[CoverageEntry]) -> list[CoverageEntry]:

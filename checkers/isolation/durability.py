@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from ...histories.coverage import CoverageEntry
-from ...histories.text import counted
 from ...histories.values import same
+from ..coverage import unread_writes_entry
 from ..reads_from.relation import NotApplicable
 from .encoding import Encoding
 from .reference.reads import ReadAnomaly
@@ -51,13 +51,8 @@ def unchecked_commits(encoding: Encoding, *, is_complete: bool) -> Iterator[Cove
         cause = (
             "no final read followed" if is_complete else "final reads need a complete history with known initial values"
         )
-        yield CoverageEntry(
-            kind="run",
-            name="final-reads",
-            treatment="unchecked",
-            reason=f"{counted(count, 'committed write')} may be lost, because {cause}",
-            remedy=f"check the whole history, in which the {FINAL_SESSION} reads every written key at the end",
-        )
+        remedy = f"check the whole history, in which the {FINAL_SESSION} reads every written key at the end"
+        yield unread_writes_entry(count, cause, remedy)
 
 
 def _committed_writes(table: Table) -> list[int]:

@@ -10,15 +10,13 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from ...checkers.coverage import FINAL_READS, unread_writes_entry
 from ...checkers.verdict import Refuted, Undecided, Verdict, finding_fields
 from ...histories.coverage import CoverageEntry
 from ...histories.event import PHASES, Event, Kind, Operation
 from ...histories.history import History
 from ...histories.values import freeze, to_json
 from ...specs.workloads.base import FILLED_SIZE_MAX
-
-FINAL_READS: Final = "final-reads"
-"""The name of the coverage entry for the acknowledged writes."""
 
 SLICES: Final = 10
 """The number of equal time slices in which successful operations are counted."""
@@ -117,13 +115,10 @@ def final_reads_entry(uncovered: int, *, have_failed: bool, remedy: str) -> Cove
     """
     if not uncovered:
         return CoverageEntry(kind="run", name=FINAL_READS, treatment="checked", reason="cover every acknowledged write")
-    cause = "final reads failed" if have_failed else "none of the actions reads them all back"
-    return CoverageEntry(
-        kind="run",
-        name=FINAL_READS,
-        treatment="unchecked",
-        reason=f"{uncovered:,} acknowledged write{'s' * (uncovered > 1)} may be lost, because {cause}",
-        remedy=remedy if have_failed else "add a read or a removal to `actions`",
+    if have_failed:
+        return unread_writes_entry(uncovered, "final reads failed", remedy)
+    return unread_writes_entry(
+        uncovered, "none of the actions reads them all back", "add a read or a removal to `actions`"
     )
 
 

@@ -15,7 +15,7 @@ from ...histories.event import Kind, Operation
 from ..clients.client_verdicts import format_seconds
 from .data_flow import DataFlow
 from .explain import format_call, format_fault
-from .faults import STOPPING, name_files
+from .faults import REACH_THE_SERVER, STOPPING, name_files
 from .nemesis import InjectedFault
 from .network import affected_links
 from .node import LiveNode
@@ -27,7 +27,6 @@ FAKETIME_HINT: Final = (
 )
 
 _NAME_THE_NODE: Final = "if the client asked another node, return upheld.Answer(result, node) from it"
-_REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"
 
 
 def fault_entries(
@@ -50,21 +49,17 @@ def fault_entries(
             since_ns, until_ns = injected.in_force_ns
             begun = operations[bisect_right(times, since_ns) : bisect_left(times, until_ns)]
             during = [each for each in begun if each.outcome is Kind.OK and (each.completed_ns or 0) < until_ns]
-            if injected.is_contradicted and kind == "power-loss":
-                problems.append((injected.detail, Advice("run the server directly, with all its files in its folder")))
-            elif injected.is_contradicted:
-                problems.append(
-                    (injected.detail, Advice(_REACH_THE_SERVER if injected.fault.fault in STOPPING else ""))
-                )
+            if injected.effect.is_contradicted:
+                problems.append((injected.effect.detail, Advice(injected.effect.remedy)))
             elif answer := _answer_while_stopped(injected, during, run.faults):
-                problems.append((answer, Advice(f"{_NAME_THE_NODE}; {_REACH_THE_SERVER}")))
+                problems.append((answer, Advice(f"{_NAME_THE_NODE}; {REACH_THE_SERVER}")))
             elif crossing := _crossing(injected, during, flow, run.targets.nodes):
                 problems.append((crossing, replace(bypass, ending=f"{bypass.ending}; {_NAME_THE_NODE}")))
         if untested := _files_that_kept_everything(own):
             reason = f"{name_files(untested)} had changes that may not have been synced, but none could be undone"
             problems.append((reason, Advice("for overwrites, install lazyfs; changes to a directory cannot be undone")))
-        fired = sum(each.fired for each in own)
-        if not fired and not any(each.was_all_synced for each in own):
+        fired = sum(each.effect.fired for each in own)
+        if not fired and not any(each.effect.was_all_synced for each in own):
             cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"
             problems.append((f"never took effect: {cause}", Advice("")))
         reason, remedy = problems[0] if problems else ("took effect" if fired else "found nothing unsynced", Advice(""))
@@ -76,8 +71,8 @@ def fault_entries(
 
 
 def _files_that_kept_everything(faults: Sequence[InjectedFault]) -> list[str]:
-    lost = {name for each in faults for name in each.lost_files}
-    return sorted({name for each in faults for name in each.kept_files} - lost)
+    lost = {name for each in faults for name in each.effect.lost_files}
+    return sorted({name for each in faults for name in each.effect.kept_files} - lost)
 
 
 def _with_remedy(remedy: Advice, **fields: Any) -> CoverageEntry:
@@ -86,8 +81,8 @@ def _with_remedy(remedy: Advice, **fields: Any) -> CoverageEntry:
 
 def why_no_effect(injected: InjectedFault) -> str:
     """Return why a fault did not fire."""
-    if injected.detail:
-        return injected.detail
+    if injected.effect.detail:
+        return injected.effect.detail
     if injected.fault.fault.startswith("clock"):
         return "no server read the time through libfaketime; statically linked and Go programs never do"
     return "no process of the server was reached" if injected.fault.fault in STOPPING else "no traffic was affected"

@@ -38,7 +38,7 @@ def explain_with_faults(
 def _timeline(operations: Sequence[Operation], faults: Sequence[InjectedFault]) -> Iterator[str]:
     """Yield the operations in time order, with the faults that overlap them or else the last fault before them."""
     first_ns, last_ns = min(each.invoked_ns or 0 for each in operations), _time_ns(operations[-1])
-    earlier = [injected for injected in faults if injected.fired and injected.begin_ns <= last_ns]
+    earlier = [injected for injected in faults if injected.effect.fired and injected.begin_ns <= last_ns]
     if faults and not earlier:
         yield "No fault had taken effect by then."
     overlapping = [injected for injected in earlier if injected.end_ns >= first_ns] or earlier[-1:]

@@ -18,7 +18,7 @@ def nodes_by_fault(run: LiveRun) -> dict[str, list[str]]:
     """Return, for each kind of fault that was injected, the nodes on which it was tested."""
     hit: dict[str, set[str]] = {each.name: set() for each in run.faults}
     for each in run.faults:
-        if each.fired or each.was_all_synced:
+        if each.effect.fired or each.effect.was_all_synced:
             sides = each.fault.sides
             hit[each.name].update(nodes_hit(each.fault), *(side for side in sides if len(side) == 1))
     return {name: [node for node in run.targets.nodes if node in nodes] for name, nodes in hit.items()}
@@ -50,11 +50,13 @@ def omission_notes(run: LiveRun, skipped: Collection[str]) -> Iterator[str]:
     gaps = [f"{name} of {', '.join(rest)}" for name, rest in missed.items() if rest]
     if run.faults and not any(each.follows_write for each in run.faults):
         gaps.append("faults right after an acknowledged write")
-    if run.untried_actions:
+    if run.untried_actions and "power-loss" in hit:
         gaps.append(f"power-loss right after {', '.join(sorted(run.untried_actions))}")
     if gaps:
         is_timed = run.plan.profile and not any(each.on for each in run.plan.faults)
         yield f"not tested: {'; '.join(gaps)}" + (" (omit `seconds` to run until all are covered)" if is_timed else "")
+    if run.faults and not run.has_written_since_fault:
+        yield "not tested: writes between the first fault and the heal, since none was acknowledged"
     named = {*hit, *skipped}
     if any(each.fault.fault in {"crash", "power-loss"} and len(each.fault.nodes) == len(nodes) for each in run.faults):
         named.add("stop-all")

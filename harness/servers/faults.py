@@ -29,6 +29,7 @@ from .network import Effect, EndFault, ServerNetwork
 from .node import LiveNode, Server, stop_all
 from .power_loss import append_only_files, unsynced_open_files, why_unsuitable
 
+REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"
 NAMED_FILES_MAX: Final = 3
 
 
@@ -188,6 +189,7 @@ def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
             bool(lost),
             "; ".join(details),
             is_contradicted=bool(outside),
+            remedy="keep all files of the server in its folder" if outside else "",
             lost_files=tuple(lost),
             kept_files=tuple(kept),
         )
@@ -211,7 +213,7 @@ def _missed(nodes: Sequence[LiveNode]) -> Effect | None:
     """Return the effect of a fault whose signals cannot reach one of these servers, or None if they can."""
     if names := [node.server.name for node in nodes if node.is_served_by_another_process()]:
         detail = f"a process that the start command did not start listens on the port of {', '.join(names)}"
-        return Effect(fired=False, detail=detail, is_contradicted=True)
+        return Effect(fired=False, detail=detail, is_contradicted=True, remedy=REACH_THE_SERVER)
     return None
 
 

@@ -15,10 +15,11 @@ from ..plan import Fault
 from ..simulator.nemesis import fault_targets
 from .clients import ClientContext
 from .faults import STOPPING, reported_name
-from .network import EndFault
+from .network import Effect, EndFault
 from .probes import Probes, ReadBack
 
 POLL_INTERVAL_NS: Final = 50 * MS
+NOT_ENDED: Final = Effect(fired=False)
 
 
 @dataclass
@@ -27,7 +28,7 @@ class InjectedFault:
 
     Attributes:
         begin_ns, end_ns: The times at which upheld began to inject it, and had ended it.
-        fired, detail, is_contradicted, was_all_synced, lost_files, kept_files: Its `Effect`.
+        effect: What it did, once it has ended.
         in_force_ns: The times between which it was fully in force.
         name: Its name in verdicts.
         log_sizes: The size of each node's log at `begin_ns`.
@@ -37,16 +38,11 @@ class InjectedFault:
     fault: Fault
     begin_ns: int
     end_ns: int = 0
-    fired: bool = False
-    detail: str = ""
-    is_contradicted: bool = False
+    effect: Effect = NOT_ENDED
     in_force_ns: tuple[int, int] = (0, 0)
     name: str = ""
     follows_write: bool = False
     log_sizes: dict[str, int] = field(default_factory=dict)
-    was_all_synced: bool = False
-    lost_files: tuple[str, ...] = ()
-    kept_files: tuple[str, ...] = ()
 
 
 class Nemesis:
@@ -102,8 +98,8 @@ class Nemesis:
     def _begin_timed(self, planned: Fault, heal_ns: int, end_by_ns: int) -> None:
         fault = self._targets.resolve_targets(planned)
         if self._now_ns() > heal_ns:
-            late = self._add(planned, fault)
-            late.detail = "it came too late, because an earlier fault or the search for the leader took too long"
+            detail = "it came too late, because an earlier fault or the search for the leader took too long"
+            self._add(planned, fault).effect = Effect(fired=False, detail=detail)
             return
         self.is_timed_active = True
         number = self.begin(planned, fault)
@@ -148,8 +144,7 @@ class Nemesis:
         """End the fault with this index."""
         injected = self.faults[number]
         injected.in_force_ns = injected.in_force_ns[0], self._now_ns()
-        effect = self._active.pop(number)()
-        vars(injected).update(effect._asdict())
+        injected.effect = self._active.pop(number)()
         injected.end_ns, fault = self._now_ns(), injected.fault
         if fault.fault != "clock-step":
             self._recorder.event("nemesis", Kind.INFO, f"undo-{fault.fault}", value=fault_targets(fault))

@@ -30,13 +30,16 @@ class Effect(NamedTuple):
         fired: Whether it affected a process, a file, traffic or a clock reading.
         detail: What it did, or why it had no effect, as a phrase.
         is_contradicted: Whether `detail` is evidence that the fault did not do what it should.
+        remedy: What to do if it is contradicted.
         was_all_synced: Whether a power loss had no effect because the servers had synced everything. They passed its test.
-        lost_files, kept_files: The files whose unsynced data a power loss discarded, and those in which it could not.
+        lost_files: The files whose unsynced data a power loss discarded.
+        kept_files: The files and directories with changes that may be unsynced, and that it could not undo.
     """
 
     fired: bool
     detail: str = ""
     is_contradicted: bool = False
+    remedy: str = ""
     was_all_synced: bool = False
     lost_files: tuple[str, ...] = ()
     kept_files: tuple[str, ...] = ()

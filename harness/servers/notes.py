@@ -72,15 +72,21 @@ def lost_writes_note(lost: Sequence[Operation], acknowledged: int, *, is_allowed
 
 def fault_notes(run: LiveRun, left_out: Mapping[str, str]) -> Iterator[str]:
     """Yield the faults that took effect, those that were skipped, and those that had none."""
-    counts = Counter(each.name for each in run.faults if each.fired)
+    counts = Counter(each.name for each in run.faults if each.effect.fired)
     yield f"faults: {', '.join(f'{count} {name}' for name, count in counts.items()) or 'none'}"
-    details = [f"{format_fault(each.fault)}: {each.detail}" for each in run.faults if each.fired and each.detail]
+    details = [
+        f"{format_fault(each.fault)}: {each.effect.detail}"
+        for each in run.faults
+        if each.effect.fired and each.effect.detail
+    ]
     yield from details[:DETAILS_MAX]
     if len(details) > DETAILS_MAX:
         yield f"the report describes {len(details) - DETAILS_MAX} more"
     for reason in dict.fromkeys(left_out.values()):
         yield f"skipped: {', '.join(kind for kind in left_out if left_out[kind] == reason)} ({reason})"
-    missed = sorted((each for each in run.faults if not each.fired), key=lambda each: not each.was_all_synced)
+    missed = sorted(
+        (each for each in run.faults if not each.effect.fired), key=lambda each: not each.effect.was_all_synced
+    )
     yield from {
         each.name: f"{each.name} had no effect: {why_no_effect(each)}" for each in missed if each.name not in counts
     }.values()

@@ -11,7 +11,7 @@ import os
 import stat
 import subprocess
 import threading
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -101,6 +101,13 @@ def _is_unsynced(path: Path) -> bool:
         return False
 
 
+def _folder_changed_last(entries: Mapping[str, os.stat_result], since_ns: int) -> str:
+    """Find a server that commits by renaming or deleting a file. The kernel does not say if that was synced."""
+    written_ns = max([since_ns + 1, *(each.st_mtime_ns for each in entries.values() if stat.S_ISREG(each.st_mode))])
+    changed = (name for name, each in entries.items() if stat.S_ISDIR(each.st_mode) and each.st_mtime_ns >= written_ns)
+    return next(changed, "")
+
+
 class NativeDisk:
     """A server's folder on a suitable file system. A thread replaces the control file whenever it has been flushed."""
 
@@ -120,9 +127,12 @@ class NativeDisk:
         result = LossResult(doubt="no file in its folder was written since the file system was last flushed")
         with self._lock:
             control = os.fstat(self._control.fileno())
-            result.changed_folder = self._folder_changed_last(control.st_mtime_ns)
-            for path, status in self._files():
-                name = str(path.relative_to(self._folder.parent))
+            entries = dict(self._entries())
+            result.changed_folder = _folder_changed_last(entries, control.st_mtime_ns)
+            for name, status in entries.items():
+                if not stat.S_ISREG(status.st_mode):
+                    continue
+                path = self._folder.parent / name
                 if status.st_mtime_ns > control.st_mtime_ns:
                     result.doubt = ""
                 is_own = status.st_nlink == 1 and status.st_dev == control.st_dev and os.access(path, os.W_OK)
@@ -146,21 +156,13 @@ class NativeDisk:
             self._renew_control()
         return result
 
-    def _folder_changed_last(self, since_ns: int) -> str:
-        """Find a server that commits by renaming or deleting a file. The kernel does not say if that was synced."""
-        written_ns = max([since_ns + 1, *(status.st_mtime_ns for _, status in self._files())])
-        for folder, _, _, descriptor in os.fwalk(self._folder):
-            if os.fstat(descriptor).st_mtime_ns >= written_ns:
-                return str(Path(folder).relative_to(self._folder.parent))
-        return ""
-
-    def _files(self) -> Iterator[tuple[Path, os.stat_result]]:
-        """Yield the regular files, without following symbolic links."""
+    def _entries(self) -> Iterator[tuple[str, os.stat_result]]:
+        """Yield the folder and everything in it, named from its parent, without following symbolic links."""
         for parent, _, names, descriptor in os.fwalk(self._folder):
+            folder = Path(parent).relative_to(self._folder.parent)
+            yield str(folder), os.fstat(descriptor)
             for name in sorted(names):
-                status = os.lstat(name, dir_fd=descriptor)
-                if stat.S_ISREG(status.st_mode):
-                    yield Path(parent, name), status
+                yield str(folder / name), os.lstat(name, dir_fd=descriptor)
 
     def _watch(self) -> None:
         while not self._closed.wait(CONTROL_INTERVAL_S):

@@ -48,6 +48,7 @@ class LiveRun:
         closed_nodes: The running nodes that did not open their ports again.
         unreached: The number of triggered faults that the bound left out or cut short.
         untried_actions: The write actions that none of the triggered power losses followed.
+        has_written_since_fault: Whether a write of the workload was acknowledged after the first fault began.
     """
 
     def __init__(
@@ -67,6 +68,7 @@ class LiveRun:
         self.uncovered, self.unreached, self.closed_nodes = 0, 0, list[str]()
         self._show_progress, self._planned_faults = show_progress, list[Fault]()
         self.untried_actions: set[str] = set()
+        self.has_written_since_fault = False
         self._ended_early = threading.Event()
         self._settings, self._origin_ns, self._start_ns = settings_of(plan), time.monotonic_ns(), 0
         self.opening: OpeningResult | None = None
@@ -241,6 +243,8 @@ class LiveRun:
         if self._probes:
             self._probes.note_write(client, write.call)
         self._latest_write = write.call, client
+        if self.faults:
+            self.has_written_since_fault = True
 
     def _read_of_latest_write(self, client: LiveClient, workload: Workload) -> Call | None:
         """During a fault, sometimes return a read of what a client of another node wrote last.

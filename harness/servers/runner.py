@@ -12,6 +12,7 @@ import msgspec
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
+from ...checkers.coverage import FINAL_READS
 from ...checkers.verdict import Refuted, Upheld, Verdict
 from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.errors import UsageError
@@ -27,7 +28,6 @@ from ...specs.workloads.locks import set_long_holds
 from ...usercode.stopping import RunControl
 from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
-from ..clients.client_verdicts import FINAL_READS
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
 from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict

@@ -52,9 +52,8 @@ class TriggeredFaults:
 
     @property
     def untried_actions(self) -> set[str]:
-        """The write actions that no power loss has followed, once one has. A server may sync only some of them."""
-        tried = self._actions_before_power_loss
-        return self._probes.write_actions - tried if tried else set()
+        """The write actions that no power loss has followed. A server may sync only some of them."""
+        return self._probes.write_actions - self._actions_before_power_loss
 
     def inject(self, planned: Fault) -> None:
         """Wait for an acknowledgement, inject the fault, and return when the cluster has recovered from it."""

@@ -9,7 +9,7 @@ from typing import Any
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question
-from ...checkers.coverage import add_entries
+from ...checkers.coverage import FINAL_READS, add_entries
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, without_advice
 from ...histories.coverage import CoverageEntry
@@ -28,7 +28,6 @@ from ...specs.workloads import WORKLOADS, Workload, declared_workload, workload_
 from ...usercode.ownership import display_path
 from ..campaigns.store import write_atomically, write_verdicts
 from ..clients.client_verdicts import (
-    FINAL_READS,
     assertion_entries,
     capacity_entries,
     contention_entry,
@@ -54,6 +53,7 @@ from .explain import explain_with_faults, format_fault
 from .fault_coverage import nodes_by_fault, omission_notes, schedule_entries
 from .faults import reported_name, requested_name
 from .generation import fault_names
+from .nemesis import InjectedFault
 from .notes import client_notes, disagreement_notes, fault_notes, indeterminacy_notes, lost_writes_note, server_notes
 from .plans import settings_of
 from .run import LiveRun
@@ -96,14 +96,14 @@ def check_run(
     reads = any(each.action not in acknowledgements(model) for each in operations)
     is_read = final_reads.treatment == "checked"
     verdict = qualify_verdict(verdict, history, run.results, reads=reads, has_recovered=is_read)
-    fired = Counter(each.fault.fault for each in run.faults if each.fired)
+    fired = Counter(each.fault.fault for each in run.faults if each.effect.fired)
     evidence = {
         **verdict.evidence,
         "faults": dict(fired),
         "nodes_hit": nodes_by_fault(run),
         "left_out": dict(left_out),
         "out_of_memory": [name for name, node in run.targets.nodes.items() if node.has_reached_limit],
-        "injected": [{**asdict(each), "fault": format_fault(each.fault)} for each in run.faults],
+        "injected": [_fault_json(each) for each in run.faults],
     }
     # The client function says what a missing value is, so there is no other reading of a null result.
     verdict = without_advice(verdict, "nil-read")
@@ -137,6 +137,12 @@ def check_run(
     write_atomically(folder / "trace.jsonl", b"".join(trace.write(Trace())))
     write_verdicts(folder, {question.consistency or model_name(model): verdict})
     return verdict
+
+
+def _fault_json(injected: InjectedFault) -> dict[str, Any]:
+    fields = asdict(injected) | injected.effect._asdict() | {"fault": format_fault(injected.fault)}
+    del fields["effect"], fields["remedy"]
+    return fields
 
 
 def is_eventual(question: Question) -> bool:

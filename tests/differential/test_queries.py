@@ -205,7 +205,7 @@ def test_dirty_reads_are_not_tested_without_writes_that_could_cause_them(history
 )
 def test_final_reads_that_check_nothing_are_no_pass(history, final, outside):
     recorded = history([[append("x", 1)]], [[r("x")]], final, final_session=2)
-    assert "1 committed write may be lost" in check(recorded, RC, outside=outside).reason
+    assert "1 acknowledged write may be lost" in check(recorded, RC, outside=outside).reason
     assert isinstance(check(recorded, RC, outside=outside, accept=["final-reads"]), Upheld)
 
 

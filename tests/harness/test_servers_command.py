@@ -17,6 +17,7 @@ import upheld as package
 from upheld import Fault, check_linearizability, parse, read_history
 from upheld.harness.servers.explain import explain_with_faults
 from upheld.harness.servers.nemesis import InjectedFault
+from upheld.harness.servers.network import Effect
 from upheld.harness.servers.world import ServersResult
 
 LIVE = ["live", "--start", shlex.join(KV), "--client", f"{EXAMPLES}/kv.py:ask", "--nodes", "2"]
@@ -69,11 +70,11 @@ def test_what_it_prints_of_a_lost_write(upheld, golden, monkeypatch, width):
         "1 invoke get x: time=9000000000 node=n2\n1 ok get x: null time=9001000000 node=n2"
     )
     faults = [
-        InjectedFault(Fault(fault="pause", nodes=("n2",)), 100 * MS, 500 * MS, fired=True),
+        InjectedFault(Fault(fault="pause", nodes=("n2",)), 100 * MS, 500 * MS, Effect(fired=True)),
         InjectedFault(
-            Fault(fault="partition", sides=(("n1",), ("n2",)), one_way=True), 1_000 * MS, 4_000 * MS, fired=True
+            Fault(fault="partition", sides=(("n1",), ("n2",)), one_way=True), 1_000 * MS, 4_000 * MS, Effect(fired=True)
         ),
-        InjectedFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, fired=True),
+        InjectedFault(Fault(fault="crash", nodes=("n1",)), 5_000 * MS, 6_000 * MS, Effect(fired=True)),
     ]
     verdict = check_linearizability(history, "kv")
     verdict = replace(

@@ -222,3 +222,17 @@ def test_each_power_loss_follows_another_action(losses):
         options = OPTIONS | {"actions": ["get", "put", "delete"], "faults": [triggered("power-loss")] * losses}
         verdict = servers.exercise(use_map, "kv", seconds=60, **options)
     assert any("power-loss right after" in note for note in verdict.notes) == (losses == 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("refuses", [False, True])
+def test_run_without_writes_under_faults_says_so(tmp_path, refuses):
+    def client(call, server):
+        if refuses and call.action == "put" and has_recorded(tmp_path, "storm"):
+            raise ConnectionRefusedError
+        return ask(call, server)
+
+    with cluster([*KV, "--sync"], nodes=1) as servers:
+        pause = Fault(fault="pause", at_ns=0, undo_after_ns=100 * MS)
+        verdict = servers.exercise(client, "kv", faults=[pause], seconds=3, **OPTIONS)
+    assert any("since none was acknowledged" in note for note in verdict.notes) == refuses
