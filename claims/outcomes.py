@@ -1,9 +1,4 @@
-"""The rules that turn the results of many runs into the verdict of a claim.
-
-One run refutes an *always* or *eventually* claim. The claim is upheld if it was at risk in enough runs, every fault kind
-of its profile fired, every action and feature worked, and no run was undecided or killed, since those may be exactly the
-runs that fail. Vacuous runs only leave the count. A *sometimes* claim is upheld by one witness, and is undecided without one.
-"""
+"""The rules that turn the results of many runs into the verdict of a claim."""
 
 from __future__ import annotations
 

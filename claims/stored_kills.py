@@ -1,8 +1,8 @@
 """Stored mutation testing results: the mutants of its system's reference that each claim kills (refutes).
 
-A claim that kills no mutant is *untested*: it might be upheld whatever the system does. `benchmarks/stored.py` computes
-the results and writes one file per system to `kills/`, with a digest of the reference. If that is stale, only the label
-changes. The results still rank failures (`vagueness`), so an edit never changes which failure is shrunk.
+`benchmarks/stored.py` computes the results and writes one file per system to `kills/`, with a digest of the reference.
+If that is stale, only the label changes. The results still rank failures (`vagueness`), so an edit never changes which
+failure is shrunk.
 """
 
 from __future__ import annotations

@@ -7,9 +7,8 @@
         3  2.500 ms  ░░ │            ┗ ok null
                         ┊ pending
 
-An operation extends from its invocation to its completion. Operations of an anomaly have heavy lines, and indeterminate
-ones an open end. A process that ends with `info` leaves its column to a new process; in a shared column, each operation
-names its process. The band on the left is shaded while faults are active, and is darker for several.
+A process that ends with `info` leaves its column to a new process; in a shared column, each operation names its
+process.
 """
 
 from __future__ import annotations

@@ -1,22 +1,5 @@
 """The pytest plugin: a marker that runs a campaign as a test, and fixtures that simulate, record and check histories.
 
-    @pytest.mark.upheld(system="cell.py", claims="cell.linearizable")
-    def test_the_cell_survives_its_crashes() -> None: ...
-
-    def test_my_client(record, check_history) -> None:
-        with record() as recorder:
-            ...
-        check_history(recorder, "register")
-
-    def test_threads_may_share_it(stress) -> None:
-        stress(MyQueue, "queue")
-
-    def test_my_raft(conform) -> None:
-        conform("raft", MyRaft)
-
-    def test_my_bank_conforms(spec_test) -> None:
-        spec_test("bank.py", BankDriver)
-
 Every pytest run loads this module if upheld is installed, so it imports the rest of upheld lazily.
 """
 

@@ -1,8 +1,7 @@
 """Replay of saved failures in pytest: those of one test before its campaign, or those of a whole store.
 
-As with Hypothesis's example database, a test that failed tries that failure first, and forgets it once it passes. A run
-belongs to a test through a file in its folder. The file's name is a digest of the test and of the arguments of its call,
-and it holds a digest of the plan, so neither a changed call nor a run that was overwritten is tried.
+A run belongs to a test through a file in its folder. The file's name is a digest of the test and of the arguments of
+its call, and it holds a digest of the plan, so neither a changed call nor a run that was overwritten is tried.
 """
 
 from __future__ import annotations

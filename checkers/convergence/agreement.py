@@ -1,7 +1,6 @@
 """Checkers for final reads: they agree (`Convergent`) and reflect every acknowledged update (`Lossless`).
 
-Both apply only if the history has final reads, and any declared phases hold. Final reads need not agree on an element
-that is updated after the first of them began.
+Both apply only if the history has final reads, and any declared phases hold.
 
 For an element that was both added and removed, only what all replicated set semantics (add-wins, remove-wins,
 last-writer-wins) agree on is required (see `covering.py`). An element must be present if an acknowledged add covers

@@ -2,8 +2,6 @@
 
 A collection is any object whose reads return all of its elements, such as a set, a broadcast or a chat. Its final
 reads are defined in `final_reads.py`.
-
-An operation's replica is the node that the history names. A session without a node is assumed to stay with one replica.
 """
 
 from __future__ import annotations

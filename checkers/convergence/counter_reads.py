@@ -4,7 +4,7 @@ A read may miss any addition, so it returns the sum of some of those that were i
 acknowledged ones cannot produce that sum, indeterminate ones have taken effect, and the final reads must count them.
 
 Cost: O(n log n) for the bounds on the sums. Finding which indeterminate additions took effect is a subset sum problem,
-and is limited to `SEARCH_STEPS_MAX` steps for each counter. Coverage entries name the reads that were only bounded.
+and is limited to `SEARCH_STEPS_MAX` steps for each counter.
 """
 
 from __future__ import annotations

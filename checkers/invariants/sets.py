@@ -1,12 +1,9 @@
 """Invariants of grow-only sets: added elements persist, and reads return only elements that were added.
 
-Every final read (see `convergence/final_reads.py`) must contain every element that was acknowledged before it began,
-or that some read returned. Every read must contain the initial elements.
-
 A set without final reads is judged by its *closing* reads: the last read of each replica, if it began after every add.
 Any of them might be the one that the test meant as its result, so the history is refuted only if all of them lack an
-element. With a single read at the end, this is Jepsen's `set` checker. If only some lack an element, it may be lost or
-delayed, and the verdict is undecided. No verdict depends on the order of the closing reads.
+element. With a single read at the end, this is Jepsen's `set` checker. No verdict depends on the order of the closing
+reads.
 """
 
 from __future__ import annotations

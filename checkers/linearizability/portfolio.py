@@ -16,8 +16,7 @@ After order repair or beam search, the reads and writes are replayed, and a sear
 rules of the model.
 
 The refutation of a monitor or of order repair is confirmed by a search of the operations in its proof, and that of
-`bounds` by adding up the updates again. A replay takes linear time. The brute-force check stops after a few thousand
-steps.
+`bounds` by adding up the updates again. A replay takes linear time.
 
 A strategy's module is imported when the strategy first runs, because a monitor decides most histories by itself.
 """

@@ -1,16 +1,4 @@
-"""Trace mappings, which relate the events of a log to the steps of a protocol.
-
-For example:
-
-    class Lamps:
-        protocol = Lamp()
-
-        def steps(self, event, state):
-            return [step("press")] if event["kind"] == "pressed" else [()]
-
-        def expected_fields(self, event, state):
-            return {"light": state.light}
-"""
+"""Trace mappings, which relate the events of a log to the steps of a protocol."""
 
 from __future__ import annotations
 

@@ -1,8 +1,7 @@
 """Mutation testing of a log, which measures how tightly trace validation constrains it.
 
 Each mutation changes the log in one place, and validation should reject the result. Mutations that lead to the same set
-of states, such as swapping two independent events, are skipped. An undetected mutation either is another valid behavior
-or shows that the log records too little.
+of states, such as swapping two independent events, are skipped.
 """
 
 from __future__ import annotations

@@ -1,7 +1,4 @@
-"""Schedules that change the membership of a Raft cluster (Ongaro, "Consensus: Bridging Theory and Practice", chapter 4).
-
-The operator requests one change at a time, and repeats it until it succeeds. A node that has left stops for good.
-"""
+"""Schedules that change the membership of a Raft cluster (Ongaro, "Consensus: Bridging Theory and Practice", chapter 4)."""
 
 from __future__ import annotations
 

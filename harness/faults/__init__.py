@@ -1,8 +1,7 @@
 """The catalog of fault kinds: their names, effects, parameters and random generation.
 
 A fault in a plan is data (`plan.Fault`). Each runtime has a table that implements the kinds, such as
-`simulator.faults`. The modules of this package group the kinds by target. A new kind needs an entry in one of them and
-in each runtime's table.
+`simulator.faults`. The modules of this package group the kinds by target.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 All random and secret values in Python come from the global generator of `random` or from the operating system. Virtual
 mode replaces these two sources with one stream per node. Functions built on them (`uuid4`, `secrets.choice`) run
-unchanged. The algorithms of `random` may differ between Python versions, so virtual runs may differ too.
+unchanged.
 """
 
 from __future__ import annotations

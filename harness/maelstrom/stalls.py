@@ -1,8 +1,7 @@
 """Finds out whether a cluster has stopped serving for good.
 
 Requests that go unserved at the end of a run prove nothing, because a fault may be active or an election under way. Such
-a run is repeated with a long calm period after it, in which new clients send requests to every node. The cluster has
-stalled if it serves none of them, or none of one action, in the second half of that period.
+a run is repeated with a long calm period after it, in which new clients send requests to every node.
 """
 
 from __future__ import annotations

@@ -4,8 +4,6 @@ r"""Extraction of events from log lines, by removing the logger's timestamp, lev
 client-1  | 0 invoke write 7
 {"level":"info","msg":"{\"process\":0,\"type\":\"ok\",\"f\":\"write\"}"}
 INFO:root:{'process': 0, 'type': 'invoke', 'f': 'read', 'value': None}
-
-If the events have no prefix, `--lenient` skips the output before the first one.
 """
 
 from __future__ import annotations

@@ -1,8 +1,4 @@
-"""Errors and status fields of events that have an explicit type: ok, fail or info.
-
-The type is kept unless the user gives the meaning of a word. Where another field casts doubt on the type, the coverage
-says so.
-"""
+"""Errors and status fields of events that have an explicit type: ok, fail or info."""
 
 from __future__ import annotations
 

@@ -1,25 +1,6 @@
 """The building blocks of a protocol specification: a transition system written in plain Python.
 
-    class State(Immutable):
-        holder: int | None = None
-
-    class Lock:
-        def __init__(self, processes: int = 2) -> None:
-            self.processes = range(processes)
-
-        def initial(self) -> State:
-            return State()
-
-        @action("processes")
-        def take(self, state: State, process: int) -> State | None:
-            return State(process) if state.holder is None else None
-
-        @invariant
-        def held_by_a_process(self, state: State) -> bool:
-            return state.holder is None or state.holder in self.processes
-
-A state is an immutable, hashable value. An action is a function of a state and its parameters that returns the next
-state, or None if it is not enabled. Actions must be deterministic, so that a run can be replayed from its steps.
+Actions must be deterministic, so that a run can be replayed from its steps.
 
 A protocol may also define these members:
 

@@ -20,8 +20,7 @@ undecided. A monitor module defines:
 - `IS_CUMULATIVE`: true if a result depends on all earlier operations, so that a small core would be misleading by itself.
 - `decide(operations)`: returns a `Linearization`, a `Core`, or None if the monitor does not apply.
 
-Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`. `native/difftest/` tests the Rust versions
-against brute force.
+Monitors are registered in `ALGORITHMS` and in `native/src/monitors/mod.rs`.
 """
 
 from typing import TYPE_CHECKING, Any

@@ -1,17 +1,4 @@
-"""The connection to a driver that is a Python object.
-
-    class Driver:
-        def __init__(self):          # called for each behavior
-            self.bank = Bank()
-
-        def deposit(self, amount):   # a method for each action, or one `step(self, action, **arguments)`
-            self.bank.deposit(amount)
-
-        def state(self):
-            return {"balance": self.bank.balance}
-
-Any method may be a coroutine function. Each instance then has its own event loop.
-"""
+"""The connection to a driver that is a Python object."""
 
 from __future__ import annotations
 

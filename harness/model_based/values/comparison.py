@@ -1,9 +1,7 @@
 """Comparison of the state that a driver reports with the state of the specification.
 
-The expected value decides how the reported one is read. If a set is expected, a list is read as a set; if a map with
-integer keys is expected, the keys of a JSON object are read as numbers. So a driver reports the values that are natural
-in its language. Nothing is read leniently that could hide a different value: `True` is not `1`, a set has no
-duplicates, and a record has exactly the expected fields.
+The expected value decides how the reported one is read. Nothing is read leniently that could hide a different value:
+`True` is not `1`, a set has no duplicates, and a record has exactly the expected fields.
 """
 
 from __future__ import annotations

@@ -1,8 +1,4 @@
-"""Inference of each column's role from its name: `client`, `Worker` and `thread_id` all mean the process.
-
-Matching ignores case and word separators (`startTime`, `Start Time`, `start_time`). A time column may end in its unit
-(`start_ms`). The user can assign other names with `--columns process=machine,action=verb`.
-"""
+"""Inference of each column's role from its name: `client`, `Worker` and `thread_id` all mean the process."""
 
 from __future__ import annotations
 

@@ -1,11 +1,4 @@
-"""CSV and similar text tables, delimited by commas, semicolons, tabs or bars, with a header row.
-
-    client;operation;key;value;result;start;end
-    A;put;x;1;;2026-03-01 10:00:00.100;2026-03-01 10:00:00.200
-    B;get;x;;7;2026-03-01 10:00:00.300;2026-03-01 10:00:00.400
-
-A row is an operation with a start and an end time, or an event with a `type` (invoke, ok, fail, info).
-"""
+"""CSV and similar text tables, delimited by commas, semicolons, tabs or bars, with a header row."""
 
 from __future__ import annotations
 
