@@ -294,7 +294,7 @@ def test_a_short_ending_tries_each_kind_of_update() -> None:
     assert [each.action for each in with_short_ending(replace(plan, operations=final)).operations] == ["put", "move"]
 
 
-def try_early_requests(*, needs_heal: bool, must_be_last: bool) -> Any:
+def try_early_requests(*, needs_heal: bool, must_be_last: bool, is_liveness: bool = False) -> Any:
     """Try rounds against a claim that the requests of the short ending violate."""
     group = group_of(LeasedStore)
     early_ns = with_short_ending(group.plan(0, style="rounds")).phases.final_ns
@@ -308,7 +308,7 @@ def try_early_requests(*, needs_heal: bool, must_be_last: bool) -> Any:
             Refuted(Anomaly("early", ("early",))) if early_ns in times and (is_last or not must_be_last) else Upheld()
         )
 
-    claim = Property(claim="early", checker=check)
+    claim = Property(claim="early", checker=check, is_liveness=is_liveness)
     return dataclasses.replace(group, properties=(claim,)).try_rounds(["early"], 0)
 
 
@@ -321,6 +321,7 @@ def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
 def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
     assert try_early_requests(needs_heal=True, must_be_last=False) is None
     assert try_early_requests(needs_heal=False, must_be_last=True) is None
+    assert try_early_requests(needs_heal=False, must_be_last=False, is_liveness=True) is None
 
 
 class DeliberateCrashError(Exception):
