@@ -41,9 +41,8 @@ def perform(action: str, key: str, argument: Any) -> Any:
             return False
         data[key] = argument[1] if action == "cas" else (old or "") + argument if action == "append" else argument
         if "--sync" in sys.argv:
-            with JOURNAL.open("ab", buffering=0) as journal:
-                journal.write(json.dumps([key, data[key]]).encode() + b"\n")
-                os.fsync(journal)
+            journal.write(json.dumps([key, data[key]]).encode() + b"\n")
+            os.fsync(journal)
         return True
 
 
@@ -60,6 +59,8 @@ class Handler(socketserver.StreamRequestHandler):
 
 if __name__ == "__main__":
     data.update(map(json.loads, JOURNAL.read_text().splitlines()) if JOURNAL.exists() else ())
+    if "--sync" in sys.argv:
+        journal = JOURNAL.open("ab", buffering=0)
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer.request_queue_size = 128
     socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()

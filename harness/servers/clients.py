@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import wait
 from dataclasses import dataclass, field
@@ -150,8 +151,13 @@ class LiveClient(RecordingClient):
             UsageError: The result is not a JSON value or cannot be recorded.
         """
         node = server.name if self._takes_server else None
+        invoked_ns = time.time_ns()
         attempt = self.record(call, partial(self._ask, call, server), process=self._process, node=node)
-        if attempt.outcome is Kind.INFO and not self._context.keeps_sessions:
+        context = self._context
+        if attempt.is_ok and context.under_faults.is_set() and not is_read(call, context.model, context.workload):
+            for each in context.targets.nodes.values():
+                each.note_write(invoked_ns)
+        if attempt.outcome is Kind.INFO and not context.keeps_sessions:
             self._process += SUCCESSOR  # otherwise the recorder does this, and names the session
         return attempt
 

@@ -30,7 +30,7 @@ def why_no_lazyfs() -> str:
 
 
 @contextmanager
-def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -> Iterator[Callable[[object], None]]:
+def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -> Iterator[Callable[..., None]]:
     """Mount lazyfs, and yield a function that discards the unsynced data.
 
     Args:
@@ -53,7 +53,7 @@ def lazy_disk(mount: Path, folder: Path, *, timeout_s: float, is_shared: bool) -
     options = f"modules=subdir,subdir={synced}{',allow_other' if is_shared else ''}"
     command = ["lazyfs", str(mount), "--config-path", "lazyfs.toml", "-f", "-o", options]
 
-    def discard_unsynced(_append_only: object) -> None:
+    def discard_unsynced(*_: object) -> None:
         commands.write(b"lazyfs::clear-cache\n")
         if not select.select([replies], [], [], timeout_s)[0]:
             raise UsageError(f"lazyfs did not respond within {timeout_s:g} s; {describe_log_tail(log)}")

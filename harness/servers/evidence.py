@@ -17,7 +17,7 @@ from .data_flow import DataFlow
 from .explain import format_call, format_fault
 from .faults import REACH_THE_SERVER, STOPPING, name_files
 from .nemesis import InjectedFault
-from .network import affected_links
+from .network import Effect, affected_links
 from .node import LiveNode
 from .run import LiveRun
 
@@ -55,9 +55,7 @@ def fault_entries(
                 problems.append((answer, Advice(f"{_NAME_THE_NODE}; {REACH_THE_SERVER}")))
             elif crossing := _crossing(injected, during, flow, run.targets.nodes):
                 problems.append((crossing, replace(bypass, ending=f"{bypass.ending}; {_NAME_THE_NODE}")))
-        if untested := _files_that_kept_everything(own):
-            reason = f"{name_files(untested)} had changes that may not have been synced, but none could be undone"
-            problems.append((reason, Advice("for overwrites, install lazyfs; changes to a directory cannot be undone")))
+        problems += _untested_data([each.effect for each in own])
         fired = sum(each.effect.fired for each in own)
         if not fired and not any(each.effect.was_all_synced for each in own):
             cause = why_no_effect(own[-1]) if own else required[kind] or "the plan does not contain it"
@@ -70,9 +68,14 @@ def fault_entries(
         yield _with_remedy(bypass, kind="run", name="bypass", treatment="unchecked", reason=reason)
 
 
-def _files_that_kept_everything(faults: Sequence[InjectedFault]) -> list[str]:
-    lost = {name for each in faults for name in each.effect.lost_files}
-    return sorted({name for each in faults for name in each.effect.kept_files} - lost)
+def _untested_data(effects: Sequence[Effect]) -> Iterator[tuple[str, Advice]]:
+    """Yield what none of the power losses of a run could test."""
+    lost = {name for each in effects for name in each.lost_files}
+    if kept := sorted({name for each in effects for name in each.kept_files} - lost):
+        reason = f"{name_files(kept)} had changes that may not have been synced, but could not be undone"
+        yield reason, Advice("install lazyfs, which discards all unsynced data in files")
+    if effects and all(each.doubt for each in effects):
+        yield f"may not have tested any write: {effects[-1].doubt}", Advice("")
 
 
 def _with_remedy(remedy: Advice, **fields: Any) -> CoverageEntry:

@@ -29,8 +29,8 @@ def schedule_entries(run: LiveRun) -> Iterator[CoverageEntry]:
     hit, triggered = nodes_by_fault(run), [each for each in run.faults if each.fault.on]
     # A kind that hit no node has its own entry.
     missed = [each for each in triggered if hit[each.name] and set(nodes_hit(each.fault)) - set(hit[each.name])]
-    if triggered and not any(each.follows_write for each in triggered):
-        reason = "no write was acknowledged while a fault waited for one"
+    if untriggered := {each.name for each in triggered} - {each.name for each in triggered if each.follows_write}:
+        reason = f"no write was acknowledged while a fault waited for one: {', '.join(sorted(untriggered))}"
         remedy = "check that the servers accept writes after a fault, or raise `rate` or `interval`"
     elif run.unreached:
         reason = f"reached its bound of {format_seconds(run.plan.phases.heal_ns)} with {counted(run.unreached, 'fault')} left"

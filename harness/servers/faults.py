@@ -27,7 +27,7 @@ from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
 from .network import Effect, EndFault, ServerNetwork
 from .node import LiveNode, Server, stop_all
-from .power_loss import append_only_files, unsynced_open_files, why_unsuitable
+from .power_loss import LossResult, OpenFiles, why_unsuitable
 
 REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"
 NAMED_FILES_MAX: Final = 3
@@ -150,7 +150,7 @@ def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
     running = [node.is_running() for node in nodes]
     effect = _missed(nodes) or Effect(any(running))
     if fault.fault == "power-loss" and not effect.is_contradicted:
-        effect = _cut_power(nodes) or effect
+        effect = _cut_power(nodes, was_running=effect.fired)
     else:
         stop_all(nodes, kill=fault.fault != "restart")
     if fault.fault in FILE_FAULTS and not effect.is_contradicted:
@@ -164,44 +164,36 @@ def _stop(targets: FaultTargets, fault: Fault) -> EndFault:
     return end
 
 
-def _cut_power(nodes: Sequence[LiveNode]) -> Effect | None:
-    """Kill the nodes and discard their unsynced data. Return None with lazyfs, which does not say what was lost."""
+def _cut_power(nodes: Sequence[LiveNode], *, was_running: bool) -> Effect:
+    """Kill the nodes and discard their unsynced data. lazyfs does not say what was lost."""
     for node in nodes:
         if node.processes is not None:
             node.processes.pause()
-    append_only = append_only_files(pid for node in nodes for pid in node.pids())
-    outside = [name for node in nodes for name in _unsynced_outside(node)]
+    files = OpenFiles(pid for node in nodes for pid in node.pids())
+    outside = files.unsynced_outside(*(path for node in nodes for path in (node.server.folder, node.server.log)))
     stop_all(nodes, kill=True)
-    results = [result for node in nodes if node.lose_unsynced and (result := node.lose_unsynced(append_only))]
-    if not results:
-        return None
-    lost = {name: count for each in results for name, count in each.lost.items()}
-    details = [f"discarded {sum(lost.values()):,} unsynced bytes of {name_files(list(lost))}"] if lost else []
-    if kept := [name for each in results for name in each.kept]:
-        details.append(f"only lazyfs could discard the unsynced changes to {name_files(kept)}")
+    results = [node.lose_unsynced(files, node.first_write_ns) for node in nodes if node.lose_unsynced]
+    effect = _effect_of([*filter(None, results)]) if any(results) else Effect(was_running)
     if outside:
-        details.append(f"could not discard unsynced data outside the server's folder, in {name_files(outside)}")
-    if folders := [each.changed_folder for each in results if each.changed_folder and not each.lost]:
-        details.append(f"could not undo the creation, renaming or deletion of a file in {name_files(folders)}")
-        kept += folders
-    if details:
-        return Effect(
-            bool(lost),
-            "; ".join(details),
-            is_contradicted=bool(outside),
-            remedy="keep all files of the server in its folder" if outside else "",
-            lost_files=tuple(lost),
-            kept_files=tuple(kept),
-        )
-    if all(each.doubt for each in results):
-        return Effect(fired=False, detail=f"the server lost nothing; {results[0].doubt}")
-    detail = "all file data was already on the disk (renamed and replaced files are not tested)"
-    return Effect(fired=False, detail=detail, was_all_synced=True)
+        detail = f"could not discard unsynced data outside the server's folder, in {name_files(outside)}"
+        return Effect(effect.fired, detail, is_contradicted=True, remedy="keep all files of the server in its folder")
+    return effect
 
 
-def _unsynced_outside(node: LiveNode) -> list[str]:
-    paths = unsynced_open_files(node.pids()) - {node.server.log.resolve()}
-    return sorted(str(path) for path in paths if not path.is_relative_to(node.server.folder.resolve()))
+def _effect_of(results: Sequence[LossResult]) -> Effect:
+    lost = {name: count for each in results for name, count in each.lost.items()}
+    kept = [name for each in results for name in each.kept]
+    doubt = results[0].doubt if all(each.doubt for each in results) else ""
+    details = [f"discarded {sum(lost.values()):,} unsynced bytes of {name_files(list(lost))}"] if lost else []
+    details += [f"could not undo the changes to {name_files(kept)}"] if kept else []
+    return Effect(
+        fired=bool(lost),
+        detail="; ".join(details) or doubt or "all file data was already on the disk",
+        was_all_synced=not (details or doubt),
+        lost_files=tuple(sorted(lost.keys() - kept)),
+        kept_files=tuple(kept),
+        doubt=doubt,
+    )
 
 
 def name_files(names: Sequence[str]) -> str:

@@ -34,6 +34,7 @@ class Effect(NamedTuple):
         was_all_synced: Whether a power loss had no effect because the servers had synced everything. They passed its test.
         lost_files: The files whose unsynced data a power loss discarded.
         kept_files: The files and directories with changes that may be unsynced, and that it could not undo.
+        doubt: Why it may not have tested any write, even if it fired.
     """
 
     fired: bool
@@ -43,6 +44,7 @@ class Effect(NamedTuple):
     was_all_synced: bool = False
     lost_files: tuple[str, ...] = ()
     kept_files: tuple[str, ...] = ()
+    doubt: str = ""
 
 
 EndFault: TypeAlias = Callable[[], Effect]

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import math
 import socket
+import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -12,7 +14,7 @@ from typing import NamedTuple
 from ...histories.errors import UsageError
 from .clocks import CLEANUP_COMMAND, FakeClock
 from .hosts import Host, Processes
-from .power_loss import LossResult
+from .power_loss import LossResult, OpenFiles
 from .processes import ProcessSpec, log_tail
 from .sockets import descriptors, tcp_sockets
 
@@ -82,8 +84,9 @@ class LiveNode:
         has_reached_limit: Whether it was killed at that limit. It then stays down, because a restart could lose data
             that none of the requested faults would have lost.
         clock: Its clock, if that can be set.
-        lose_unsynced: Discards its unsynced writes, given its append-only files, if the disk supports that. With lazyfs,
-            which discards all of them, it returns None.
+        lose_unsynced: Discards its unsynced writes, if the disk supports that (see `NativeDisk`). With lazyfs, which
+            discards all of them, it returns None.
+        first_write_ns: The wall-clock time of the first call since its start that became an acknowledged write.
         given_files: The files that were in its folder before it first started, as `./name`.
         exits: Its unexpected exits.
         may_exit_after: The latest fault after which a correct server may exit, or "".
@@ -98,11 +101,13 @@ class LiveNode:
     memory_max: int | None = None
     has_reached_limit: bool = False
     clock: FakeClock | None = None
-    lose_unsynced: Callable[[set[str]], LossResult | None] | None = None
+    lose_unsynced: Callable[[OpenFiles, float], LossResult | None] | None = None
+    first_write_ns: float = math.inf
     given_files: frozenset[str] = frozenset()
     exits: list[Exit] = field(default_factory=list)
     may_exit_after: str = ""
     processes: Processes | None = None
+    _started_ns: int = 0
     _stops: int = 0
     _pauses: int = 0
 
@@ -128,8 +133,14 @@ class LiveNode:
         if self.clock:
             spec = replace(spec, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
         self.processes = self.host.launch(spec)
+        self._started_ns, self.first_write_ns = time.time_ns(), math.inf
         if self._pauses:
             self.processes.pause()
+
+    def note_write(self, invoked_ns: int) -> None:
+        """Record that the cluster acknowledged a write which was invoked at this wall-clock time."""
+        if self._started_ns <= invoked_ns < self.first_write_ns:
+            self.first_write_ns = invoked_ns
 
     def stop(self, *, kill: bool) -> None:
         """Begin to stop the server. It stays down until `release`."""

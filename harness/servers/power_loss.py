@@ -3,6 +3,10 @@
 If nothing is lost, either the server had synced everything, or the kernel or another program wrote it to the disk. A
 control file beside the folder tells these apart. It is never synced, so while it stays unwritten, nothing has flushed
 the whole file system.
+
+A pass must account for every change that the server made to its folder while it served writes. The kernel does not say
+if a directory was synced, and ext4 flushes a truncated file when it is closed. So only a file that the server still holds
+open shows that the server synced it.
 """
 
 from __future__ import annotations
@@ -11,7 +15,7 @@ import os
 import stat
 import subprocess
 import threading
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -28,6 +32,9 @@ FILE_SYSTEMS: Final = ("ext2/ext3", "xfs", "overlayfs")
 PROBES_MAX: Final = 3
 CONTROL_INTERVAL_S: Final = 0.1
 
+TICK_NS: Final = 10_000_000
+"""The most by which the time of a file lags behind the wall clock."""
+
 
 @dataclass
 class LossResult:
@@ -35,15 +42,13 @@ class LossResult:
 
     Attributes:
         lost: The number of bytes that each file lost.
-        kept: The files with unsynced data that could not be discarded.
-        doubt: Why there is no evidence that the server itself synced the other data, or "".
-        changed_folder: The directory that was changed after the last write to any file, or "".
+        kept: The files and directories with changes that survived, although they may not have been synced.
+        doubt: Why it may not have tested any write of a client, or "".
     """
 
     lost: dict[str, int] = field(default_factory=dict)
     kept: list[str] = field(default_factory=list)
     doubt: str = ""
-    changed_folder: str = ""
 
 
 def why_unsuitable(folder: Path) -> str:
@@ -70,27 +75,29 @@ def _unsynced_file(folder: Path) -> IO[bytes]:
     return file
 
 
-def append_only_files(pids: Iterable[int]) -> set[str]:
-    """Return the paths that these processes have open for appending, and neither map nor write in another way."""
-    appended: set[str] = set()
-    others: set[str] = set()
-    for pid in pids:
-        with suppress(psutil.Error):
-            process = psutil.Process(pid)
-            others.update(each.path for each in process.memory_maps())
-            for file in process.open_files():
-                if file.mode != "r":
-                    (appended if file.flags & os.O_APPEND else others).add(file.path)
-    return appended - others
+class OpenFiles:
+    """The files that some processes may be writing.
 
+    Attributes:
+        writable, mapped: Those that are open for writing, and those that are mapped into memory.
+        append_only: Those that are open for appending, and are neither mapped nor written in another way.
+    """
 
-def unsynced_open_files(pids: Iterable[int]) -> set[Path]:
-    """Return the files that these processes have open for writing, and that are known to hold unsynced data."""
-    written: set[Path] = set()
-    for pid in pids:
-        with suppress(psutil.Error):
-            written.update(Path(file.path) for file in psutil.Process(pid).open_files() if file.mode != "r")
-    return set(filter(_is_unsynced, written))
+    def __init__(self, pids: Iterable[int]) -> None:
+        self.mapped, appended, others = set[Path](), set[Path](), set[Path]()
+        for pid in pids:
+            with suppress(psutil.Error):
+                process = psutil.Process(pid)
+                self.mapped.update(Path(each.path) for each in process.memory_maps())
+                for file in process.open_files():
+                    if file.mode != "r":
+                        (appended if file.flags & os.O_APPEND else others).add(Path(file.path))
+        self.writable, self.append_only = appended | others, appended - others - self.mapped
+
+    def unsynced_outside(self, *places: Path) -> list[str]:
+        """Return the writable files that are known to hold unsynced data, except those at or below these paths."""
+        outside = (path for path in self.writable if not any(path.is_relative_to(each.resolve()) for each in places))
+        return sorted(str(path) for path in outside if _is_unsynced(path))
 
 
 def _is_unsynced(path: Path) -> bool:
@@ -101,11 +108,20 @@ def _is_unsynced(path: Path) -> bool:
         return False
 
 
-def _folder_changed_last(entries: Mapping[str, os.stat_result], since_ns: int) -> str:
-    """Find a server that commits by renaming or deleting a file. The kernel does not say if that was synced."""
-    written_ns = max([since_ns + 1, *(each.st_mtime_ns for each in entries.values() if stat.S_ISREG(each.st_mode))])
-    changed = (name for name, each in entries.items() if stat.S_ISDIR(each.st_mode) and each.st_mtime_ns >= written_ns)
-    return next(changed, "")
+def _discard(path: Path, *, may_change: bool, is_append_only: bool) -> tuple[int, bool]:
+    """Return the number of bytes that a file loses, and whether it keeps unsynced data, which is then synced.
+
+    If appends are lost, it does not matter that the first of them survive in a block that was already on the disk.
+    """
+    try:
+        with path.open("r+b" if may_change else "rb") as file:
+            lost = discard_unwritten(file.fileno(), is_append_only=is_append_only) if may_change else 0
+            has_survivors = is_dirty(file.fileno()) and not (lost and is_append_only)
+            if lost or has_survivors:
+                os.fsync(file)
+            return lost, has_survivors
+    except OSError:
+        return 0, True
 
 
 class NativeDisk:
@@ -122,30 +138,31 @@ class NativeDisk:
         self._watcher.join()
         self._control.close()
 
-    def lose_unsynced(self, append_only: Collection[str]) -> LossResult:
-        """Discard what can be discarded, and sync the rest, since it has survived. The server must be down."""
-        result = LossResult(doubt="no file in its folder was written since the file system was last flushed")
+    def lose_unsynced(self, files: OpenFiles, since_ns: float) -> LossResult:
+        """Discard what can be discarded. The server must be down.
+
+        Args:
+            files: Those of the server, just before it was killed.
+            since_ns: The wall-clock time since which it has served writes. Earlier changes belong to its start.
+        """
+        result = LossResult(
+            doubt="no acknowledged write had changed a file in the server's folder since the last flush"
+        )
         with self._lock:
             control = os.fstat(self._control.fileno())
-            entries = dict(self._entries())
-            result.changed_folder = _folder_changed_last(entries, control.st_mtime_ns)
-            for name, status in entries.items():
+            for path, status in self._entries():
+                name, is_recent = str(path.relative_to(self._folder.parent)), status.st_mtime_ns >= since_ns - TICK_NS
+                if stat.S_ISDIR(status.st_mode) and is_recent:
+                    result.kept.append(f"{name}/")
                 if not stat.S_ISREG(status.st_mode):
                     continue
-                path = self._folder.parent / name
-                if status.st_mtime_ns > control.st_mtime_ns:
+                if is_recent and status.st_mtime_ns > control.st_mtime_ns:
                     result.doubt = ""
                 is_own = status.st_nlink == 1 and status.st_dev == control.st_dev and os.access(path, os.W_OK)
-                try:
-                    with path.open("r+b" if is_own else "rb") as file:
-                        is_append_only = str(path) in append_only
-                        if is_own and (lost := discard_unwritten(file.fileno(), is_append_only=is_append_only)):
-                            result.lost[name] = lost
-                            os.fsync(file)
-                        elif is_dirty(file.fileno()):
-                            result.kept.append(name)
-                            os.fsync(file)
-                except OSError:
+                lost, has_survivors = _discard(path, may_change=is_own, is_append_only=path in files.append_only)
+                if lost:
+                    result.lost[name] = lost
+                if has_survivors or (is_recent and not (lost or path in files.writable or path in files.mapped)):
                     result.kept.append(name)
             if not unwritten_ranges(self._control.fileno()):
                 result.doubt = "the kernel or another program had just flushed the file system"
@@ -156,13 +173,12 @@ class NativeDisk:
             self._renew_control()
         return result
 
-    def _entries(self) -> Iterator[tuple[str, os.stat_result]]:
-        """Yield the folder and everything in it, named from its parent, without following symbolic links."""
+    def _entries(self) -> Iterator[tuple[Path, os.stat_result]]:
+        """Yield the folder and everything in it, without following symbolic links."""
         for parent, _, names, descriptor in os.fwalk(self._folder):
-            folder = Path(parent).relative_to(self._folder.parent)
-            yield str(folder), os.fstat(descriptor)
+            yield Path(parent), os.fstat(descriptor)
             for name in sorted(names):
-                yield str(folder / name), os.lstat(name, dir_fd=descriptor)
+                yield Path(parent, name), os.lstat(name, dir_fd=descriptor)
 
     def _watch(self) -> None:
         while not self._closed.wait(CONTROL_INTERVAL_S):

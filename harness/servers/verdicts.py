@@ -141,7 +141,7 @@ def check_run(
 
 def _fault_json(injected: InjectedFault) -> dict[str, Any]:
     fields = asdict(injected) | injected.effect._asdict() | {"fault": format_fault(injected.fault)}
-    del fields["effect"], fields["remedy"]
+    del fields["effect"], fields["remedy"], fields["doubt"]
     return fields
 
 

@@ -13,7 +13,8 @@ from probing import KV, MS, PROBE, ask, eventually, unchecked
 
 from upheld import Fault, UsageError, cluster
 from upheld.harness.servers.disks import why_no_lazyfs
-from upheld.harness.servers.power_loss import NativeDisk, append_only_files, why_unsuitable
+from upheld.harness.servers.plans import ACKNOWLEDGEMENT
+from upheld.harness.servers.power_loss import NativeDisk, OpenFiles, why_unsuitable
 from upheld.harness.servers.unsynced import discard_unwritten, is_dirty, unwritten_ranges
 
 pytestmark = pytest.mark.linux("uses FIEMAP")
@@ -38,8 +39,8 @@ def disk(folder):
 
 @pytest.fixture
 def lose(disk, tmp_path):
-    def lose():
-        result = disk.lose_unsynced(append_only_files([os.getpid()]))
+    def lose(since_ns=0):
+        result = disk.lose_unsynced(OpenFiles([os.getpid()]), since_ns)
         if not unwritten_ranges(control.fileno()):
             pytest.skip("another program flushed the file system")
         return result
@@ -47,6 +48,11 @@ def lose(disk, tmp_path):
     with (tmp_path / "control").open("wb", buffering=0) as control:
         control.write(b"x")
         yield lose
+
+
+def after_start():
+    time.sleep(0.05)  # file times are coarse
+    return time.time_ns()
 
 
 def test_unsynced_appends_are_cut_off_each_time(folder, lose):
@@ -114,15 +120,16 @@ def test_files_outside_the_folder_are_left_alone(folder, lose, tmp_path):
 
 def test_only_a_sync_by_the_server_leaves_no_doubt(folder, disk, lose):
     with (folder / "data").open("wb", buffering=0) as file:
+        since_ns = after_start()
         file.write(b"synced")
         if not is_dirty(file.fileno()):
             pytest.skip("the kernel does not report dirty pages")
         os.fsync(file)
-        result = lose()
+        result = lose(since_ns)
         assert (result.lost, result.kept, result.doubt) == ({}, [], "")
-        assert lose().doubt.startswith("no file in its folder was written")
+        assert lose().doubt.startswith("no acknowledged write had changed")
         os.pwrite(file.fileno(), b"overwritten", 0)
-        assert lose().kept == ["n1/data"]
+        assert lose(since_ns).kept == ["n1/data"]
 
         time.sleep(0.02)
         file.write(b"flushed with the whole file system")
@@ -130,7 +137,7 @@ def test_only_a_sync_by_the_server_leaves_no_doubt(folder, disk, lose):
         os.fsync(file)
         os.fsync(control)
         eventually(lambda: control.closed)
-        assert "flushed" in lose().doubt
+        assert "flush" in lose().doubt
 
 
 @pytest.mark.slow
@@ -159,21 +166,51 @@ def test_losing_another_file_is_no_pass_if_the_data_cannot_be_lost(folder, openi
     if not why_no_lazyfs():
         pytest.skip("lazyfs does not say what was lost")
     command = ["sh", "-c", f'{opening}; echo data >&3; echo 1 >>pid; echo started; exec "$@"', "sh", *KV, "--sync"]
-    faults = [Fault(fault="power-loss", at_ns=0, undo_after_ns=MS)]
+    faults = [Fault(fault="power-loss", on=ACKNOWLEDGEMENT, undo_after_ns=30_000 * MS)]
     with (folder / "control").open("wb", buffering=0) as control:
         control.write(b"x")
         with cluster(command, nodes=1, disks=True, folder=folder / "run") as servers:
-            verdict = servers.exercise(ask, "kv", faults=faults, seconds=1, settle=0, timeout=30, recovery=60)
+            verdict = servers.exercise(
+                ask, "kv", faults=faults, seconds=60, clients=1, settle=0, timeout=30, recovery=60
+            )
         if not is_dirty(control.fileno()):
             pytest.skip("the file system was flushed, or the kernel does not report dirty pages")
     assert ("power-loss" in unchecked(verdict)) == is_untested
 
 
-@pytest.mark.parametrize(("is_renamed", "expected"), [(True, "n1"), (False, "")])
-def test_a_commit_by_renaming_is_noticed(folder, lose, is_renamed, expected):
-    (folder / "new").touch()
-    time.sleep(0.05)  # file times are coarse
-    (folder / "new").write_text("data")
-    if is_renamed:
-        (folder / "new").replace(folder / "data")
-    assert lose().changed_folder == expected
+@pytest.mark.parametrize("is_renamed", [True, False])
+def test_a_commit_by_renaming_is_noticed_even_if_a_log_follows(folder, lose, is_renamed):
+    with (folder / "log").open("ab", buffering=0) as log:
+        (folder / "new").touch()
+        since_ns = after_start()
+        if is_renamed:
+            (folder / "new").replace(folder / "data")
+        time.sleep(0.02)
+        log.write(b"saved")
+        assert lose(since_ns).kept == ["n1/"] * is_renamed
+
+
+def test_a_rewritten_file_is_never_taken_for_synced(folder, lose):
+    (folder / "data").write_text("old")
+    since_ns = after_start()
+    (folder / "data").write_text("new")
+    time.sleep(0.05)
+    result = lose(since_ns)
+    assert [*result.kept, *result.lost][:1] == ["n1/data"]
+
+
+def test_losing_what_the_start_wrote_tests_no_write(folder, lose):
+    (folder / "log").write_text("started")
+    result = lose(after_start())
+    assert (result.lost, bool(result.doubt)) == ({"n1/log": 7}, True)
+
+
+def test_a_lost_block_does_not_excuse_an_overwrite(folder, lose):
+    with (folder / "data").open("wb", buffering=0) as file:
+        file.write(b"s" * BLOCK)
+        os.fsync(file)
+        os.pwrite(file.fileno(), b"overwritten", 0)
+        os.pwrite(file.fileno(), b"new", 100 * BLOCK)
+        if not is_dirty(file.fileno()):
+            pytest.skip("the kernel does not report dirty pages")
+        assert "n1/data" in lose().kept
