@@ -99,6 +99,11 @@ class ClientContext:
     writes_allowed: threading.Event = field(default_factory=threading.Event)
     stopped: threading.Event = field(default_factory=threading.Event)
 
+    def is_acknowledged_write(self, attempt: Attempt) -> bool:
+        if self.workload is None:
+            return attempt.is_ok and not is_read(attempt.call, self.model, None)
+        return attempt.is_ok and self.workload.may_have_written(attempt)
+
 
 class LiveClient(RecordingClient):
     """One client. Each call goes to one of `servers`.
@@ -154,7 +159,7 @@ class LiveClient(RecordingClient):
         invoked_ns = time.time_ns()
         attempt = self.record(call, partial(self._ask, call, server), process=self._process, node=node)
         context = self._context
-        if attempt.is_ok and context.under_faults.is_set() and not is_read(call, context.model, context.workload):
+        if context.under_faults.is_set() and context.is_acknowledged_write(attempt):
             for each in context.targets.nodes.values():
                 each.note_write(invoked_ns)
         if attempt.outcome is Kind.INFO and not context.keeps_sessions:

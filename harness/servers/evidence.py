@@ -73,7 +73,7 @@ def _untested_data(effects: Sequence[Effect]) -> Iterator[tuple[str, Advice]]:
     lost = {name for each in effects for name in each.lost_files}
     if kept := sorted({name for each in effects for name in each.kept_files} - lost):
         reason = f"{name_files(kept)} had changes that may not have been synced, but could not be undone"
-        yield reason, Advice("install lazyfs, which discards all unsynced data in files")
+        yield reason, Advice("lazyfs can undo changes to files, but not to directories")
     if effects and all(each.doubt for each in effects):
         yield f"may not have tested any write: {effects[-1].doubt}", Advice("")
 

@@ -188,7 +188,9 @@ def _effect_of(results: Sequence[LossResult]) -> Effect:
     details += [f"could not undo the changes to {name_files(kept)}"] if kept else []
     return Effect(
         fired=bool(lost),
-        detail="; ".join(details) or doubt or "all file data was already on the disk",
+        detail="; ".join(details)
+        or doubt
+        or "all file data was already on the disk (renamed and rewritten files are not tested)",
         was_all_synced=not (details or doubt),
         lost_files=tuple(sorted(lost.keys() - kept)),
         kept_files=tuple(kept),

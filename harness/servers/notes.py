@@ -84,9 +84,7 @@ def fault_notes(run: LiveRun, left_out: Mapping[str, str]) -> Iterator[str]:
         yield f"the report describes {len(details) - DETAILS_MAX} more"
     for reason in dict.fromkeys(left_out.values()):
         yield f"skipped: {', '.join(kind for kind in left_out if left_out[kind] == reason)} ({reason})"
-    missed = sorted(
-        (each for each in run.faults if not each.effect.fired), key=lambda each: not each.effect.was_all_synced
-    )
+    missed = sorted((each for each in run.faults if not each.effect.fired), key=lambda each: each.effect.was_all_synced)
     yield from {
         each.name: f"{each.name} had no effect: {why_no_effect(each)}" for each in missed if each.name not in counts
     }.values()

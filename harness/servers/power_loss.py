@@ -154,6 +154,8 @@ class NativeDisk:
                 name, is_recent = str(path.relative_to(self._folder.parent)), status.st_mtime_ns >= since_ns - TICK_NS
                 if stat.S_ISDIR(status.st_mode) and is_recent:
                     result.kept.append(f"{name}/")
+                if stat.S_ISLNK(status.st_mode) and not Path(os.path.realpath(path)).is_relative_to(self._folder):
+                    result.kept.append(name)
                 if not stat.S_ISREG(status.st_mode):
                     continue
                 if is_recent and status.st_mtime_ns > control.st_mtime_ns:
@@ -175,9 +177,9 @@ class NativeDisk:
 
     def _entries(self) -> Iterator[tuple[Path, os.stat_result]]:
         """Yield the folder and everything in it, without following symbolic links."""
-        for parent, _, names, descriptor in os.fwalk(self._folder):
-            yield Path(parent), os.fstat(descriptor)
-            for name in sorted(names):
+        yield self._folder, self._folder.stat()
+        for parent, folders, files, descriptor in os.fwalk(self._folder):
+            for name in sorted(folders + files):
                 yield Path(parent, name), os.lstat(name, dir_fd=descriptor)
 
     def _watch(self) -> None:

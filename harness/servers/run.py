@@ -199,8 +199,18 @@ class LiveRun:
                 triggered.inject(fault)
             if self._now_ns() >= self._heal_ns:
                 self.unreached += 1
+        if self.plan.profile:
+            self._repeat_power_loss(triggered)
         self.untried_actions = triggered.untried_actions
         self._ended_early.set()
+
+    def _repeat_power_loss(self, triggered: TriggeredFaults) -> None:
+        """Add a power loss for each write action that none has followed."""
+        loss = next((each for each in self._planned_faults if each.on and each.fault == "power-loss"), None)
+        for _ in triggered.untried_actions:
+            if loss and self._now_ns() < self._heal_ns:
+                self._planned_faults.append(loss)
+                triggered.inject(loss)
 
     def _show_fault(self) -> None:
         count = f"fault {len(self.faults)} of {len(self._planned_faults)}"
@@ -272,13 +282,12 @@ class LiveRun:
             if self._ended_early.wait(max(0, due_ns - self._now_ns()) / SECOND):
                 return
             call = _call_of(planned)
-            is_write = not is_read(call, self._context.model, self.workload)
-            if is_write:
+            if not is_read(call, self._context.model, self.workload):
                 self._context.writes_allowed.wait()
             is_due = self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]
             if is_due and not self._context.stopped.is_set():
                 attempt = client.send(call, self.targets.nodes[planned.node].server)
-                if is_write and attempt.is_ok:
+                if self._context.is_acknowledged_write(attempt):
                     self._on_write(client, attempt)
 
     def _read_back(self) -> None:

@@ -114,7 +114,9 @@ def test_files_outside_the_folder_are_left_alone(folder, lose, tmp_path):
     (folder / "symbolic").symlink_to(tmp_path / "symbolic")
     (folder / "hard").hardlink_to(tmp_path / "hard")
     os.mkfifo(folder / "pipe")
-    assert not lose().lost
+    result = lose()
+    assert not result.lost
+    assert {"n1/parent", "n1/symbolic"} <= set(result.kept)
     assert {path.read_text() for path in outside} == {"unsynced"}
 
 

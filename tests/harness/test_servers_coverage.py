@@ -236,3 +236,17 @@ def test_run_without_writes_under_faults_says_so(tmp_path, refuses):
         pause = Fault(fault="pause", at_ns=0, undo_after_ns=100 * MS)
         verdict = servers.exercise(client, "kv", faults=[pause], seconds=3, **OPTIONS)
     assert any("since none was acknowledged" in note for note in verdict.notes) == refuses
+
+
+@pytest.mark.slow
+def test_a_profile_has_a_power_loss_for_each_write_action(monkeypatch):
+    losses = (triggered("power-loss"),) * 2
+    monkeypatch.setattr("upheld.harness.servers.cluster.draw_covering_faults", lambda *_, **__: (losses, 120_000 * MS))
+    with cluster([*KV, "--sync"], nodes=1, disks=True) as servers:
+        if reason := servers.can("power-loss"):
+            pytest.skip(reason)
+        verdict = servers.exercise(
+            ask, "kv", faults="power-loss", **OPTIONS | {"actions": ["get", "put", "cas", "append"]}
+        )
+    assert [each["follows_write"] for each in verdict.evidence["injected"]] == [True] * 3
+    assert "schedule" not in unchecked(verdict)
