@@ -39,7 +39,7 @@ def schedule_entries(run: LiveRun) -> Iterator[CoverageEntry]:
         reason = f"{format_fault(missed[0].fault)} never took effect: {why_no_effect(missed[0])}"
         remedy = "check that every node takes part in the cluster"
     elif run.plan.profile and run.untried_actions and any(each.name == "power-loss" for each in triggered):
-        reason = f"no power loss came right after {', '.join(sorted(run.untried_actions))}"
+        reason = f"no power loss tested {', '.join(sorted(run.untried_actions))}"
         remedy = "raise `rate` or `interval`"
     else:
         return

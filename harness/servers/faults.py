@@ -27,7 +27,7 @@ from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
 from .network import Effect, EndFault, ServerNetwork
 from .node import LiveNode, Server, stop_all
-from .power_loss import LossResult, OpenFiles, why_unsuitable
+from .power_loss import LossResult, OpenFiles, linked_outside, why_unsuitable
 
 REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"
 NAMED_FILES_MAX: Final = 3
@@ -172,6 +172,7 @@ def _cut_power(nodes: Sequence[LiveNode], *, was_running: bool) -> Effect:
     files = OpenFiles(pid for node in nodes for pid in node.pids())
     outside = files.unsynced_outside(*(path for node in nodes for path in (node.server.folder, node.server.log)))
     stop_all(nodes, kill=True)
+    outside += [name for node in nodes for name in linked_outside(node.server.folder)]
     results = [node.lose_unsynced(files, node.first_write_ns) for node in nodes if node.lose_unsynced]
     effect = _effect_of([*filter(None, results)]) if any(results) else Effect(was_running)
     if outside:

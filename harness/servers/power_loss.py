@@ -100,6 +100,21 @@ class OpenFiles:
         return sorted(str(path) for path in outside if _is_unsynced(path))
 
 
+def linked_outside(folder: Path) -> list[str]:
+    """Return the files and directories outside the folder to which symbolic links in it lead."""
+    links = (path for path, status in _entries(folder) if stat.S_ISLNK(status.st_mode))
+    targets = {link.resolve() for link in links if link.is_file() or link.is_dir()}
+    return sorted(str(path) for path in targets if not path.is_relative_to(folder.resolve()))
+
+
+def _entries(folder: Path) -> Iterator[tuple[Path, os.stat_result]]:
+    """Yield the folder and everything in it, without following symbolic links."""
+    yield folder, folder.stat()
+    for parent, folders, files, descriptor in os.fwalk(folder):
+        for name in sorted(folders + files):
+            yield Path(parent, name), os.lstat(name, dir_fd=descriptor)
+
+
 def _is_unsynced(path: Path) -> bool:
     try:
         with path.open("rb") as file:
@@ -150,12 +165,10 @@ class NativeDisk:
         )
         with self._lock:
             control = os.fstat(self._control.fileno())
-            for path, status in self._entries():
+            for path, status in _entries(self._folder):
                 name, is_recent = str(path.relative_to(self._folder.parent)), status.st_mtime_ns >= since_ns - TICK_NS
                 if stat.S_ISDIR(status.st_mode) and is_recent:
                     result.kept.append(f"{name}/")
-                if stat.S_ISLNK(status.st_mode) and not Path(os.path.realpath(path)).is_relative_to(self._folder):
-                    result.kept.append(name)
                 if not stat.S_ISREG(status.st_mode):
                     continue
                 if is_recent and status.st_mtime_ns > control.st_mtime_ns:
@@ -174,13 +187,6 @@ class NativeDisk:
                 )
             self._renew_control()
         return result
-
-    def _entries(self) -> Iterator[tuple[Path, os.stat_result]]:
-        """Yield the folder and everything in it, without following symbolic links."""
-        yield self._folder, self._folder.stat()
-        for parent, folders, files, descriptor in os.fwalk(self._folder):
-            for name in sorted(folders + files):
-                yield Path(parent, name), os.lstat(name, dir_fd=descriptor)
 
     def _watch(self) -> None:
         while not self._closed.wait(CONTROL_INTERVAL_S):

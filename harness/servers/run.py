@@ -47,7 +47,7 @@ class LiveRun:
         uncovered: The number of acknowledged writes that the workload's final reads did not cover.
         closed_nodes: The running nodes that did not open their ports again.
         unreached: The number of triggered faults that the bound left out or cut short.
-        untried_actions: The write actions that none of the triggered power losses followed.
+        untried_actions: The write actions that none of the triggered power losses tested.
         has_written_since_fault: Whether a write of the workload was acknowledged after the first fault began.
     """
 
@@ -205,10 +205,10 @@ class LiveRun:
         self._ended_early.set()
 
     def _repeat_power_loss(self, triggered: TriggeredFaults) -> None:
-        """Add a power loss for each write action that none has followed."""
+        """Add up to two power losses for each write action that none has tested."""
         loss = next((each for each in self._planned_faults if each.on and each.fault == "power-loss"), None)
-        for _ in triggered.untried_actions:
-            if loss and self._now_ns() < self._heal_ns:
+        for _ in range(2 * len(triggered.untried_actions)):
+            if loss and triggered.untried_actions and self._now_ns() < self._heal_ns:
                 self._planned_faults.append(loss)
                 triggered.inject(loss)
 
@@ -282,12 +282,13 @@ class LiveRun:
             if self._ended_early.wait(max(0, due_ns - self._now_ns()) / SECOND):
                 return
             call = _call_of(planned)
-            if not is_read(call, self._context.model, self.workload):
+            is_write = not is_read(call, self._context.model, self.workload)
+            if is_write:
                 self._context.writes_allowed.wait()
             is_due = self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]
             if is_due and not self._context.stopped.is_set():
                 attempt = client.send(call, self.targets.nodes[planned.node].server)
-                if self._context.is_acknowledged_write(attempt):
+                if is_write and attempt.is_ok:
                     self._on_write(client, attempt)
 
     def _read_back(self) -> None:

@@ -52,7 +52,7 @@ class TriggeredFaults:
 
     @property
     def untried_actions(self) -> set[str]:
-        """The write actions that no power loss has followed. A server may sync only some of them."""
+        """The write actions that no power loss has tested. A server may sync only some of them."""
         return self._probes.write_actions - self._actions_before_power_loss
 
     def inject(self, planned: Fault) -> None:
@@ -69,8 +69,6 @@ class TriggeredFaults:
         with self._stopping_at_next_write(hit if fault.fault in STOPPING else (), wait_ns, awaited) as write:
             probes.hold_writes()
             number = self._nemesis.begin(planned, fault, follows_write=write is not None)
-        if is_power_loss and write is not None:
-            self._actions_before_power_loss.add(write.action)
         end_ns = context.now_ns() + limit_ns
         if fault.fault not in STOPPING:
             writes = probes.write(hit)
@@ -85,6 +83,9 @@ class TriggeredFaults:
         self._nemesis.end(number)
         self._wait(lambda: reads.is_complete(hit), context.recovery_ns)
         probes.release()
+        is_conclusive = not self._nemesis.faults[number].effect.doubt and context.now_ns() < self._heal_ns
+        if is_power_loss and write is not None and is_conclusive:
+            self._actions_before_power_loss.add(write.action)
 
     @contextmanager
     def _stopping_at_next_write(

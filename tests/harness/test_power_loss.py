@@ -14,7 +14,7 @@ from probing import KV, MS, PROBE, ask, eventually, unchecked
 from upheld import Fault, UsageError, cluster
 from upheld.harness.servers.disks import why_no_lazyfs
 from upheld.harness.servers.plans import ACKNOWLEDGEMENT
-from upheld.harness.servers.power_loss import NativeDisk, OpenFiles, why_unsuitable
+from upheld.harness.servers.power_loss import NativeDisk, OpenFiles, linked_outside, why_unsuitable
 from upheld.harness.servers.unsynced import discard_unwritten, is_dirty, unwritten_ranges
 
 pytestmark = pytest.mark.linux("uses FIEMAP")
@@ -114,9 +114,9 @@ def test_files_outside_the_folder_are_left_alone(folder, lose, tmp_path):
     (folder / "symbolic").symlink_to(tmp_path / "symbolic")
     (folder / "hard").hardlink_to(tmp_path / "hard")
     os.mkfifo(folder / "pipe")
-    result = lose()
-    assert not result.lost
-    assert {"n1/parent", "n1/symbolic"} <= set(result.kept)
+    (folder / "device").symlink_to(os.devnull)
+    assert not lose().lost
+    assert linked_outside(folder) == [str(tmp_path), str(tmp_path / "symbolic")]
     assert {path.read_text() for path in outside} == {"unsynced"}
 
 

@@ -15,6 +15,7 @@ from upheld.harness.plan import Phases, read_plan
 from upheld.harness.servers.faults import reported_name
 from upheld.harness.servers.generation import draw_covering_faults, draw_faults, fault_names
 from upheld.harness.servers.plans import ACKNOWLEDGEMENT
+from upheld.harness.servers.power_loss import LossResult, NativeDisk
 from upheld.harness.servers.supervisor import Descendants, list_processes
 
 OPTIONS = {"settle": 0, "timeout": 30, "recovery": 60, "actions": ["get", "put"]}
@@ -204,6 +205,15 @@ def test_descendants_agree_with_psutil():
         assert set(own.find()) == set(psutil.Process().children(recursive=True))
 
 
+@pytest.fixture
+def doubts(monkeypatch):
+    """The doubts of the next power losses. Later ones have none, even if another program flushes the file system."""
+    doubts = []
+    monkeypatch.setattr(NativeDisk, "lose_unsynced", lambda *_: LossResult(doubt=doubts.pop() if doubts else ""))
+    return doubts
+
+
+@pytest.mark.usefixtures("doubts")
 @pytest.mark.parametrize("losses", [1, 2])
 @pytest.mark.slow
 def test_each_power_loss_follows_another_action(losses):
@@ -239,7 +249,8 @@ def test_run_without_writes_under_faults_says_so(tmp_path, refuses):
 
 
 @pytest.mark.slow
-def test_a_profile_has_a_power_loss_for_each_write_action(monkeypatch):
+def test_a_profile_has_a_power_loss_for_each_write_action(monkeypatch, doubts):
+    doubts.append("flushed")
     losses = (triggered("power-loss"),) * 2
     monkeypatch.setattr("upheld.harness.servers.cluster.draw_covering_faults", lambda *_, **__: (losses, 120_000 * MS))
     with cluster([*KV, "--sync"], nodes=1, disks=True) as servers:
@@ -248,5 +259,5 @@ def test_a_profile_has_a_power_loss_for_each_write_action(monkeypatch):
         verdict = servers.exercise(
             ask, "kv", faults="power-loss", **OPTIONS | {"actions": ["get", "put", "cas", "append"]}
         )
-    assert [each["follows_write"] for each in verdict.evidence["injected"]] == [True] * 3
+    assert [each["follows_write"] for each in verdict.evidence["injected"]] == [True] * (4 - len(doubts))
     assert "schedule" not in unchecked(verdict)
