@@ -42,9 +42,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     # browser, live and windows install Debian's packages as root, and live also creates network namespaces.
+    # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
       image: rust:1-bookworm
-      options: --init --shm-size 2g ${{ matrix.environment == 'live' && '--privileged' || '' }}
+      options: --init --shm-size 2g ${{ matrix.environment == 'live' && '--privileged -v /tmp' || '' }}
     env:
       CARGO_PROFILE_RELEASE_OPT_LEVEL: "3"
     steps:
@@ -55,12 +56,12 @@ jobs:
       - run: apt-get install -y --no-install-recommends default-jdk-headless maven
         if: matrix.environment == 'libraries'
       - uses: actions/setup-go@v6
-        if: contains(fromJSON('["etcd-raft", "go", "libraries", "mbt"]'), matrix.environment)
+        if: contains(fromJSON('["differential", "etcd-raft", "go", "libraries", "mbt"]'), matrix.environment)
         with:
           go-version: "1.26"
           cache: false
       - uses: actions/setup-node@v6
-        if: contains(fromJSON('["libraries", "mbt"]'), matrix.environment)
+        if: contains(fromJSON('["differential", "libraries", "mbt"]'), matrix.environment)
         with:
           node-version: "20"
       - uses: mamba-org/setup-micromamba@v2
