@@ -8,6 +8,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import tomllib
 from collections.abc import Callable
 from importlib.resources import files
 from pathlib import Path
@@ -18,6 +19,7 @@ from doc_pages import Step, apply_diff, read_steps, render_output, replace_defin
 
 ROOT = Path(__file__).resolve().parents[2]
 VERDICTS = {0, 1, 3}
+STATUSES = tomllib.loads(Path(__file__).with_name("doc_statuses.toml").read_text())
 PAGES = sorted(
     page
     for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"))
@@ -79,6 +81,8 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
         needs_process = is_tutorial or PACKAGE_COPY.exists()
         status, out, err = run(command, None if needs_process else upheld)
         assert status in VERDICTS, f"{command}\n{out}\n{err}"
+        assert "Traceback" not in err, f"{command}\n{err}"
+        assert step.shown or status == STATUSES.get(page.name, {}).get(command, 0), f"{command}\n{out}"
         assert status == 1 or "✗ refuted" not in step.shown or command.startswith("upheld show"), f"{command}\n{out}"
         if output_file:
             Path(output_file).write_text(out)

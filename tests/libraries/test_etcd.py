@@ -37,7 +37,7 @@ def test_a_new_leader_of_release_3_1_0_serves_a_stale_read(tmp_path: Path) -> No
     result = conform(tmp_path, "raft", build(copy_adapter(tmp_path, "v3.1.0")), "--claim", "linearizable", "-x")
     assert result.refuted == ["linearizable"]
     readme = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
-    assert "\n".join(result.claims["linearizable"]["story"]) in readme
+    assert "\n".join(["```text", *result.claims["linearizable"]["story"], "```"]) in readme
     assert_replays_exactly(tmp_path, result.claims["linearizable"])
 
 
