@@ -111,7 +111,7 @@ class CausalOrder:
         """Edges to each transaction from the last completed transaction before it in its session."""
         by_session = self.relation.by_session
         definite = np.where(self.relation.is_definite[by_session], np.arange(self.rows), -1)
-        before = np.append(-1, np.maximum.accumulate(definite))[: self.rows]
+        before = np.append([-1], np.maximum.accumulate(definite))[: self.rows]
         has_previous = before >= chain_offsets(self.relation.session)
         previous = np.empty(self.rows, dtype=np.int64)
         previous[by_session] = np.where(has_previous, by_session[before], -1)

@@ -100,7 +100,7 @@ class _Replay:
         writer = writer[np.lexsort((position[writer], thread[writer], written))]
         written = np.sort(written)
         group_starts = np.flatnonzero((np.diff(written, prepend=-1) != 0) | (np.diff(thread[writer], prepend=-1) != 0))
-        group_of_write = np.repeat(np.arange(len(group_starts)), np.diff(np.append(group_starts, len(writer))))
+        group_of_write = np.repeat(np.arange(len(group_starts)), np.diff(np.append(group_starts, [len(writer)])))
         stride = int(position.max(initial=0)) + 2
         sort_keys = group_of_write * stride + position[writer]
         reads = self.relation.reads[np.argsort(self.relation.reads[:, 1], kind="stable")]
@@ -166,7 +166,7 @@ class _Replay:
 
 
 def _check_real_time(relation: ReadsFrom, order: Numbers) -> None:
-    earliest = np.minimum.accumulate(np.append(relation.ended[order], NEVER)[::-1])[::-1][1:]
+    earliest = np.minimum.accumulate(np.append(relation.ended[order], [NEVER])[::-1])[::-1][1:]
     violations = order[(relation.numbers[order] >= 0) & (earliest < relation.began[order])]
     if len(violations):
         raise InvalidWitness(f"{violations[0]} is ordered before an operation that precedes it in real time")

@@ -60,7 +60,7 @@ def check_converged(history: History, *, adds: Collection[str], read: str) -> Co
     is_late_add = operations.is_add & (
         (operations.invoked > quiet) | (operations.completed == ABSENT) | (operations.completed > final)
     )
-    has_final_read = np.isin(operations.node, np.append(operations.node[is_final], ABSENT))
+    has_final_read = np.isin(operations.node, np.append(operations.node[is_final], [ABSENT]))
     is_supported = (
         np.any(operations.is_add)
         and np.all(operations.is_add | operations.is_read)

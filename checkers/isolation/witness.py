@@ -40,7 +40,7 @@ def _conditions(witness: Witness, table: Table, level: Level) -> Iterator[tuple[
         yield "session order is violated", commits[earlier] < snapshots[later]
     if level.has_real_time:
         done = np.flatnonzero(is_ok)[np.argsort(table.ended[is_ok], kind="stable")]
-        latest = np.maximum.accumulate(np.append(-1, commits[done]))[np.searchsorted(table.ended[done], table.began)]
+        latest = np.maximum.accumulate(np.append([-1], commits[done]))[np.searchsorted(table.ended[done], table.began)]
         yield "real-time order is violated", ~is_committed | (latest < snapshots)
     yield "a value was never written", table.sources >= 0
     if level.allows_dirty_reads:

@@ -182,7 +182,7 @@ class _Sums:
         lost = _prefix_sums(losses[self.by_end])[self.completed_before]
         base = upper - _prefix_sums(gains[self.by_end])[self.completed_before]
         bases = base, base + _prefix_sums(losses)[self.invoked_before] - losses
-        lowest_base = [np.fmin.accumulate(np.append(0, read[self.by_end]))[self.completed_before] for read in bases]
+        lowest_base = [np.fmin.accumulate(np.append([0], read[self.by_end]))[self.completed_before] for read in bases]
         violations = np.flatnonzero((high > lowest_base[0]) | (high + lost > lowest_base[1]))
         if not len(violations):
             return None
@@ -233,4 +233,4 @@ class _Sums:
 
 def _prefix_sums(amounts: Any) -> Any:
     """Return the prefix sums, starting with 0."""
-    return np.append(0, amounts).cumsum()
+    return np.append([0], amounts).cumsum()

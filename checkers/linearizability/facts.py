@@ -115,7 +115,7 @@ class Facts(NamedTuple):
         """Return the facts of a cache that hold regardless of evictions. Misses are dropped."""
         kind, _, value = self.table.T
         is_retained = (kind == LEAVES) | ((kind == FINDS) & (value != self.start))
-        starts = np.append(0, is_retained.cumsum())[self.starts]
+        starts = np.append([0], is_retained.cumsum())[self.starts]
         return self._replace(table=self.table[is_retained], starts=starts, is_exact=False, capacity=0)
 
     def supports(self, signatures: Integers) -> bool:

@@ -47,7 +47,7 @@ def infer_from_columns(history: History, outside: Outside) -> ReadsFrom | None:
     match_count, write = match_writes((key[readers], seen), (key[writers], written))
     if not np.all(match_count + is_initial == 1):
         return None
-    source = np.append(writers, INITIAL)[write]
+    source = np.append(writers, [INITIAL])[write]
     took_effect = is_ok.copy()
     took_effect[source[~is_initial]] = True
     writers = writers[took_effect[writers]]
@@ -72,7 +72,7 @@ def match_writes(reads: tuple[Codes, Numbers], writes: tuple[Codes, Numbers]) ->
     write_of_value = np.full(len(match_count), -1)
     write_of_value[written] = np.arange(len(written))
     write = write_of_value[seen]
-    is_match = (write >= 0) & (np.append(key, ABSENT)[write] == read_key)
+    is_match = (write >= 0) & (np.append(key, [ABSENT])[write] == read_key)
     return np.where(is_match, match_count[seen], 0), np.where(is_match, write, -1)
 
 

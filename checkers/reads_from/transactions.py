@@ -145,7 +145,7 @@ class _Steps:
         is_new = np.append(True, np.diff(group[by_group]) != 0)[: len(group)]
         begin = np.maximum.accumulate(np.where(is_new, row, 0))
         latest = np.maximum.accumulate(np.where(is_write, row, -1))
-        before = np.append(-1, latest)[: len(group)]
+        before = np.append([-1], latest)[: len(group)]
         has_before = before >= begin
         reads = np.flatnonzero(~is_write)
         value = self.value[by_group]

@@ -79,7 +79,7 @@ class Vacuity:
         is_new = np.diff(codes[order], prepend=-1) != 0
         begins = np.maximum.accumulate(np.where(is_new, np.arange(len(order)), 0))
         definite, read_only = (
-            np.append(0, np.cumsum(chosen))
+            np.append([0], np.cumsum(chosen))
             for chosen in (relation.is_definite[reader], relation.is_definite[reader] & ~writes_too)
         )
         has_earlier, has_earlier_read_only = definite[:-1] > definite[begins], read_only[:-1] > read_only[begins]
@@ -102,7 +102,7 @@ class Vacuity:
         session, stride = relation.session[reader], len(relation)
         writer, written = relation.writes.T
         last = np.searchsorted(session * stride + reader, relation.session[writer] * stride + writer) - 1
-        follows = np.append(session, -1)[last] == relation.session[writer]
+        follows = np.append(session, [-1])[last] == relation.session[writer]
         node = keys + np.arange(len(reader))
         continues = np.flatnonzero(session[1:] == session[:-1])
         before = np.concatenate((key, node[continues], node[last[follows]]))

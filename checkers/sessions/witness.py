@@ -216,7 +216,7 @@ class _Table:
                 (self.lanes + session, writers, rank[writers]),
             ):
                 count = self._count(members, self.limits[:, column])
-                cumulative = np.append(-1, np.maximum.accumulate(ranks))
+                cumulative = np.append([-1], np.maximum.accumulate(ranks))
                 highest = np.maximum(highest, cumulative[count])
         return highest
 
@@ -267,7 +267,7 @@ def _last_of_key(
     end = np.searchsorted(keys * stride + at, key * stride + limit)
     base = len(rank)
     highest = np.maximum.accumulate(keys * base + rank[rows]) - keys * base
-    result = np.where(end > first, np.append(highest, -1)[end - 1], -1)
+    result = np.where(end > first, np.append(highest, [-1])[end - 1], -1)
     for each in np.flatnonzero((result >= 0) & (result == rank[reader])).tolist():
         others = rows[first[each] : end[each]]
         result[each] = rank[others[others != reader[each]]].max(initial=-1)

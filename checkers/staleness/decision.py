@@ -296,7 +296,7 @@ def _by_register(
     is_listed = transactions != INITIAL
     listed, external_values = entries(relation, transactions[is_listed])
     begins = np.flatnonzero(np.diff(keys, prepend=-1))
-    bounds = np.append(0, np.cumsum(is_listed))[np.append(begins, len(keys))].tolist()
+    bounds = np.append([0], np.cumsum(is_listed))[np.append(begins, [len(keys)])].tolist()
     names = (relation.keys[key] for key in keys[begins].tolist())
     return tuple(
         (name, listed[begin:end]) for name, (begin, end) in zip(names, pairwise(bounds), strict=True)

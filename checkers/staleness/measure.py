@@ -233,7 +233,7 @@ def order_of_operations(relation: ReadsFrom, spans: Spans, part: Clusters, order
     begin, end = np.searchsorted(relation.reads[:, 1], (first, last_key + 1))
     reader, key, source = relation.reads[begin:end].T
     ends = spans.on_axis(part.key - first, part.first_end)
-    last = np.append(0, np.maximum.accumulate(place))
+    last = np.append([0], np.maximum.accumulate(place))
     after_place = last[np.searchsorted(ends, spans.on_axis(key - first, spans.began[reader] - delta))]
     after_place = np.maximum(after_place, place_of[cluster_ids(relation, key, source)])
     merged = np.argsort(np.concatenate((2 * np.arange(len(part)), 2 * after_place + 1)), kind="stable")

@@ -54,7 +54,7 @@ def classify_reads(relation: ReadsFrom, spans: Spans) -> Reads:
     order = np.argsort(spans.on_axis(keys, spans.began[writers]), kind="stable")
     writers, keys = writers[order], keys[order]
     invoked = spans.on_axis(keys, spans.began[writers])
-    ended = np.append(spans.on_axis(keys, spans.ended[writers]), END)
+    ended = np.append(spans.on_axis(keys, spans.ended[writers]), [END])
     earliest = np.minimum.accumulate(ended[::-1])[::-1]
     first_later = np.searchsorted(
         invoked, spans.on_axis(key, np.where(is_initial, START, spans.ended[source])), side="right"
@@ -63,7 +63,7 @@ def classify_reads(relation: ReadsFrom, spans: Spans) -> Reads:
     earliest_writer = np.minimum.accumulate(np.where(ended == earliest, np.arange(len(ended)), len(ended))[::-1])[::-1]
     return Reads(
         is_future=~is_initial & (spans.ended[reader] < spans.began[source]),
-        overwriter=np.append(writers, NO_WRITE)[np.where(is_stale, earliest_writer[first_later], len(writers))],
+        overwriter=np.append(writers, [NO_WRITE])[np.where(is_stale, earliest_writer[first_later], len(writers))],
     )
 
 
@@ -91,7 +91,7 @@ def overlaps_a_write(
     invoked_count = np.searchsorted(invoked, spans.on_axis(keys, spans.ended[readers]), side="right")
     completed_count = np.searchsorted(ended, spans.on_axis(keys, spans.began[readers]))
     is_own_write = np.isin(readers * len(names) + keys, writers * len(names) + written)
-    pending_since = np.append(_pending_since(relation, names), END)
+    pending_since = np.append(_pending_since(relation, names), [END])
     overlaps: npt.NDArray[np.bool_] = (invoked_count - completed_count - is_own_write > 0) | (
         pending_since[keys] < spans.ended[readers]
     )

@@ -91,7 +91,7 @@ def _keep_sessions_sequential(events: EventTimes, positions: Rows) -> Rows:
     """
     ends = is_end(events.kind)
     in_order = ends[np.argsort(positions)]
-    round_of = np.cumsum(np.append(0, in_order[:-1] & ~in_order[1:])[: len(positions)])[positions]
+    round_of = np.cumsum(np.append([0], in_order[:-1] & ~in_order[1:])[: len(positions)])[positions]
     end, begin = session_successions(events)
     touches = (positions[begin] < positions[end]) & (round_of[begin] == round_of[end])
     end, begin = end[touches], begin[touches]

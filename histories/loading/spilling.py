@@ -184,7 +184,7 @@ class SpillingHistory(PartialHistory):
             name for name, is_client in zip(columns.processes, columns.clients, strict=True) if is_client
         )
         self._has_transactions |= TRANSACTION in columns.actions
-        self._indices_ascend &= bool(np.all(indices > np.append(self._index_max, indices)[:-1]))
+        self._indices_ascend &= bool(np.all(indices > np.append([self._index_max], indices)[:-1]))
         self._index_max = int(indices.max(initial=self._index_max))
         self._indexed_count += len(indices)
         self._spilled += len(lines)

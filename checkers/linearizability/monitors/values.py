@@ -136,7 +136,7 @@ class ValueCodes:
             raise NotEncodable
         sizes = np.zeros(len(codes), dtype=np.int64)
         sizes[~is_start] = np.diff(parts.starts)
-        return Lists(np.add(parts.elements, 1, out=parts.elements), np.append(0, sizes.cumsum()))
+        return Lists(np.add(parts.elements, 1, out=parts.elements), np.append([0], sizes.cumsum()))
 
     def _elements(self, codes: Integers) -> Lists:
         """Return the elements of these lists. Null counts as an empty list if it is the initial value."""
