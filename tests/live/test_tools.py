@@ -95,7 +95,7 @@ def test_a_power_loss_that_finds_no_data_is_no_pass(tmp_path):
     with upheld.cluster(PROBE, nodes=1, disks=True, folder=tmp_path) as cluster:
         require(cluster, "power-loss")
         verdict = cluster.exercise(ask, "kv", actions=["get", "put"], faults="power-loss", seconds=2, rate=30)
-    assert "never took effect: the server lost nothing" in verdict.reason
+    assert "may not have tested any write" in verdict.reason
 
 
 @each_fault
