@@ -18,6 +18,8 @@ from typing import Any
 import pytest
 from fields import broken, fields, read
 
+from upheld.harness.programs.preload_time import library
+
 HERE = Path(__file__).parent
 PLATFORM_MARKS = {
     r"maelstrom .*documented/": pytest.mark.posix("runs a Maelstrom node"),
@@ -26,6 +28,7 @@ PLATFORM_MARKS = {
     ),
     r"replay (--all --store f4be5e64|\S+/file_store-as-)": pytest.mark.linux("simulates a service"),
     r".*python3 bridge/|replay \S+/(nodes|replicas)-as-": pytest.mark.posix("starts python3"),
+    r"replay \S+/maelstrom/": pytest.mark.skipif(library() is None, reason="the preload library is not built"),
 }
 """The marker of the commands that start with each pattern."""
 

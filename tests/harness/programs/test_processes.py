@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from upheld.harness.programs.preload_time import library
+
 
 @pytest.mark.slow
 def test_a_folder_outlives_a_kill_and_not_a_wipe(maelstrom, program):
@@ -70,7 +72,11 @@ def test_a_node_that_breaks_the_protocol_is_refuted(line, kind, said, maelstrom,
         ("--bin ./none", "there is no program ./none"),
         ("--bin ''", "the command is empty"),
         ("--bin 'sh -c \"echo no luck >&2\"'", "n1 exited with status 0\n    no luck"),
-        ("--bin 'sleep 100'", "did not answer init within 10 s"),
+        pytest.param(
+            "--bin 'sleep 100'",
+            "did not answer init within 10 s",
+            marks=pytest.mark.skipif(library() is None, reason="takes minutes without the preload library"),
+        ),
         ("-w ecko", "did you mean echo"),
         ("--nemesis flood", "there are partition, kill"),
         ("--topology star", "there is no topology"),
