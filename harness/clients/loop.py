@@ -39,8 +39,6 @@ class ClientLoop(Generic[C]):
         rate: The average number of calls per second of all clients together.
         runs_freely: Returns whether rounds and stalls are suspended. Called before each step.
         before_write: Called before each call of a write action. It may block, to hold the write back.
-        on_write: Called with the client and the attempt, on the client's thread, as soon as an acknowledged write has
-            been recorded. The client makes no other call until it returns.
         extra_call: Called before each step. The client makes the call that it returns, if any, in place of the step.
     """
 
@@ -54,10 +52,9 @@ class ClientLoop(Generic[C]):
         rate: float = inf,
         runs_freely: Callable[[], bool] = lambda: False,
         before_write: Callable[[], object] = lambda: None,
-        on_write: Callable[[C, Attempt], None] = lambda _client, _attempt: None,
         extra_call: Callable[[C], Call | None] = lambda _client: None,
     ) -> None:
-        self._workload, self._on_write, self._extra_call = workload, on_write, extra_call
+        self._workload, self._extra_call = workload, extra_call
         self._seed, self._gap_s = seed, len(clients) / rate
         self._rounds = Rounds((client.number for client in clients), seed, stall_limit(timeout_s, len(clients)))
         self._runs_freely, self._before_write = runs_freely, before_write
@@ -114,10 +111,7 @@ class ClientLoop(Generic[C]):
         if call.action in self._workload.write_actions:
             self._before_write()
         looping.pacer.advance()
-        attempt = send(call)
-        if attempt.is_ok and self._workload.may_have_written(attempt):
-            self._on_write(looping.client, attempt)
-        return attempt
+        return send(call)
 
     def _sleep_until(self, time_s: float) -> None:
         if (delay_s := time_s - time.monotonic()) > 0:

@@ -79,6 +79,8 @@ class ClientContext:
         count: The number of clients, which keeps their values distinct.
         keeps_sessions: Whether a client stays in its session after an `info`.
         recovery_ns: The time for which a call that must succeed is retried.
+        on_success: Called on a client's thread with the client, a successful attempt that has just been recorded, and
+            the wall-clock time of its invocation.
         under_faults: Set until the faults end. The time for recovery counts only from then.
         writes_allowed: Set from the end of the opening, unless the probes hold writes back.
         stopped: Set when the run is over.
@@ -95,14 +97,10 @@ class ClientContext:
     keeps_sessions: bool
     timeout_s: float
     recovery_ns: int
+    on_success: Callable[[LiveClient, Attempt, int], None]
     under_faults: threading.Event = field(default_factory=threading.Event)
     writes_allowed: threading.Event = field(default_factory=threading.Event)
     stopped: threading.Event = field(default_factory=threading.Event)
-
-    def is_acknowledged_write(self, attempt: Attempt) -> bool:
-        if self.workload is None:
-            return attempt.is_ok and not is_read(attempt.call, self.model, None)
-        return attempt.is_ok and self.workload.may_have_written(attempt)
 
 
 class LiveClient(RecordingClient):
@@ -158,11 +156,9 @@ class LiveClient(RecordingClient):
         node = server.name if self._takes_server else None
         invoked_ns = time.time_ns()
         attempt = self.record(call, partial(self._ask, call, server), process=self._process, node=node)
-        context = self._context
-        if context.under_faults.is_set() and context.is_acknowledged_write(attempt):
-            for each in context.targets.nodes.values():
-                each.note_write(invoked_ns)
-        if attempt.outcome is Kind.INFO and not context.keeps_sessions:
+        if attempt.is_ok:
+            self._context.on_success(self, attempt, invoked_ns)
+        if attempt.outcome is Kind.INFO and not self._context.keeps_sessions:
             self._process += SUCCESSOR  # otherwise the recorder does this, and names the session
         return attempt
 

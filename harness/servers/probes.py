@@ -166,7 +166,7 @@ class Probes:
         before = len(probe.attempts)
         workload.closing(probe)
         for attempt in probe.attempts[before:]:
-            if attempt.is_ok:
+            if attempt.is_ok and workload.may_have_written(attempt):
                 self.remember(attempt.call)
 
     def wait(self) -> None:

@@ -48,7 +48,7 @@ class LiveRun:
         closed_nodes: The running nodes that did not open their ports again.
         unreached: The number of triggered faults that the bound left out or cut short.
         untried_actions: The write actions that none of the triggered power losses tested.
-        has_written_since_fault: Whether a write of the workload was acknowledged after the first fault began.
+        has_written_since_fault: Whether a write of the workload was acknowledged between the first fault and the heal.
     """
 
     def __init__(
@@ -88,6 +88,7 @@ class LiveRun:
             keeps_sessions=self._settings.sessions == "client",
             timeout_s=plan.client_timeout_ns / SECOND,
             recovery_ns=plan.phases.end_ns - plan.phases.final_ns,
+            on_success=self._on_success,
         )
         self._probes = self._new_probes(count) if self._settings.probes else None
         self._nemesis = Nemesis(self._context, self._probes, self._sleep, self._show_fault)
@@ -146,7 +147,7 @@ class LiveRun:
                 self.opening = run_opening(driving, self._clients[: self._settings.clients])
                 after_opening()
                 for attempt in self.opening.attempts:
-                    if self._probes and attempt.is_ok and driving.may_have_written(attempt):
+                    if self._probes and attempt.is_ok and self._is_write(attempt):
                         self._probes.remember(attempt.call)
             self._start_ns = self._now_ns()
             self._phase("storm")
@@ -245,14 +246,27 @@ class LiveRun:
             rate=self._settings.rate,
             runs_freely=lambda: self._nemesis.is_timed_active,
             before_write=self._context.writes_allowed.wait,
-            on_write=self._on_write,
             extra_call=partial(self._read_of_latest_write, workload=workload),
         )
 
-    def _on_write(self, client: LiveClient, write: Attempt) -> None:
+    def _is_write(self, attempt: Attempt) -> bool:
+        """Return whether a successful attempt is a write. Of planned operations, each that may change the state is one."""
+        if self.workload and not self.plan.operations:
+            return self.workload.may_have_written(attempt)
+        model = self._context.model
+        return not (is_read(attempt.call, model, self.workload) or attempt.is_pure(model))
+
+    def _on_success(self, client: LiveClient, attempt: Attempt, invoked_ns: int) -> None:
+        """Pass on a write that was acknowledged during the faults. A probe's write triggers no fault."""
+        if not (self._context.under_faults.is_set() and self._is_write(attempt)):
+            return
+        for node in self.targets.nodes.values():
+            node.note_write(invoked_ns)
+        if self.is_probe(client.number):
+            return
         if self._probes:
-            self._probes.note_write(client, write.call)
-        self._latest_write = write.call, client
+            self._probes.note_write(client, attempt.call)
+        self._latest_write = attempt.call, client
         if self.faults:
             self.has_written_since_fault = True
 
@@ -282,14 +296,11 @@ class LiveRun:
             if self._ended_early.wait(max(0, due_ns - self._now_ns()) / SECOND):
                 return
             call = _call_of(planned)
-            is_write = not is_read(call, self._context.model, self.workload)
-            if is_write:
+            if not is_read(call, self._context.model, self.workload):
                 self._context.writes_allowed.wait()
             is_due = self._now_ns() - due_ns < OVERDUE_MAX_S * SECOND or planned is own[0]
             if is_due and not self._context.stopped.is_set():
-                attempt = client.send(call, self.targets.nodes[planned.node].server)
-                if is_write and attempt.is_ok:
-                    self._on_write(client, attempt)
+                client.send(call, self.targets.nodes[planned.node].server)
 
     def _read_back(self) -> None:
         attempts: list[Attempt] = [attempt for client in self._clients for attempt in client.attempts]

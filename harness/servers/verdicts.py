@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from typing import Any
 
 from ...checkers.assess import assess
@@ -140,9 +140,22 @@ def check_run(
 
 
 def _fault_json(injected: InjectedFault) -> dict[str, Any]:
-    fields = asdict(injected) | injected.effect._asdict() | {"fault": format_fault(injected.fault)}
-    del fields["effect"], fields["remedy"], fields["doubt"]
-    return fields
+    effect = injected.effect
+    return {
+        "fault": format_fault(injected.fault),
+        "begin_ns": injected.begin_ns,
+        "end_ns": injected.end_ns,
+        "in_force_ns": injected.in_force_ns,
+        "name": injected.name,
+        "follows_write": injected.follows_write,
+        "log_sizes": injected.log_sizes,
+        "fired": effect.fired,
+        "detail": effect.detail,
+        "is_contradicted": effect.is_contradicted,
+        "was_all_synced": effect.was_all_synced,
+        "lost_files": effect.lost_files,
+        "kept_files": effect.kept_files,
+    }
 
 
 def is_eventual(question: Question) -> bool:

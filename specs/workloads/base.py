@@ -41,6 +41,10 @@ class Attempt(NamedTuple):
     def is_ok(self) -> bool:
         return self.outcome is Kind.OK
 
+    def is_pure(self, model: Model[Any]) -> bool:
+        """Return whether the call, with this result, leaves the model's state unchanged."""
+        return is_pure(model, self.call, None if isinstance(self.result, Missing) else self.result)
+
 
 class Client:
     """One client of the system. A subclass performs the calls.
@@ -163,10 +167,9 @@ class Workload:
 
     def may_have_written(self, attempt: Attempt) -> bool:
         """Return whether the attempt is a write that was not rejected."""
-        call, outcome, result = attempt
-        if call.action not in self.write_actions or outcome is Kind.FAIL:
+        if attempt.call.action not in self.write_actions or attempt.outcome is Kind.FAIL:
             return False
-        return not is_pure(self.model, call, None if isinstance(result, Missing) else result)
+        return not attempt.is_pure(self.model)
 
     def supported(self, *actions: str) -> list[str]:
         """Return those of `actions` that the system supports."""

@@ -61,27 +61,21 @@ def test_free_running_has_neither_rounds_nor_stalls(new_loop):
     assert (keys_of(client, "r"), profiles) == ([], {None})
 
 
-def test_the_thread_that_saw_a_write_can_hold_back_the_next(new_loop):
-    allowed, threads, has_written = threading.Event(), [], threading.Event()
-    allowed.set()
+def test_a_write_can_be_held_back(new_loop):
+    allowed, is_waiting = threading.Event(), threading.Event()
 
-    def on_write(client, attempt):
-        assert client.attempts[-1] is attempt
-        threads.append(threading.get_ident())
-        if has_written.is_set():
-            loop.stop()
-        else:
-            allowed.clear()
-            has_written.set()
+    def before_write():
+        is_waiting.set()
+        allowed.wait()
 
-    loop, (client,) = new_loop(1, before_write=allowed.wait, on_write=on_write)
-    running = client.thread.submit(lambda: loop.run(client))
-    has_written.wait()
-    time.sleep(0.05)
-    assert len(threads) == 1
+    loop, (client,) = new_loop(1, before_write=before_write)
+    running = in_background(loop.run, client, 40)
+    is_waiting.wait()
+    before = {each.call.action for each in client.attempts}
     allowed.set()
     running.result()
-    assert threads == [client.thread.ident] * 2
+    assert "put" not in before
+    assert "put" in {each.call.action for each in client.attempts}
 
 
 def test_the_rate_limits_calls_and_a_stop_ends_all_waiting(new_loop):

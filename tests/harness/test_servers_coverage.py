@@ -164,6 +164,15 @@ def test_granted_lock_triggers_a_fault():
     assert (type(verdict), verdict.evidence["injected"][0]["follows_write"]) == (Upheld, True)
 
 
+@pytest.mark.parametrize(("element", "is_write"), [(1, True), (None, False)])
+@pytest.mark.slow
+def test_drawn_dequeue_triggers_a_fault_unless_the_queue_is_empty(element, is_write):
+    options = {"faults": [triggered("pause")], "seconds": 3, "settle": 0, "timeout": 30}
+    with cluster(PROBE, nodes=1) as servers:
+        verdict = servers.exercise(lambda _: element, "queue", draw=lambda _rng, _number: Call("dequeue"), **options)
+    assert verdict.evidence["injected"][0]["follows_write"] == is_write
+
+
 @pytest.mark.slow
 def test_interrupt_right_after_the_trigger_leaves_no_process_stopped(monkeypatch):
     def interrupt(_):
