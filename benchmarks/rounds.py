@@ -60,7 +60,7 @@ def measure(group: RunGroup, runs: int, *, is_full: bool) -> bool:
         if is_full:
             has_failed = check_alone(group, claims, group.plan(seed, style=ROUNDS)).has_failed(claims)
         else:
-            has_failed = group.try_rounds(claims, seed) is not None
+            has_failed = bool(group.try_rounds(claims, seed))
         middle = process_time()
         if not is_full:
             check_alone(group, claims, group.plan(seed))

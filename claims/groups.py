@@ -101,7 +101,7 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
         features=claim.features,
         blames=claim.by.blames,
         is_sometimes=claim.kind == "sometimes",
-        is_liveness=claim.kind == "eventually",
+        is_eventually=claim.kind == "eventually",
         nodes=claim.by.nodes,
         hints=claim.by.hints,
         vagueness=vagueness(claim, system, mutants),

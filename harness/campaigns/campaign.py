@@ -418,8 +418,8 @@ class Campaign:
             self.taken += 1
             self._submitted = max(self._submitted, self.taken)
             yield from self._count(seed, seed_result.result or RunResult(lacking=lost), lost)
-            if seed_result.result and seed_result.result.rounds:
-                yield from self._take_rounds(*seed_result.result.rounds)
+            for plan, result in seed_result.result.rounds if seed_result.result else ():
+                yield from self._take_rounds(plan, result)
             if self._unnoted and self.taken == len(self.seeds):
                 self.seeds = range(self.seeds[0], self.seeds[-1] + 2)
                 self.extended_for = list(dict.fromkeys((*self.extended_for, AWAITED_NOTES)))

@@ -23,7 +23,7 @@ class Property:
         features: What must work in at least one run.
         blames: The fault kinds that a refutation must depend on: without them, the same plan must not be refuted.
         is_sometimes: Whether a refuted run demonstrates the claim instead of being a failure.
-        is_liveness: Whether the claim is of the kind *eventually*.
+        is_eventually: Whether the claim is of the kind *eventually*.
         nodes: The cluster size that the claim is about, or None for any size that the system supports.
         vagueness: The reporting order if several claims fail. The lowest value is the most specific and comes first.
         notes: What the nodes must record in some run for the claim to apply.
@@ -39,7 +39,7 @@ class Property:
     features: tuple[Feature, ...] = ()
     blames: frozenset[str] = frozenset()
     is_sometimes: bool = False
-    is_liveness: bool = False
+    is_eventually: bool = False
     nodes: int | None = None
     vagueness: int = 0
     notes: NeededNotes = ()

@@ -135,7 +135,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         nodes: The cluster size, or 0 if the run has no result.
         notes: The kinds of note in the run, if a claim of the group needs some.
         violations: The refuted claims in causal order, if the group `orders_violations`.
-        rounds: The JSON and the result of the seed's plan of rounds, or None unless something went wrong in it.
+        rounds: The JSON plan and the result of each of the seed's runs of rounds that must be reported.
     """
 
     digest: str = ""
@@ -153,7 +153,7 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     nodes: int = 0
     notes: tuple[str, ...] = ()
     violations: tuple[Violation, ...] = ()
-    rounds: tuple[str, RunResult] | None = None
+    rounds: Sequence[tuple[str, RunResult]] = ()
 
     def has_failed(self, claims: Container[str]) -> bool:
         """Return whether the run refutes one of these claims, or has a programming error."""
@@ -389,16 +389,16 @@ class RunGroup:
             return replace(result, rounds=self.try_rounds(refutable, seed))
         return result
 
-    def try_rounds(self, claims: Sequence[str], seed: int) -> tuple[str, RunResult] | None:
+    def try_rounds(self, claims: Sequence[str], seed: int) -> Sequence[tuple[str, RunResult]]:
         """Run the seed's plan of rounds, which never counts toward a pass.
 
         Returns:
-            Its JSON and its result if it fails, is undecided or has an exception, or else None.
+            The JSON plan and the result of each run that fails, is undecided or has an exception.
         """
         plan = self.plan(seed, style=ROUNDS)
         if plan.style != ROUNDS:
-            return None
-        plans, doubtful, unreported = [plan], None, set[str]()
+            return ()
+        plans, doubtful, unreported = [plan], list[tuple[str, RunResult]](), set[str]()
         variant = self.system.variant(self.variant)
         if has_independent_requests(variant.workloads[self.workload]):
             short = self._run_once(with_short_ending(plan))
@@ -407,17 +407,15 @@ class RunGroup:
         for whole in plans:
             result = self._check_plan(whole, claims, seed)
             if result.has_failed(claims):
-                return write_plan(whole).decode(), result
+                return (*doubtful, (write_plan(whole).decode(), result))
             is_undecided = any(summary.may_have_failed for summary in result.judged.values())
-            if doubtful is None and (is_undecided or result.errors or result.findings):
-                doubtful = write_plan(whole).decode(), result
+            if is_undecided or result.errors or result.findings:
+                doubtful.append((write_plan(whole).decode(), result))
                 unreported -= {error.site for error in result.errors}
         if unreported:  # these exceptions need the early requests of the short ending
             whole = with_both_endings(plan, short, variant)
-            result = self._check_plan(whole, (), seed)
-            if doubtful is None or result.fatal_error:
-                return write_plan(whole).decode(), result
-        return doubtful
+            doubtful.append((write_plan(whole).decode(), self._check_plan(whole, (), seed)))
+        return tuple(doubtful)
 
     def _check_plan(self, plan: Plan, claims: Sequence[str], seed: int) -> RunResult:
         selected = set(claims).intersection(plan.claims or claims)

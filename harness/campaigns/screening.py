@@ -93,7 +93,7 @@ def screen(plan: Plan, short: Run, variant: Variant, properties: Iterable[Proper
             continue
         is_open = isinstance(verdict, Undecided) and bool(verdict.until_ns or not is_vacuous(verdict))
         is_suspicious = is_suspicious or is_open or isinstance(verdict, Refuted)
-        if isinstance(verdict, Refuted) and not (prop.is_liveness or depends_on_heal(prop, short.evidence)):
+        if isinstance(verdict, Refuted) and not (prop.is_eventually or depends_on_heal(prop, short.evidence)):
             unsafe.append(prop.claim)
     if unsafe:
         return [plan, replace(with_both_endings(plan, short, variant), claims=tuple(unsafe))]

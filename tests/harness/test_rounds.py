@@ -251,15 +251,15 @@ def test_a_campaign_reports_a_failure_that_replays_and_shrinks() -> None:
     failing = campaign.failing[key]
     assert failing.found_in == f"the rounds of seed {seed}"
     plan = failing.group.plan(failing.seed)
-    assert group.run(plan).digest == result.rounds[1].digest
+    assert group.run(plan).digest == result.rounds[-1][1].digest
     shrunk = shrink_failure(failing.group, *key, None, failing.seed)
     assert shrunk.operations <= 5
     assert shrunk.faults <= 3
 
 
-def take_only_rounds(group: RunGroup) -> Campaign:
-    """Return a campaign of three seeds whose own runs show nothing."""
-    campaign = Campaign(group, group.claims, range(3), needed=1, until="end")
+def take_only_rounds(group: RunGroup, seeds: int = 3) -> Campaign:
+    """Return a campaign of seeds whose own runs show nothing."""
+    campaign = Campaign(group, group.claims, range(seeds), needed=1, until="end")
     for seed in campaign.seeds:
         list(campaign.take(SeedResult(group.name, seed, RunResult(rounds=group.try_rounds(group.claims, seed)))))
     return campaign
@@ -294,7 +294,7 @@ def test_a_short_ending_tries_each_kind_of_update() -> None:
     assert [each.action for each in with_short_ending(replace(plan, operations=final)).operations] == ["put", "move"]
 
 
-def try_early_requests(*, needs_heal: bool, must_be_last: bool, is_liveness: bool = False) -> Any:
+def try_early_requests(*, needs_heal: bool, must_be_last: bool, is_eventually: bool = False) -> Any:
     """Try rounds against a claim that the requests of the short ending violate."""
     group = group_of(LeasedStore)
     early_ns = with_short_ending(group.plan(0, style="rounds")).phases.final_ns
@@ -308,20 +308,20 @@ def try_early_requests(*, needs_heal: bool, must_be_last: bool, is_liveness: boo
             Refuted(Anomaly("early", ("early",))) if early_ns in times and (is_last or not must_be_last) else Upheld()
         )
 
-    claim = Property(claim="early", checker=check, is_liveness=is_liveness)
+    claim = Property(claim="early", checker=check, is_eventually=is_eventually)
     return dataclasses.replace(group, properties=(claim,)).try_rounds(["early"], 0)
 
 
 def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
-    plan, result = try_early_requests(needs_heal=False, must_be_last=False)
+    [(plan, result)] = try_early_requests(needs_heal=False, must_be_last=False)
     assert result.has_failed(["early"])
     assert parse_plan(plan.encode()).claims == ("early",)
 
 
 def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
-    assert try_early_requests(needs_heal=True, must_be_last=False) is None
-    assert try_early_requests(needs_heal=False, must_be_last=True) is None
-    assert try_early_requests(needs_heal=False, must_be_last=False, is_liveness=True) is None
+    assert not try_early_requests(needs_heal=True, must_be_last=False)
+    assert not try_early_requests(needs_heal=False, must_be_last=True)
+    assert not try_early_requests(needs_heal=False, must_be_last=False, is_eventually=True)
 
 
 class DeliberateCrashError(Exception):
@@ -341,9 +341,14 @@ def test_an_exception_in_the_short_ending_is_reported(error: type, *, is_fatal: 
     plan = group.plan(0, style="rounds")
     short = with_short_ending(plan).phases
     assert not group.run(plan).errors
-    saved, result = group.try_rounds(group.claims, 0)
+    [(saved, result)] = group.try_rounds(group.claims, 0)
     assert bool(result.fatal_error) == is_fatal
     assert result.errors[0].site == group.run(parse_plan(saved.encode())).errors[0].site
+    if not is_fatal:  # it is also reported beside an undecided claim
+        claim = Property(claim="hard", checker=lambda _: Undecided("too hard"))
+        campaign = take_only_rounds(dataclasses.replace(group, properties=(claim,)), seeds=1)
+        assert campaign.tallies["hard"].undecided.runs == 1
+        assert result.errors[0].site in campaign.errors
 
 
 @pytest.mark.parametrize("drops_late", [False, True])
