@@ -319,9 +319,9 @@ def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
 
 
 def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
-    assert not try_early_requests(needs_heal=True, must_be_last=False)
-    assert not try_early_requests(needs_heal=False, must_be_last=True)
-    assert not try_early_requests(needs_heal=False, must_be_last=False, is_eventually=True)
+    assert try_early_requests(needs_heal=True, must_be_last=False) == ()
+    assert try_early_requests(needs_heal=False, must_be_last=True) == ()
+    assert try_early_requests(needs_heal=False, must_be_last=False, is_eventually=True) == ()
 
 
 class DeliberateCrashError(Exception):

@@ -12,10 +12,12 @@ from probing import KV, MS, PROBE, REPLICA, ask, eventually, has_recorded, say, 
 
 from upheld import Call, Fault, Plan, Refuted, Upheld, UsageError, cluster, read_history
 from upheld.harness.plan import Phases, read_plan
+from upheld.harness.servers.clients import LiveClient
 from upheld.harness.servers.faults import reported_name
 from upheld.harness.servers.generation import draw_covering_faults, draw_faults, fault_names
 from upheld.harness.servers.plans import ACKNOWLEDGEMENT
 from upheld.harness.servers.power_loss import LossResult, NativeDisk
+from upheld.harness.servers.probes import Probe, Probes
 from upheld.harness.servers.supervisor import Descendants, list_processes
 
 OPTIONS = {"settle": 0, "timeout": 30, "recovery": 60, "actions": ["get", "put"]}
@@ -171,6 +173,31 @@ def test_drawn_dequeue_triggers_a_fault_unless_the_queue_is_empty(element, is_wr
     with cluster(PROBE, nodes=1) as servers:
         verdict = servers.exercise(lambda _: element, "queue", draw=lambda _rng, _number: Call("dequeue"), **options)
     assert verdict.evidence["injected"][0]["follows_write"] == is_write
+
+
+@pytest.mark.slow
+def test_a_recorded_write_is_reported_on_its_thread_unless_a_probe_made_it(monkeypatch):
+    send, note_write = LiveClient.send, Probes.note_write
+    threads, reports, values = {}, set(), {}
+
+    def observe_send(client, call, server):
+        if call.action == "put":
+            threads[client] = threading.get_ident()
+        return send(client, call, server)
+
+    def observe_write(probes, client, write):
+        reports.add((type(client), client.attempts[-1].call is write, threads[client] == threading.get_ident()))
+        note_write(probes, client, write)
+
+    def use_map(call):
+        return values.get(call.key) if call.action == "get" else values.update({call.key: call.argument})
+
+    monkeypatch.setattr(LiveClient, "send", observe_send)
+    monkeypatch.setattr(Probes, "note_write", observe_write)
+    with cluster([*REPLICA, "{n1.address}", "none"]) as servers:
+        servers.exercise(use_map, "kv", faults=[triggered("partition", sides=(("n3",),))], seconds=60, **OPTIONS)
+    assert Probe in map(type, threads)
+    assert reports == {(LiveClient, True, True)}
 
 
 @pytest.mark.slow
