@@ -15,7 +15,7 @@ from typing import Any, Final, NamedTuple
 
 NAMED_BY_DATA: Final = {
     "anomalies", "bounds", "calls", "faults", "findings", "operations", "tiers", "undecided", "unproven", "verdicts",
-    "items", "notes", "selections", "synced", "timers", "unsynced",
+    "consequences", "items", "notes", "selections", "synced", "timers", "unsynced",
 }  # fmt: skip
 """Objects whose members are called as data says."""
 
@@ -77,6 +77,19 @@ def places(value: Any, place: str) -> Iterator[tuple[str, str]]:
                 yield from places(element, f"{place}[]")
 
 
+def has_place(value: Any, place: str) -> bool:
+    """Return whether the value has the place, such as `claims[].evidence.took_ns`, at least once."""
+    found = [value]
+    for step in place.replace("[]", ".[]").split("."):
+        if step == "[]":
+            found = [element for each in found if isinstance(each, list) for element in each]
+        elif step == "*":
+            found = [member for each in found if isinstance(each, dict) for member in each.values()]
+        else:
+            found = [each[step] for each in found if isinstance(each, dict) and step in each]
+    return bool(found)
+
+
 def read(text: str) -> dict[str, Field]:
     """The fields that these lines tell of."""
     found = {}
@@ -91,14 +104,12 @@ def broken(promised: Mapping[str, Field], now: Mapping[str, Field]) -> Iterator[
 
     Of a field that was null whenever anybody looked nobody knows what it is otherwise.
     """
+    objects = {place for place, field in now.items() if "object" in field.kinds}
+    objects |= {place.partition(".")[0] for place in now}  # the outermost objects have no entry of their own
     for place, field in promised.items():
         found = now.get(place)
         if found is None:
-            if (
-                field.is_always_there
-                and not place.endswith(("*", "[]"))
-                and "object" in now.get(parent(place), Field(frozenset(), False)).kinds
-            ):
+            if field.is_always_there and not place.endswith(("*", "[]")) and parent(place) in objects:
                 yield f"{place} is gone"
         elif field.is_always_there and not found.is_always_there:
             yield f"{place} is not always there"

@@ -48,7 +48,26 @@ def test_a_program_gets_its_verdicts_and_events(
         command = shell.join([sys.executable, str(HERE / "programs" / "bridge" / f"{program}.py"), *arguments])
         done = upheld("conform", *options.split(), "--bin", command, "--executor", "inline")
         assert done.status == status, done
+    check_events(program, log)
 
+
+@pytest.mark.slow
+@pytest.mark.posix("starts python3")
+@pytest.mark.parametrize("plan", ["log", "log_own"])
+def test_a_log_gets_its_verdicts_and_events(
+    plan: str, upheld: Callable[..., Any], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A short plan reaches every event of the log interface much sooner than the Raft suite does."""
+    log = tmp_path / "events.jsonl"
+    monkeypatch.setenv("EVENT_LOG", str(log))
+    monkeypatch.delenv("PYTHONSAFEPATH", raising=False)
+    done = upheld("replay", HERE / "programs" / "bridge" / f"{plan}.plan.json", "--exact")
+    assert done.status == 0, done
+    check_events(plan, log)
+
+
+def check_events(program: str, log: Path) -> None:
+    """Assert that the logged events have all the fields that `events.txt` records for the program."""
     events = [json.loads(line) for line in log.read_bytes().splitlines()]
     freed = [(f"{program} any", {"free": event.pop("free")}) for event in events if "free" in event]
     received = fields([*freed, *((f"{program} {kind_of(event)}", event) for event in events)])

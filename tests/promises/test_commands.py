@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from fields import broken, fields, read
+from fields import broken, fields, has_place, read
 
 from upheld.harness.programs.preload_time import library
 
@@ -28,6 +28,8 @@ PLATFORM_MARKS = {
     ),
     r"replay (--all --store f4be5e64|\S+/file_store-as-)": pytest.mark.linux("simulates a service"),
     r".*python3 bridge/|replay \S+/(nodes|replicas)-as-": pytest.mark.posix("starts python3"),
+    r"replay --all --store 1305a544|run documented/file_store": pytest.mark.linux("simulates a service"),
+    r"replay \S+/log-as-": pytest.mark.posix("starts python3"),
     r"replay \S+/maelstrom/": pytest.mark.skipif(library() is None, reason="the preload library is not built"),
 }
 """The marker of the commands that start with each pattern."""
@@ -44,15 +46,22 @@ COMMANDS = [
     for slow, status, command in re.findall(r"(?m)^(# slow\n)?([^#\s]+) +(.+)", (HERE / "commands.txt").read_text())
 ]
 FIELDS = read((HERE / "fields.txt").read_text())
+PRINTED = [line.split("  ", 1) for line in (HERE / "printed.txt").read_text().splitlines() if line[0] != "#"]
+"""Pairs of a place and a command that must print it."""
+
+COMMIT_STORES = ("f4be5e64", "1305a544", "1305a544-go")
+"""The stores in `kept/` that are named after the commit that saved them."""
 
 VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step"}
 """The option with which a command prints other fields."""
 
 
 @pytest.fixture(autouse=True)
-def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> None:
     """What a user of that time had on their disk."""
-    shutil.copytree(HERE / "kept", tmp_path, symlinks=True, dirs_exist_ok=True)
+    # Copying takes longer than most commands, so leave out the stores that this one does not name.
+    unused = shutil.ignore_patterns(*(store for store in COMMIT_STORES if store not in request.node.name))
+    shutil.copytree(HERE / "kept", tmp_path, symlinks=True, ignore=unused, dirs_exist_ok=True)
     (tmp_path / "store").rename(tmp_path / "runs")
     shutil.copytree(HERE / "programs", tmp_path, dirs_exist_ok=True)
     monkeypatch.syspath_prepend(tmp_path)
@@ -64,7 +73,25 @@ def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..
     done = upheld(*shlex.split(command))
     assert (done.status, "Traceback" in done.err) == (int(status), False), done
     if "--json" in command and "--help" not in command:
-        assert not list(broken(FIELDS, fields([(name_of(command), json.loads(done.out))])))
+        output = json.loads(done.out)
+        assert not list(broken(FIELDS, fields([(name_of(command), output)])))
+        assert [place for place, printer in PRINTED if printer == command and not has_place(output, place)] == []
+
+
+@pytest.mark.parametrize(
+    ("output", "place"),
+    [
+        pytest.param({"renamed": {"inner": 1}}, "run.outer", id="top level"),
+        pytest.param({"outer": {"renamed": 1}}, "run.outer.inner", id="nested"),
+    ],
+)
+def test_a_renamed_field_is_noticed(output: dict[str, Any], place: str) -> None:
+    promised = fields([("run", {"outer": {"inner": 1}})])
+    assert list(broken(promised, fields([("run", output)]))) == [f"{place} is gone"]
+
+
+def test_every_command_of_a_printed_field_is_run() -> None:
+    assert {command for _, command in PRINTED} <= {case.id for case in COMMANDS}
 
 
 def name_of(command: str) -> str:
@@ -72,7 +99,9 @@ def name_of(command: str) -> str:
     name, *rest = command.split()
     if name in VARIANTS and VARIANTS[name] in rest:
         return f"{name} {VARIANTS[name]}"
-    if rest[0].startswith(("saved/", "f4be5e64/")):  # the fields of a replay depend on the world
+    if name == "replay" and "bin(" in command:  # the run is replayed on a program without the bug
+        return "replay fixed"
+    if rest[0].startswith(("saved/", *COMMIT_STORES)):  # the fields of a replay depend on the world
         world = json.loads(Path(rest[0], "world.json").read_text())["world"]
         return f"{name} {world if name == 'replay' else 'saved'}"
     return f"{name} {rest[0]}" if name in {"list", "spec"} else name
@@ -81,8 +110,9 @@ def name_of(command: str) -> str:
 @pytest.mark.parametrize(
     "folder_name",
     [
-        pytest.param(name, marks=marks_of(f"replay {name}", is_slow="file_store" in name))
-        for path in sorted(HERE.glob("kept/f4be5e64/*/*/plan.json"))
+        pytest.param(name, marks=marks_of(f"replay {name}", is_slow=bool(re.search("file.store|/log-as-", name))))
+        for store in ("f4be5e64", "1305a544")  # `test_go.py` replays the runs of Go nodes
+        for path in sorted(HERE.glob(f"kept/{store}/*/*/plan.json"))
         if (name := path.parent.relative_to(HERE / "kept").as_posix())
     ],
 )

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from fields import Field, broken, fields
+from fields import Field, broken, fields, has_place
 
 from upheld import Event, Map, read_history
 
@@ -108,3 +108,15 @@ def test_results_of_other_code_are_left_alone_and_nothing_else_differs(
     assert done.status == 2, done
     assert "holds results of another campaign: code is" in " ".join(done.err.split())
     assert (tmp_path / results.name).read_bytes() == results.read_bytes()
+
+
+@pytest.mark.slow
+def test_results_describe_an_exception(upheld: Callable[..., Any], tmp_path: Path) -> None:
+    shutil.copy(PAIR.parent / "documented" / "misspelled_store.py", tmp_path)
+    options = "--claim store.no_exceptions --faults delay --runs 1 --keep-going --no-shrink --executor inline"
+    done = upheld("run", "misspelled_store.py@linearizable-store", *options.split(), "--results", "new.jsonl")
+    assert done.status == 1, done
+    seed = json.loads((tmp_path / "new.jsonl").read_text().splitlines()[1])
+    names = ("node", "type", "message", "location", "occasion", "is_programming_error")
+    places = ["runs[].findings", *(f"runs[].errors[].{name}" for name in names)]
+    assert [place for place in places if not has_place(seed, place)] == []

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from spellings import current_options
 
+from upheld.claims.conformance.labs.options import parse_options
 from upheld.claims.registry import GROUP
 from upheld.harness.world import ENTRY_POINT_GROUP
 from upheld.testing import pytest_plugin
@@ -24,6 +25,14 @@ def test_every_command_keeps_its_options() -> None:
     current = current_options()
     missing = [(command, name) for command, names in OPTIONS for name in names.split() if name not in current[command]]
     assert missing == []
+
+
+def test_the_lab_options_are_kept() -> None:
+    timeouts = parse_options(["election-min=2ms", "election-max=3ms", "heartbeat=1ms"]).timeouts
+    assert timeouts == {"election_min_ns": 2_000_000, "election_max_ns": 3_000_000, "heartbeat_ns": 1_000_000}
+    names = "currentTerm role votedFor log lastIncludedIndex lastIncludedTerm commitIndex matchIndex"
+    for name in names.split():
+        assert parse_options([f"{name}=mine"]).fields == {name: "mine"}
 
 
 def test_the_entry_points_are_kept() -> None:
@@ -56,6 +65,8 @@ def test_the_pytest_options_are_kept() -> None:
         ("conform", "suite implementation tier claims skip runs faults nodes mutant determinism jobs expect undecided"),
         ("spec_test", "specification driver expect"),
         ("conform", "suite bin"),
+        ("conform", "suite known"),
+        ("check_service", "service known"),
         ("replay_all", "store exact"),
     ],
 )

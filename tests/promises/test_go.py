@@ -1,0 +1,69 @@
+"""Go nodes still build, and their saved runs replay. These tests belong to `tox -e go`.
+
+`commands.txt` opens and shows the same runs, which needs no Go.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from fields import broken, fields, read
+
+from upheld.harness.programs.bridge.pool import forget_programs
+
+pytestmark = [
+    pytest.mark.long,  # the first build compiles the runtime
+    pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed"),
+    pytest.mark.linux("runs Go in virtual time"),
+]
+
+HERE = Path(__file__).parent
+STORE = HERE / "kept" / "1305a544-go"
+RUNS = sorted(path.parent.relative_to(STORE.parent).as_posix() for path in STORE.glob("*/*/plan.json"))
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path) -> Iterator[None]:
+    shutil.copytree(STORE, tmp_path / STORE.name)
+    shutil.copytree(HERE / "programs" / "go", tmp_path / "go")
+    yield
+    forget_programs()
+
+
+def describe_toolchain() -> dict[str, Any]:
+    """Return what a Go run depends on besides its plan. The runtime chooses its hash function by the processor."""
+    command = ["go", "env", "-json", "GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT"]
+    toolchain = json.loads(subprocess.check_output(command))
+    models = re.findall(r"(?m)^model name\s*: (.+)", Path("/proc/cpuinfo").read_text())
+    return {**toolchain, "processors": sorted(set(models))}
+
+
+def test_a_node_that_uses_every_name_of_sim_is_upheld(upheld: Callable[..., Any]) -> None:
+    options = "--claim linearizable --claim no_exceptions --faults crash --runs 3 --executor inline --json"
+    done = upheld("conform", "linearizable-store", "--bin", "go/store", *options.split())
+    assert done.status == 0, done
+    result = json.loads(done.out)
+    assert result["has_goroutines"]
+    assert list(broken(read((HERE / "fields.txt").read_text()), fields([("conform", result)]))) == []
+
+
+@pytest.mark.parametrize("run", RUNS)
+def test_a_saved_run_replays_with_its_digest(run: str, upheld: Callable[..., Any]) -> None:
+    digest = json.loads(Path(run, "plan.json").read_text())["expect"]["digest"]
+    done = upheld("replay", run, "--exact", "--json")
+    assert done.status in {0, 1, 3}, done
+    replayed = json.loads(done.out)
+    assert replayed["expected"] == digest
+
+    original = json.loads((STORE / "toolchain.json").read_text())
+    if describe_toolchain() != original:
+        pytest.skip(f"the run replays, but its digest is compared only on {original}")
+    assert replayed["verdict"] == "refuted"
+    assert replayed["digest"] == digest
