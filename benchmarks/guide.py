@@ -21,10 +21,11 @@ from upheld.claims.registry import Registry
 from upheld.claims.state_coverage import refinement_claim, with_state_coverage
 from upheld.cli.listing import registry_of
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import Quota, choose_run_policy
 from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.histories.errors import UsageError, no_such
 
 sys.path.append(str(Path(__file__).resolve().parent / "lib"))
@@ -108,11 +109,11 @@ def mutants(registry: Registry, names: Sequence[str]) -> Iterator[tuple[str, tup
 
 def refutations(group: RunGroup, seeds: range) -> Iterator[bool]:
     """Yield, for each run of a campaign, whether it refuted a claim."""
-    campaign = Campaign(group, group.claims, seeds, needed=1, until="failed")
+    campaign = Campaign(group, choose_run_policy(Options()), Quota(seeds=seeds, runs=1))
     while not campaign.is_over:
         job = campaign.next_round()
         for seed in job.seeds:
-            yield bool(list(campaign.take(SeedResult(job.key, seed, job.work(seed)))))
+            yield bool(campaign.take(RunId("seed", seed), job.work(seed)))
 
 
 def summarise(medians: Mapping[str, tuple[float, float]]) -> None:

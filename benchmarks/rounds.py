@@ -14,7 +14,6 @@ import argparse
 import gc
 import sys
 from collections.abc import Iterator
-from dataclasses import replace
 from time import process_time
 
 from upheld.claims.claim import Trials
@@ -25,6 +24,7 @@ from upheld.claims.registry import BUILT_IN, Registry, load
 from upheld.harness.campaigns.notes import missing_kinds
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.plan import Plan
 from upheld.harness.swarm import ROUNDS
 
@@ -46,7 +46,7 @@ def find_groups(name: str, built_in: Registry) -> Iterator[RunGroup]:
 
 
 def check_alone(group: RunGroup, claims: list[str], plan: Plan) -> RunResult:
-    return replace(group, extra_plans={-1: plan}).result(claims, -1)
+    return group.result_of(claims, RunId.of_plan("rounds", plan))
 
 
 def measure(group: RunGroup, runs: int, *, is_full: bool) -> bool:

@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.requirements import find_shortfalls
 from .claim import Claim
 from .conformance.suite import SuiteClaim, tier_of
 
@@ -54,10 +55,11 @@ def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) 
         if isinstance(claim, SuiteClaim) and claim.not_applicable:
             found[claim.id] = untested(reason=claim.not_applicable)
         for campaign in campaigns:
-            missing = campaign.inapplicable.get(claim.id)
-            if not missing or claim.id in campaign.failed:
+            missing = campaign.notes.absent.get(claim.id)
+            if not missing or campaign.has_failed(claim.id):
                 continue
-            if campaign.may_have_missed_notes:
+            shortfalls = find_shortfalls(campaign.properties[claim.id], campaign)
+            if any(each.kind == "notes" and not each.is_accepted for each in shortfalls):
                 found[claim.id] = untested(reason=NOTES_UNKNOWN, is_undecided=True)
             else:
                 describe = (isinstance(claim, SuiteClaim) and claim.describe_missing) or describe_missing

@@ -52,13 +52,13 @@ def code_coverage(campaigns: Sequence[Campaign]) -> CodeCoverage | None:
     """Return the coverage of the user's code by campaigns of one variant, or None if they do not record lines."""
     if not campaigns or not campaigns[0].group.records_lines:
         return None
-    group, runs = campaigns[0].group, sum(each.measured for each in campaigns)
-    recorded = {digest for each in campaigns for digest in each.lines}  # omits a file that was edited meanwhile
+    group, runs = campaigns[0].group, sum(each.totals.measured for each in campaigns)
+    recorded = {digest for each in campaigns for digest in each.totals.lines}  # omits a file that was edited meanwhile
     sources = {path: text for path, text in user_sources(group.origin).items() if source_digest(text) in recorded}
     files, statements = [], 0
     ranked: list[tuple[int, str]] = []
     for path, functions in sorted(functions_by_file(sources, set(_unused_classes(group))).items()):
-        executed = set[int]().union(*(each.lines.get(source_digest(sources[path]), ()) for each in campaigns))
+        executed = set[int]().union(*(each.totals.lines.get(source_digest(sources[path]), ()) for each in campaigns))
         missed = [
             (each, [lines.start for lines in each.statements if executed.isdisjoint(lines)]) for each in functions
         ]
@@ -68,7 +68,7 @@ def code_coverage(campaigns: Sequence[Campaign]) -> CodeCoverage | None:
         statements += sum(len(each.statements) for each in functions)
         if lines := {line for _, starts in missed for line in starts}:
             files.append(FileCoverage(path=path, functions=tuple(dict.fromkeys(names)), lines=tuple(sorted(lines))))
-    unmeasured = sum(each.taken for each in campaigns) - runs
+    unmeasured = sum(each.totals.taken for each in campaigns) - runs
     return CodeCoverage(
         runs=runs,
         runs_unmeasured=unmeasured,

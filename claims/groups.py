@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -11,7 +10,7 @@ from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.properties import Property
-from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.run_group import ForbiddenExceptions, RunGroup
 from ..harness.campaigns.source import user_sources
 from ..harness.modules import names_service
 from ..harness.plan import Plan, read_plan
@@ -20,9 +19,10 @@ from ..harness.simulator.checks import check_definition
 from ..harness.system import System
 from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
+from .conformance.exceptions import exception_claim
 from .conformance.suite import needed_notes, needs_requests
 from .digests import PACKAGE_PATH
-from .registry import Registry, load
+from .registry import Module, Registry, load
 from .stored_kills import vagueness
 
 CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
@@ -62,10 +62,13 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     system, properties = loader()
     check_definition(system, options.variant)
     records_lines = options.records_lines and system.variant(options.variant).records_lines
+    module = load(origin)
     return RunGroup(
         system=system,
         properties=properties,
         origin=origin,
+        traits=module.traits,
+        forbidden_exceptions=_choose_forbidden_exceptions(module, claims, options),
         load=loader,
         variant=options.variant,
         mutants=tuple(options.mutants),
@@ -76,6 +79,18 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         records_lines=records_lines and not names_service(origin) and bool(user_sources(origin)),
         **setup,
     )
+
+
+def _choose_forbidden_exceptions(module: Module, claims: Sequence[str], options: Options) -> ForbiddenExceptions:
+    """Return the exceptions that prevent a pass of a group with these claims."""
+    if options.mutants:
+        return "none"
+    if not module.traits.has_exception_claim:
+        return "panics"
+    claim = exception_claim(module.claims)
+    if claim is None or claim.id in claims:
+        return "none"
+    return "mistakes" if claim.forbids_only_mistakes else "all"
 
 
 def _load_group(
@@ -121,16 +136,16 @@ def examine(origin: str, name: str, variant: str, mutants: Sequence[str], _seed:
     return require_verdict(verdict, f"the examination of {name}")
 
 
-def corpus_groups(groups: Sequence[RunGroup]) -> Iterator[RunGroup]:
-    """Yield a copy of each group that has plans in the corpus, with those plans in place of seeds.
+def find_corpus_plans(groups: Sequence[RunGroup]) -> Iterator[list[Plan]]:
+    """Yield the corpus plans of each group.
 
     The plans of the group's own variant come first, because their failures need no further shrinking.
     """
     corpus = {name: _corpus(name) for name in dict.fromkeys(group.system.name for group in groups)}
     for group in groups:
-        if plans := [plan for plan in corpus[group.system.name] if _applies_to(plan, group)]:
-            plans.sort(key=lambda plan: plan.variant != group.variant)
-            yield replace(group, saved_plans=tuple(plans))
+        plans = [plan for plan in corpus[group.system.name] if _applies_to(plan, group)]
+        plans.sort(key=lambda plan: plan.variant != group.variant)
+        yield plans
 
 
 def _corpus(system: str) -> tuple[Plan, ...]:

@@ -130,7 +130,7 @@ class _Search:
     def attempt(self, plan: Plan) -> Attempt[Run]:
         group, (prop,) = self.group, self.group.properties
         runs = [group.run(plan)]
-        if error := find_fatal_error(runs[0], group.origin, [prop.checker]):
+        if error := find_fatal_error(runs[0], group.traits, [prop.checker]):
             return Attempt(runs[0], Undecided(error.explain("in a nearby plan")), count_events(runs[0]))
         run, verdict = decide_shrunk(group, prop, runs[0], runs)
         if isinstance(verdict, Refuted) and not self._meets_preconditions(run, verdict):

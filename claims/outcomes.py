@@ -1,4 +1,4 @@
-"""The rules that turn the results of many runs into the verdict of a claim."""
+"""Builds the result of each claim from its campaign, its examination or its premises."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ import msgspec
 from msgspec.structs import replace
 
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, verdict_name
-from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, ClaimTally
+from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.checking import require_verdict
 from ..harness.campaigns.distinct import DistinctFailures
-from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.requirements import find_shortfalls
 from ..harness.campaigns.runner import Runner
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
@@ -30,18 +30,14 @@ from .registry import Registry, variant_to_run
 from .results import (
     ClaimResult,
     FailureResult,
-    GroupResult,
     SystemResult,
-    describe_policies,
     failures_of,
     result_of_distinct,
     result_of_group,
 )
-from .run_coverage import RunAccount, unfired_advice
+from .run_coverage import RunAccount
+from .shortfall_text import describe_pass, describe_shortfalls
 from .stored_kills import killed_by, vagueness
-
-SEEDS_PER_RUN: Final = 4
-"""Number of seeds allowed per required run, since some runs are vacuous or undecided."""
 
 REPLAY_FIELDS: Final = ("seed", "plan_operations", "plan_faults", "history", "plan", "digest", "replay")
 """The fields of a `ClaimResult` that describe its shrunk run."""
@@ -72,11 +68,11 @@ class Outcomes:
             result_of_distinct(each, self.registry.command_line_origin(each.first.group.system.name))
             for each in sorted(distinct.by_id.values(), key=lambda each: each.is_known)
         ]
-        is_complete = all(each.taken >= min(each.needed, len(each.seeds)) for each in self.campaigns)
+        is_complete = all(each.totals.taken >= min(each.quota.runs, len(each.seeds)) for each in self.campaigns)
         return SystemResult(
             claims=[self.result(*each) for each in tested if self.registry.is_about(*each)],
-            groups=self.groups(),
-            code=code_coverage([each for each in self.campaigns if not each.group.saved_plans]),
+            groups=[result_of_group(each, self.runner.why_cut_short(each)) for each in self.campaigns],
+            code=code_coverage(self.campaigns),
             not_applicable=list(others.values()),
             failures=failures,
             known_absent=distinct.known_absent if is_complete and not self.runner.cut_short else [],
@@ -91,13 +87,6 @@ class Outcomes:
             case Derived(checker=checker):
                 return self._of_premises(claim, checker, variant)
         return self._of_runs(claim, variant)
-
-    def groups(self) -> list[GroupResult]:
-        """Return the run statistics of each campaign over seeds."""
-        return [result_of_group(each, self._cut_short(each)) for each in self.campaigns if not each.group.saved_plans]
-
-    def _cut_short(self, campaign: Campaign) -> str:
-        return "" if campaign.is_over else self.runner.cut_short
 
     def _of_premises(
         self, claim: Claim, checker: Callable[[Mapping[str, Verdict]], Verdict], variant: str
@@ -123,23 +112,18 @@ class Outcomes:
 
     def _of_runs(self, claim: Claim, variant: str) -> ClaimResult:
         """Build a result from the last campaign in which the claim failed, or else from its last campaign."""
-        campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.tallies]
+        campaigns = [each for each in self.campaigns if each.group.variant == variant and claim.id in each.properties]
         campaigns.sort(key=lambda each: claim.id not in each.group.auxiliary)
-        campaign = next((each for each in reversed(campaigns) if each.tallies[claim.id].failures), campaigns[-1])
-        system, tally = campaign.group.system.name, campaign.tallies[claim.id]
-        account = RunAccount(
-            claim=claim,
-            campaign=campaign,
-            corpus=[each for each in campaigns if each is not campaign and each.group.saved_plans],
-            successful=self._successful_actions(campaign.group),
-            registry=self.registry,
-            accepts=self.runner.options.accepts,
-        )
-        outcome, reason = self._decide(claim, campaign, account)
-        if outcome == "upheld" and (cause := self.runner.why_unchecked(campaign.group)):
-            outcome, reason = "undecided", f"the determinism check did not finish: {cause}"
+        campaign = next((each for each in reversed(campaigns) if each.has_failed(claim.id)), campaigns[-1])
+        ending = self.runner.describe_ending(campaign, claim.id)
+        shortfalls = find_shortfalls(campaign.properties[claim.id], campaign, ending)
+        blocking = [each for each in shortfalls if not each.is_accepted]
+        account = RunAccount(claim=claim, campaign=campaign, ending=ending, blocking=blocking, registry=self.registry)
+        outcome, reason = _decide(account)
+        system = campaign.group.system.name
+        tally = account.tally
         failures = failures_of(claim.id, campaign, self.registry.command_line_origin(system))
-        known, unresolved = sum(each.tallies[claim.id].known for each in campaigns), account.unresolved
+        known, unresolved = sum(each.totals.tallies[claim.id].known for each in campaigns), account.unresolved
         has_rate_bound = claim.kind == "always" and outcome == "upheld" and not known
         if known and outcome == "upheld":
             reason += f", apart from {counted(known, 'run')} with a known failure"
@@ -156,77 +140,34 @@ class Outcomes:
             at_risk=tally.at_risk,
             operations=tally.operations,
             series=tuple(tally.series),
-            faults=dict(sorted(campaign.fired.items())),
+            faults=dict(sorted(account.totals.fired.items())),
             failure_rate_below=failure_rate_bound(unresolved, tally.runs + unresolved) if has_rate_bound else None,
             mutants_killed=None if claim.kind == "sometimes" or variant == AS_STATED else killed_by(claim.id, system),
-            evidence=_evidence(claim, campaign),
+            evidence=_evidence(account),
             vagueness=vagueness(claim, system, campaign.group.mutants),
-            **{"digest": campaign.first_digest or None, **_first_failure_fields(failures)},
+            **{"digest": account.totals.first_digest or None, **_first_failure_fields(failures)},
             failures=failures,
             coverage=account.coverage(),
         )
 
-    def _successful_actions(self, group: RunGroup) -> set[str]:
-        """Return the actions that completed ok in any run of the group's system and variant."""
-        return {
-            action
-            for each in self.campaigns
-            if (each.group.system.name, each.group.variant) == (group.system.name, group.variant)
-            for action, count in each.successes.items()
-            if count
-        }
 
-    def _decide(self, claim: Claim, campaign: Campaign, account: RunAccount) -> tuple[str, str]:
-        """Return the verdict of the claim as stated, and its reason."""
-        tally, from_corpus = campaign.tallies[claim.id], campaign.group.saved_plans
-        if tally.failures:
-            failed = max(1, tally.refuted.total())
-            origin = "a corpus plan" if from_corpus else "a run" if failed == 1 else f"{failed:,} runs"
-            verb = "witnessed" if claim.kind == "sometimes" else "refuted"
-            return _claim_verdict(claim, "refuted"), f"{verb} by {origin}"
-        blocking_reason = "" if claim.kind == "sometimes" else account.blocking_reason()
-        reason = blocking_reason or self._undecided_reason(claim, campaign)
-        if reason := reason or account.unused_reason() or account.panic_reason() or account.assertion_reason():
-            return "undecided", reason
-        return "upheld", f"no violation in {_runs(tally)}{_policy_note(tally)}{self._cut_short_note(campaign)}"
+def _decide(account: RunAccount) -> tuple[str, str]:
+    """Return the verdict of a claim that is tested by runs, and its reason."""
+    is_sometimes = account.claim.kind == "sometimes"
+    if account.tally.failures and not is_sometimes:
+        return "refuted", f"refuted by {_name_failing_runs(account)}"
+    if account.blocking:
+        return "undecided", describe_shortfalls(account)
+    if is_sometimes:
+        return "upheld", f"witnessed by {_name_failing_runs(account)}"
+    return "upheld", describe_pass(account)
 
-    def _needed(self, campaign: Campaign) -> int:
-        """Return the number of conclusive runs needed.
 
-        A campaign with few seeds needs only one run per `SEEDS_PER_RUN` seeds, unless it was cut short.
-        """
-        seeds = len(campaign.seeds)
-        return min(campaign.needed, seeds if self._cut_short(campaign) else -(-seeds // SEEDS_PER_RUN))
-
-    def _cut_short_note(self, campaign: Campaign) -> str:
-        return f"; {cut_short}" if (cut_short := self._cut_short(campaign)) else ""
-
-    def _undecided_reason(self, claim: Claim, campaign: Campaign) -> str:
-        """Return why runs without a failure do not uphold the claim, or "" if they do."""
-        tally = campaign.tallies[claim.id]
-        notes = f"{self._cut_short_note(campaign)}{_ignored_note(tally)}"
-        if campaign.is_timed and campaign.lacks_evidence and not (self.runner.cut_short or campaign.serves_nothing):
-            notes += "; the search ended too soon, so raise --search-for"
-        if claim.kind == "sometimes":
-            return f"no witness in {_runs(tally)}{notes}"
-        if tally.runs < (needed := self._needed(campaign)):
-            return f"only {_runs(tally)} of the {needed} needed{notes}"
-        if not campaign.is_over and self.runner.control.stopped_by == "interrupt":
-            return f"no violation in {_runs(tally)}{notes}"
-        if self.runner.cut_short and any(each.untried for each in self.campaigns if claim.id in each.tallies):
-            return f"a plan that failed during the calibration was not repeated; {self.runner.cut_short}"
-        if tally.policies and not _fitting_policies(tally):
-            return (
-                f"each run fits a policy, but no policy fits all of them{notes}\nSet `policy` to get a counterexample"
-            )
-        if unfired := [kind for kind in campaign.unfired_kinds if not self.runner.options.accepts(kind)]:
-            missed = f"these faults never had an effect: {', '.join(unfired)}"
-            return f"{missed}{self._cut_short_note(campaign)}\n{unfired_advice(campaign)}"
-        taken = campaign.taken - campaign.unproven[KNOWN_FAILURE]
-        if campaign.completed < (share_min := self.runner.options.share_min) * taken:
-            share = f"{100 * campaign.completed / taken:.1f}% of {taken:,} runs"
-            return f"only {share} completed enough operations during faults; {100 * share_min:g}% required"
-        return ""
+def _name_failing_runs(account: RunAccount) -> str:
+    if account.totals is account.campaign.corpus:
+        return "a corpus plan"
+    runs = account.tally.refuted.total()
+    return f"{runs:,} runs" if runs > 1 else "a run"
 
 
 def result_of_verdict(claim: Claim, system: str, variant: str, verdict: Verdict) -> ClaimResult:
@@ -276,43 +217,25 @@ def _verdict_of(result: ClaimResult) -> Verdict:
     return Undecided(reason=f"{result.id}: {result.reason}")
 
 
-def _runs(tally: ClaimTally) -> str:
-    return f"{tally.runs} conclusive run{'' if tally.runs == 1 else 's'}"
-
-
-def _ignored_note(tally: ClaimTally) -> str:
-    """Return the most frequent reason why runs were ignored, in parentheses."""
-    if not tally.reasons:
-        return ""
-    reason, count = min(tally.reasons.items(), key=lambda item: (-item[1], item[0]))
-    return f" ({count} {'run was' if count == 1 else 'runs were'} ignored: {reason})"
-
-
-def _fitting_policies(tally: ClaimTally) -> list[str]:
-    return sorted(policy for policy, runs in tally.policies.items() if runs == tally.runs)
-
-
-def _policy_note(tally: ClaimTally) -> str:
-    return f"; {describe_policies(_fitting_policies(tally))}" if tally.policies else ""
-
-
-def _evidence(claim: Claim, campaign: Campaign) -> dict[str, Any]:
-    evidence: dict[str, Any] = {"seeds": campaign.taken}
-    if campaign.is_timed:
+def _evidence(account: RunAccount) -> dict[str, Any]:
+    campaign = account.campaign
+    totals = account.totals
+    evidence: dict[str, Any] = {"seeds": totals.taken}
+    if campaign.policy.is_timed and totals is not campaign.corpus:
         evidence["first_seed"] = campaign.seeds[0]
-    tally = campaign.tallies[claim.id]
+    tally = account.tally
     distinct = [each.first for each in campaign.distinct.new] if campaign.distinct else []
-    failing = [each for each in (*distinct, *campaign.failing.values()) if each.claim == claim.id]
+    failing = [each for each in (*distinct, *tally.failures.values()) if each.claim == account.claim.id]
     if failing and failing[0].shrunk:
         evidence["replays"] = failing[0].shrunk.replays
-    if failing and not campaign.group.saved_plans:
+    if failing and totals is not campaign.corpus:
         evidence["failed_in_run"] = max(1, min(each.number for each in failing))
-    if campaign.findings:
-        evidence["findings"] = dict(sorted(campaign.findings.items())[:5])
+    if totals.findings:
+        evidence["findings"] = dict(sorted(totals.findings.items())[:5])
     if tally.reasons:
         evidence["unproven"] = dict(sorted(tally.reasons.items())[:5])
     if tally.policies:
-        evidence["policies"] = _fitting_policies(tally)
+        evidence["policies"] = tally.fitting_policies
     if tally.took_ns:
         evidence["took_ns"] = _distribution(tally.took_ns)
     return evidence

@@ -9,13 +9,23 @@ from __future__ import annotations
 
 import fnmatch
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
+from types import ModuleType
 from typing import Final
 
-from ..harness.modules import import_plugin, names_module, names_service, names_suite, origin_of_file, split_origin
+from ..harness.modules import (
+    import_plugin,
+    names_built_in,
+    names_module,
+    names_service,
+    names_suite,
+    origin_of_file,
+    split_origin,
+)
 from ..harness.system import AS_STATED, System
+from ..harness.traits import BUILT_IN_TRAITS, TRAITS_ATTRIBUTE, USER_TRAITS, SystemTraits
 from ..histories.errors import NoClaims, UsageError, no_such
 from ..usercode.ownership import display_path
 from .cap.classes import cap_claims
@@ -58,11 +68,13 @@ class Module:
         origin: Its dotted name, or the absolute path of its file.
         system: Its system, if any.
         claims: Its claims, plus a generated CAP claim if the system defines a partition experiment.
+        traits: How to test its system.
     """
 
     origin: str
     system: System | None
     claims: tuple[Claim, ...]
+    traits: SystemTraits
 
 
 @dataclass(frozen=True)
@@ -274,7 +286,17 @@ def load(origin: str) -> Module:
     invalid = [claim for claim in claims if not isinstance(claim, Claim)]
     if invalid:
         raise UsageError(f"{origin}: {invalid[0]!r} in CLAIMS is not an upheld.Claim")
-    return Module(origin=origin, system=system, claims=(*claims, *(cap_claims(system) if system else ())))
+    claims = (*claims, *(cap_claims(system) if system else ()))
+    return Module(origin=origin, system=system, claims=claims, traits=_read_traits(module, origin))
+
+
+def _read_traits(module: ModuleType, origin: str) -> SystemTraits:
+    source, _ = split_origin(origin)
+    traits: SystemTraits = vars(module).get(
+        TRAITS_ATTRIBUTE, BUILT_IN_TRAITS if names_built_in(source) else USER_TRAITS
+    )
+    # The calibration runs of upheld's own code are not checked, even if a suite tests that code.
+    return replace(traits, checks_calibration=not names_built_in(source))
 
 
 def _plugins() -> list[EntryPoint]:

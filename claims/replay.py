@@ -30,7 +30,7 @@ from ..usercode.ownership import display_path
 from .claim import Trials
 from .groups import run_groups
 from .outcomes import result_of_replay
-from .registry import Registry
+from .registry import Registry, load
 from .results import ClaimResult
 from .run_coverage import error_entries
 
@@ -116,7 +116,7 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
     run = groups[0].run(plan, trace="full") if groups else run_plan(plan, system, trace="full")
     checkers = (each.by.checker for each in (*claims, *applicable) if isinstance(each.by, Trials))
-    if error := find_fatal_error(run, registry.origin_of(system.name), checkers):
+    if error := find_fatal_error(run, load(registry.origin_of(system.name)).traits, checkers):
         failure = HandlerError(error.explain(f"in the replay of {display_path(path)}"))
         failure.replayed = ReplayResult(run=run, results=[], verdicts={}, digest=run.digest, expected="")
         raise failure

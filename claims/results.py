@@ -11,6 +11,7 @@ from ..checkers.traces.reached import StatesReached
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailure
 from ..harness.campaigns.failures import FailingRun
+from ..harness.campaigns.requirements import Shortfall
 from ..harness.faults import kinds_of
 from ..histories.coverage import NO_COVERAGE, Coverage
 from ..platforms import shell
@@ -213,6 +214,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
     """Return the run statistics of a campaign."""
     group = campaign.group
+    totals = campaign.totals
     return GroupResult(
         system=group.system.name,
         variant=group.variant,
@@ -220,21 +222,27 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         workload=group.workload,
         profile=group.profile,
         settings=dict(group.settings),
-        runs=campaign.taken,
-        asked=campaign.planned if campaign.is_timed else len(campaign.seeds),
-        sizes=tuple(sorted(campaign.sizes)),
-        extended_for=tuple(campaign.extended_for),
+        runs=totals.taken,
+        asked=campaign.planned if campaign.policy.is_timed else len(campaign.seeds),
+        sizes=tuple(sorted(totals.sizes)),
+        extended_for=_describe_awaited(campaign.extended_for),
         cut_short=cut_short,
-        completed=campaign.completed,
-        unproven=dict(sorted(campaign.unproven.items())),
-        faults=dict(sorted({**dict.fromkeys(group.kinds, 0), **campaign.fired}.items())),
+        completed=totals.completed,
+        unproven=dict(sorted(totals.unproven.items())),
+        faults=dict(sorted({**dict.fromkeys(group.kinds, 0), **totals.fired}.items())),
         spared=tuple(
             kind
             for kind in (group.system.variant(group.variant).fault_kinds or kinds_of)(group.profile)
             if kind not in group.kinds
         ),
-        findings=dict(sorted(campaign.findings.items())),
+        findings=dict(sorted(totals.findings.items())),
     )
+
+
+def _describe_awaited(shortfalls: Sequence[Shortfall]) -> tuple[str, ...]:
+    """Return a phrase, such as `the fault crash`, for each shortfall for which a campaign made extra runs."""
+    phrases = {"witness": "a witness", "runs": "conclusive runs", "notes": "the notes"}
+    return tuple(phrases.get(each.kind, f"the {each.kind} {each.name}") for each in shortfalls)
 
 
 def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureResult, ...]:
@@ -242,9 +250,9 @@ def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureRes
     distinct = campaign.distinct.new if campaign.distinct else []
     leading = {each.first.kind: each.first for each in reversed(distinct) if each.first.claim == claim}
     cause = next((each for each in distinct if claim in each.consequences), None)
-    tally, results = campaign.tallies[claim], []
+    tally, results = campaign.totals_for(claim).tallies[claim], []
     for kind in sorted(tally.failures, key=lambda kind: kind not in leading):
-        result = _failure(leading.get(kind) or campaign.failing[claim, kind], tally.refuted[kind], module)
+        result = _failure(leading.get(kind) or tally.failures[kind], tally.refuted[kind], module)
         if cause and not result.story and kind == cause.consequences[claim].kind:
             story = cause.consequences[claim].headline, f"It follows the failure {cause.violation.failure}."
             result = msgspec.structs.replace(result, story=story)
@@ -267,9 +275,9 @@ def result_of_distinct(failure: DistinctFailure, module: str) -> DistinctResult:
 
 
 def _failure(failing: FailingRun, seeds: int, module: str) -> FailureResult:
-    kind, shrunk, runs = failing.kind, failing.shrunk, max(1, seeds)  # an extra plan is not among the seeds
+    kind, shrunk, runs = failing.kind, failing.shrunk, max(1, seeds)  # the failing run need not be a seed
     if shrunk is None:
-        return FailureResult(anomaly=kind, runs=runs, seed=None if failing.group.saved_plans else failing.original_seed)
+        return FailureResult(anomaly=kind, runs=runs, seed=None if failing.run.source == "corpus" else failing.run.seed)
     folder = shrunk.folder
     plan = None if folder is None else str(folder / "plan.json")
     return FailureResult(

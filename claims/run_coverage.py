@@ -2,31 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Final
 
 import msgspec
 
-from ..harness.campaigns.campaign import KNOWN_FAILURE, Campaign, RunCount
-from ..harness.faults import without_passive
-from ..harness.modules import names_service, names_suite
-from ..harness.swarm import ROUNDS
+from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, list_unfired, list_unserved
+from ..harness.campaigns.run_ids import RunId
+from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
+from ..harness.modules import names_service
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .action_coverage import action_entries, field_entries
 from .claim import Claim, Trials
-from .conformance.exceptions import exception_claim, find_forbidden_exception
 from .conformance.suite import needs_requests
 from .registry import Registry
-from .services.coverage import VANISHED, by_relevance, untried_calls, untried_faults
-
-ACCEPT_ADVICE: Final = (
-    'To count such runs as failures and decide on the rest, pass --accept-undecided (in pytest, undecided="accept")'
-)
+from .services.coverage import by_relevance, untried_calls, untried_faults
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,167 +31,121 @@ class RunAccount:
     Attributes:
         claim: The claim.
         campaign: The campaign that decides it.
-        corpus: The campaigns over saved plans that ran before it.
-        successful: The actions that completed ok in any run of the same system and variant.
+        ending: How the command ended.
+        blocking: The shortfalls of the claim that are not accepted.
         registry: The registry of the claim.
-        accepts: Returns whether the user accepts the entry with a given name.
     """
 
     claim: Claim
     campaign: Campaign
-    corpus: Sequence[Campaign]
-    successful: Collection[str]
+    ending: Ending
+    blocking: Sequence[Shortfall]
     registry: Registry
-    accepts: Callable[[str], bool]
+
+    @property
+    def totals(self) -> RunTotals:
+        return self.campaign.totals_for(self.claim.id)
+
+    @property
+    def tally(self) -> ClaimTally:
+        return self.totals.tallies[self.claim.id]
 
     @property
     def unresolved(self) -> int:
         """The number of seeds that were undecided or killed, and so may have failed."""
-        tally = self.campaign.tallies[self.claim.id]
+        tally = self.tally
         return tally.undecided.runs + tally.killed.runs
 
     def coverage(self) -> Coverage:
         """Return the coverage. It has no entry for a kind of run that did not occur."""
-        tally = self.campaign.tallies[self.claim.id]
+        tally = self.tally
         vacuous, rechecked = tally.vacuous, "reached a step or event limit, and repeated with a larger one"
         entries = [
             _runs_entry("conclusive", "checked", tally.runs, "decided, with the claim at risk"),
             _runs_entry("vacuous", "ignored", vacuous.runs, f"the first, with seed {vacuous.seed}: {vacuous.reason}"),
             _runs_entry("known", "ignored", tally.reasons[KNOWN_FAILURE], KNOWN_FAILURE),
             _runs_entry("rechecked", "checked", tally.rechecked, rechecked),
-            *self._unresolved_entries(),
+            *self.unresolved_entries(),
         ]
-        errors = [(error, count.runs, count.seed) for error, count in self.campaign.errors.values()]
+        errors = [(error, count.runs, count.seed) for error, count in self.totals.errors.values()]
         actions = () if tally.failures else (*action_entries(self.claim, tally.steps), *field_entries(tally.fields))
         runs = (each for each in entries if each.count)
         others = [*error_entries(errors), *tally.entries.values()]
         if names_service(self.campaign.group.origin):
-            group, seeds = self.campaign.group, self.campaign.seeds[: self.campaign.taken]
+            group, seeds = self.campaign.group, self.campaign.seeds[: self.totals.taken]
             untried = () if tally.failures else (*untried_faults(group), *untried_calls(group, seeds))
             others = [*untried, *by_relevance(others)]
-        return Coverage((*runs, *self._fault_entries(), *self._feature_entries(), *actions, *others))
+        return Coverage((*runs, *self._fault_entries(), *self.feature_entries(), *actions, *others))
 
-    def blocking_reason(self) -> str:
-        """Return why the undecided and killed runs keep the claim from being upheld, or "" if they do not."""
-        lines = []
-        for each in self._unresolved_entries():
-            if each.count and each.treatment == "unchecked":
-                runs = f"{each.count:,} {'run was' if each.count == 1 else 'runs were'}"
-                lines.append(f"{runs} {each.name.removeprefix('corpus-')} and could hide a violation; {each.reason}")
-                lines += [f"To rerun that seed: {each.remedy}"] if each.remedy else []
-        return "\n".join((*lines, ACCEPT_ADVICE)) if lines else ""
-
-    def unused_reason(self) -> str:
-        """Return which actions and features keep the claim from being upheld because they never worked, or ""."""
-        lines = []
-        for each in self._feature_entries():
-            if each.treatment == "unchecked":
-                kind = "action" if each.kind == "operation" else each.kind
-                lines.append(f"the {kind} {each.name} never worked: {each.reason}")
-                lines.append(f"To test it, {each.remedy}. To decide without it, pass --accept {kind}:{each.name}")
-        return "\n".join(lines)
-
-    def panic_reason(self) -> str:
-        """Return the panic of native code, or in a suite any exception, that keeps the claim from being upheld, or ""."""
-        group = self.campaign.group
-        if group.mutants or self.claim.kind == "sometimes" or self.accepts("panic"):
-            return ""
-        if names_suite(group.origin):
-            return self._unchecked_exception_reason()
-        for error, count in self.campaign.errors.values():
-            if error.type == "PanicException":
-                found = f"native code panicked at {error.location}, first with seed {count.seed}"
-                return f"{found}\nTo count a panic as a crash of the node, pass --accept panic"
-        return ""
-
-    def assertion_reason(self) -> str:
-        """Return the assertion of a service that keeps the claim from being upheld although it may be expected, or ""."""
-        found = [each.name for each in self.campaign.tallies[self.claim.id].entries.values() if each.code == VANISHED]
-        if not found or self.accepts("assertions"):
-            return ""
-        return f"{found[0]}\nIf it is expected, pass --accept assertions"
-
-    def _unchecked_exception_reason(self) -> str:
-        """Return the first exception in these runs if the suite's claim about exceptions did not check them, or ""."""
-        claim = exception_claim(self.registry.claims_of(self.campaign.group.system.name))
-        if claim is None or claim.id in self.campaign.tallies:
-            return ""
-        if (raised := find_forbidden_exception(claim, self.coverage())) is None:
-            return ""
-        return (
-            f"a handler raised an exception: {raised.name}\n"
-            f"`upheld conform` explains it if {claim.id} is also selected. To count it as a crash, pass --accept panic"
-        )
-
-    def _feature_entries(self) -> Iterator[CoverageEntry]:
+    def feature_entries(self) -> Iterator[CoverageEntry]:
         """Yield an entry for each action of the workload that never succeeded, and for each feature of the claim."""
         if self.claim.kind == "sometimes" or not needs_requests(self.claim):
             return
-        for action in sorted(name for name in self.campaign.successes if name not in self.successful):
+        for action in list_unserved(self.totals, self.ending):
             yield CoverageEntry(
                 kind="operation",
                 name=action,
-                treatment=self._treatment(f"action:{action}", is_required=action not in self.campaign.refusable),
+                treatment=self._treatment("action", action),
                 reason="no such operation completed ok",
                 remedy="make the nodes serve it, or raise --runs",
             )
-        uses = self.campaign.tallies[self.claim.id].features
+        uses = self.tally.features
         for feature in self.claim.features:
             entry = partial(CoverageEntry, kind="feature", name=feature.name)
             if uses[feature.name]:
                 yield entry(treatment="checked", count=uses[feature.name])
             else:
-                treatment = self._treatment(f"feature:{feature.name}")
+                treatment = self._treatment("feature", feature.name)
                 reason = feature.reason if feature.name in uses else "no run shows that it did"
                 yield entry(treatment=treatment, reason=reason, remedy=feature.remedy)
 
-    def _unresolved_entries(self) -> Iterator[CoverageEntry]:
-        """Yield the entries for killed and undecided runs.
+    def unresolved_entries(self) -> Iterator[CoverageEntry]:
+        """Yield the entries for killed and undecided runs."""
+        own = self.campaign.totals.tallies[self.claim.id]
+        if (run := own.killed.first) is not None:
+            command = self._rerun_command(run, is_for_claim=False)
+            yield _runs_entry(
+                "killed", self._treatment("killed", "killed"), own.killed.runs, own.killed.reason, command
+            )
+        if (run := own.undecided.first) is not None:
+            treatment = self._treatment("undecided", "undecided")
+            reason = f"{run.describe()}: {own.undecided.reason}"
+            yield _runs_entry("undecided", treatment, own.undecided.runs, reason, self._rerun_command(run))
+        corpus = self.campaign.corpus.tallies[self.claim.id]
+        if corpus.killed.runs:
+            treatment = self._treatment("killed", "corpus-killed")
+            yield _runs_entry("corpus-killed", treatment, corpus.killed.runs, corpus.killed.reason)
+        if corpus.undecided.runs:
+            yield _runs_entry("corpus-undecided", "ignored", corpus.undecided.runs, corpus.undecided.reason)
 
-        A corpus plan was shrunk to the least on which other code fails, so it often lacks what a verdict on this code
-        needs. It is an addition to the seeds, and only its being killed counts against the claim.
-        """
-        for campaign in (self.campaign, *self.corpus):
-            tally = campaign.tallies[self.claim.id]
-            killed, undecided = tally.killed, tally.undecided
-            if campaign.group.saved_plans:
-                yield _runs_entry(
-                    "corpus-killed", self._treatment("corpus-killed"), killed.runs, f"in the corpus, {killed.reason}"
-                )
-                yield _runs_entry("corpus-undecided", "ignored", undecided.runs, undecided.reason)
-                continue
-            if killed.runs:
-                command = self._rerun_command(killed, is_for_claim=False)
-                yield _runs_entry("killed", self._treatment("killed"), killed.runs, killed.reason, command)
-            if undecided.runs:
-                run = campaign.name_run(undecided.seed)
-                reason, command = f"{run}: {undecided.reason}", self._rerun_command(undecided)
-                yield _runs_entry("undecided", self._treatment("undecided"), undecided.runs, reason, command)
-
-    def _treatment(self, name: str, *, is_required: bool = True) -> Treatment:
+    def _treatment(self, kind: ShortfallKind, name: str) -> Treatment:
         """Return the treatment of something that could hide a failure. Nothing can hide one that was found."""
-        if self.campaign.tallies[self.claim.id].failures:
+        if self.tally.failures:
             return "ignored"
-        return "unchecked" if is_required and not self.accepts(name) else "accepted"
+        if any(each.kind == kind and each.name == name for each in self.blocking):
+            return "unchecked"
+        return "accepted"
 
     def _fault_entries(self) -> Iterator[CoverageEntry]:
-        campaign = self.campaign
-        for kind in without_passive(campaign.group.kinds):
-            if not campaign.fired[kind]:
-                treatment = self._treatment(kind, is_required=kind in campaign.unfired_kinds)
-                remedy = f"raise --runs, or pass {_fired_faults_option(campaign)}"
-                yield CoverageEntry(
-                    kind="fault", name=kind, treatment=treatment, reason="never had an effect", remedy=remedy
-                )
+        for kind in list_unfired(self.totals, self.campaign.quota):
+            yield CoverageEntry(
+                kind="fault",
+                name=kind,
+                treatment=self._treatment("fault", kind),
+                reason="never had an effect",
+                remedy=f"raise --runs, or pass {self.fired_faults_option()}",
+            )
 
-    def _rerun_command(self, count: RunCount, *, is_for_claim: bool = True) -> str:
-        """Return the command that repeats the first of these runs. A varied plan needs all the seeds before it."""
-        group, by, seed = self.campaign.group, self.claim.by, count.seed
-        if seed < 0:
-            plan = group.extra_plans[seed]
-            if plan.style != ROUNDS or seed in self.campaign.saved_names:  # no seed draws it
-                return ""
-            seed = plan.seed
+    def fired_faults_option(self) -> str:
+        """Return the option that selects only the fault kinds that had an effect."""
+        fired = [kind for kind in self.campaign.group.kinds if self.totals.fired[kind]]
+        return f"--faults {','.join(fired) or 'calm'}"
+
+    def _rerun_command(self, run: RunId, *, is_for_claim: bool = True) -> str:
+        """Return the command that repeats a run, or "" if there is none. A varied plan needs all the seeds before it."""
+        if not run.rules.follows_from_seed:
+            return ""
+        group, by, seed = self.campaign.group, self.claim.by, run.seed
         assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
         first = self.campaign.seeds[0] if group.is_guided else seed
         options = {
@@ -221,20 +170,6 @@ class RunAccount:
             start = ["run", display_path(origin) if origin else by.system]
             start += ["--claim", self.claim.id] if is_for_claim else []
         return shell.join(["upheld", *start, *words, *seeds])
-
-
-def unfired_advice(campaign: Campaign) -> str:
-    """Return the remedies for fault kinds that never had an effect."""
-    field = "faults" if names_service(campaign.group.origin) else "budget"
-    return (
-        f"Raise --runs. If they cannot affect the system, remove them from its `{field}`, or pass {_fired_faults_option(campaign)}\n"
-        'To decide without them, pass --accept-undecided (in pytest, undecided="accept")'
-    )
-
-
-def _fired_faults_option(campaign: Campaign) -> str:
-    """Return the option that selects only the fault kinds that had an effect."""
-    return f"--faults {','.join(kind for kind in campaign.group.kinds if campaign.fired[kind]) or 'calm'}"
 
 
 def error_entries(errors: Iterable[tuple[NodeError, int, int]]) -> Iterator[CoverageEntry]:

@@ -44,9 +44,13 @@ class SystemProgress:
                     then = partial(self.examined.__setitem__, (claim.id, variant))
                     runner.jobs.submit(f"examining {claim.id} ({variant})", work, 0, then, is_needed=True)
 
-    def advance(self, runner: Runner, campaigns: Sequence[Campaign], upcoming: Sequence[Campaign] = ()) -> None:
+    def advance(self, runner: Runner, upcoming: Sequence[Campaign] = ()) -> None:
         """Between two rounds, report the systems that are done, and start those with `upcoming` campaigns or none."""
-        busy = {each.group.system.name for each in campaigns if not each.is_over or runner.why_unchecked(each.group)}
+        busy = {
+            each.group.system.name
+            for each in runner.campaigns
+            if not each.is_over or runner.checks.is_unfinished(each.group)
+        }
         for system in [each for each in self._started if each and each not in busy]:
             self._started.remove(system)
             self._on_done(system)

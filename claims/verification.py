@@ -3,50 +3,41 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
-from math import ceil
-from typing import Final
 
 from msgspec import structs
 
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailures
 from ..harness.campaigns.options import Options
-from ..harness.campaigns.results_file import open_results_file
+from ..harness.campaigns.policy import Policy, choose_quota, choose_run_policy, choose_verify_policy
+from ..harness.campaigns.results_file import ResultsFile, open_results_file
 from ..harness.campaigns.run_group import RunGroup
+from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.runner import Runner, running
 from ..harness.faults import kinds_of
 from ..harness.faults.after_restart import AFTER_RESTART
 from ..harness.faults.generator import STOPPING
-from ..harness.modules import names_built_in, names_service, names_suite
+from ..harness.modules import names_built_in
 from ..harness.ordered_links import DISORDERING_FAULTS
 from ..harness.swarm import kinds_within
 from ..harness.system import System
-from ..histories.coverage import ACCEPT_ALL
 from ..histories.errors import UsageError
 from .applicability import find_not_applicable, lacks_feature
 from .claim import Claim, Trials
 from .conformance.exceptions import exception_claim
 from .conformance.timers import check_timers, has_elections
-from .groups import corpus_groups, run_groups
-from .outcomes import SEEDS_PER_RUN, Outcomes
+from .groups import find_corpus_plans, run_groups
+from .outcomes import Outcomes
 from .provenance import provenance
 from .registry import Registry, variant_to_run
 from .replay import replay as replay  # noqa: PLC0414  # it was defined here in earlier releases
 from .results import ClaimResult, SystemResult
 from .state_coverage import state_coverage, with_state_coverage
 from .system_progress import SystemProgress
-
-RUNS: Final = 1000
-"""Default number of seeds per run group."""
-
-SUITE_FAULT_WAIT: Final = 100
-"""The number of seeds that a conformance suite tries before it gives up on a fault kind, also with few `--runs`."""
-
-SUITE_KILLED_MAX: Final = 2
-"""The number of killed runs that ends a conformance suite. No claim can be upheld then, and each hang takes minutes."""
 
 
 def verify(
@@ -94,37 +85,70 @@ def verify_claims(
         for variant, tested in by_variant.items()
         for group in _groups(tested, registry, options, variant, everywhere)
     ]
-    distinct = DistinctFailures(options.known) if groups_failures or options.known else None
-    create = partial(_campaign_until_decided, options=options, distinct=distinct, notes=defaultdict(set))
-    regressions = [] if options.faults or distinct else list(map(_corpus_campaign, corpus_groups(groups)))
-    campaigns = [create(group, set()) for group in groups]
+
+    def report(system: str, outcomes: Outcomes) -> None:
+        if on_system and (own := [claim for claim in claims if registry.system_of(claim) == system]):
+            on_system(outcomes.summarize(own, variants))
+
+    policy = choose_verify_policy(options, groups_failures=groups_failures, saves_each_claim=saves_each_claim)
+    return _run_campaigns(by_variant, groups, policy, registry, options, report).summarize(claims, variants)
+
+
+def _run_campaigns(
+    by_variant: Mapping[str, Sequence[Claim]],
+    groups: Sequence[RunGroup],
+    policy: Policy,
+    registry: Registry,
+    options: Options,
+    on_system: Callable[[str, Outcomes], None] = lambda *_: None,
+) -> Outcomes:
+    """Run a campaign for each group, and the examinations among the claims. `on_system` receives each finished system."""
+    campaigns = _create_campaigns(groups, policy, options)
 
     def report(system: str) -> None:
-        if on_system and (own := [claim for claim in claims if registry.system_of(claim) == system]):
-            ended = [each for each in (*regressions, *campaigns) if each.group.system.name == system]
-            on_system(Outcomes(runner, registry, ended, progress.examined).summarize(own, variants))
+        ended = [each for each in campaigns if each.group.system.name == system]
+        on_system(system, Outcomes(runner, registry, ended, progress.examined))
 
     progress = SystemProgress(by_variant, registry, report)
-    with running(options) as runner:
+    with running(campaigns, policy, options) as runner:
         _check_timers(runner, groups)
-        runner.run(sorted(regressions, key=lambda each: each.group.variant == "reference"))  # findings come soonest
-        failed = {(campaign.group.name, claim) for campaign in regressions for claim in campaign.failed}
-        if not options.keeps_going:
-            broken = {(each.group.origin, each.group.variant) for each in regressions if each.refuted}
-            campaigns = [create(group, failed, is_broken=(group.origin, group.variant) in broken) for group in groups]
-        if options.search_s is not None:  # the time of a search is for seeds only
+        if policy.is_timed:  # the time of a search is for seeds only
             progress.start_examinations(runner)
-        runner.run(campaigns, saves_each_claim=saves_each_claim, on_round=partial(progress.advance, runner, campaigns))
+        with _open_results(campaigns, policy, registry, options) as results:
+            runner.run(results, on_round=partial(progress.advance, runner))
         progress.start_examinations(runner)
-        runner.finish_checks(campaigns)
-        progress.advance(runner, campaigns)
+        runner.finish_checks()
+        progress.advance(runner)
     _note_unknown_accepts(runner, campaigns)
-    return Outcomes(runner, registry, [*regressions, *campaigns], progress.examined).summarize(claims, variants)
+    return Outcomes(runner, registry, campaigns, progress.examined)
+
+
+def _create_campaigns(groups: Sequence[RunGroup], policy: Policy, options: Options) -> list[Campaign]:
+    distinct = DistinctFailures(options.known) if policy.reports == "distinct" else None
+    notes: dict[str, set[str]] = defaultdict(set)
+    campaigns = []
+    for group in groups:
+        quota = choose_quota(policy, options, group)
+        campaigns.append(Campaign(group, policy, quota, distinct=distinct, notes=notes[group.origin]))
+    if policy.replays_corpus:
+        for campaign, plans in zip(campaigns, find_corpus_plans(groups), strict=True):
+            campaign.untried += [RunId.of_plan("corpus", plan) for plan in plans]
+    return campaigns
+
+
+def _open_results(
+    campaigns: Sequence[Campaign], policy: Policy, registry: Registry, options: Options
+) -> AbstractContextManager[ResultsFile | None]:
+    if options.results is None or not policy.is_lockstep:
+        return nullcontext()
+    groups = [each.group for each in campaigns]
+    seeds = campaigns[0].quota.seeds
+    return open_results_file(options.results, provenance(groups, registry, seeds), seeds)
 
 
 def _check_timers(runner: Runner, groups: Sequence[RunGroup]) -> None:
     """Compare the election timeouts of each implementation in a suite with its settings, by which plans are timed."""
-    electing = {each.origin: each for each in reversed(groups) if names_suite(each.origin) and has_elections(each)}
+    electing = {each.origin: each for each in reversed(groups) if each.traits.checks_timers and has_elections(each)}
     for group in electing.values():
         runner.jobs.submit(f"measuring the timeouts of {group.subject}", partial(check_timers, group), 0)
         runner.finish()
@@ -134,7 +158,7 @@ def _note_unknown_accepts(runner: Runner, campaigns: Sequence[Campaign]) -> None
     """Tell the user of each accepted action or feature that the runs lack. Only the runs show the workload's actions."""
     properties = (each for campaign in campaigns for each in campaign.group.properties)
     known = {f"feature:{feature.name}" for each in properties for feature in each.features}
-    known |= {f"action:{action}" for campaign in campaigns for action in campaign.successes}
+    known |= {f"action:{action}" for campaign in campaigns for action in campaign.totals.successes}
     for name in runner.options.accept:
         if ":" in name and name not in known:
             runner.control.notify(f"--accept {name} has no effect; the runs have {', '.join(sorted(known)) or 'none'}")
@@ -154,48 +178,6 @@ def _groups(
     return [replace(group, store=None) if names_built_in(group.origin) else group for group in groups]
 
 
-def _corpus_campaign(group: RunGroup) -> Campaign:
-    """Return a campaign over the corpus plans of a group."""
-    return Campaign(group, group.claims, range(len(group.saved_plans)), needed=1, until="failed")
-
-
-def _campaign_until_decided(
-    group: RunGroup,
-    failed: Container[tuple[str, str]],
-    *,
-    options: Options,
-    distinct: DistinctFailures | None,
-    notes: Mapping[str, set[str]],
-    is_broken: bool = False,
-) -> Campaign:
-    """Return a campaign that runs until each claim that has not already failed has enough runs.
-
-    If the corpus shows that a variant other than the reference `is_broken`, half of the default runs are enough.
-    """
-    claims = [claim for claim in group.claims if (group.name, claim) not in failed]
-    needed = options.runs or group.system.variant(group.variant).runs
-    is_suite = names_suite(group.origin)
-    fault_wait = SUITE_FAULT_WAIT if is_suite and not options.accepts(ACCEPT_ALL) else 0
-    if is_broken and not options.runs and variant_to_run(group.variant) != "reference":
-        needed = ceil(needed / 2)
-    seeds = range(options.seed, options.seed + max(needed * SEEDS_PER_RUN, fault_wait))
-    killed_max = SUITE_KILLED_MAX if is_suite and not options.accepts("killed") else None
-    until: Final = "enough" if options.keeps_going else "decided"
-    return Campaign(
-        group,
-        claims,
-        seeds,
-        needed=needed,
-        until=until,
-        first=1,
-        fault_wait_min=fault_wait,
-        killed_max=killed_max,
-        distinct=distinct,
-        notes=notes[group.origin],
-        is_timed=options.search_s is not None,
-    )
-
-
 def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: Registry) -> dict[str, list[Claim]]:
     """Return, by variant, the claims that apply to it and their premises."""
     by_variant: dict[str, dict[str, Claim]] = {variant: {} for variant in variants}
@@ -213,7 +195,7 @@ def _with_premises(claims: Sequence[Claim], variants: Sequence[str], registry: R
 
 
 def run_system(name: str, registry: Registry, options: Options, claims: Sequence[Claim] = ()) -> SystemResult:
-    """Run one system until a claim fails or the seeds run out, then shrink and save the first failure.
+    """Run one system until a required claim fails or the seeds run out, then shrink and save the first failure.
 
     Args:
         name: The name of the system, or its module.
@@ -249,35 +231,9 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     groups = [with_state_coverage(group, registry, options) for group in run_groups(tested, registry, options)]
     if not groups:
         return SystemResult(claims=[], groups=[], not_applicable=list(find_not_applicable(checked, ()).values()))
-    needed = system.variant(options.variant).runs
-    runs = options.runs or (needed if names_service(groups[0].origin) else RUNS)
-    if is_timed := options.search_s is not None:
-        needed = options.runs or needed
-        runs = needed * SEEDS_PER_RUN
-    seeds = range(options.seed, options.seed + runs)
-    until: Final = "end" if options.keeps_going else "failed"
-    distinct, notes = DistinctFailures(options.known) if options.keeps_going else None, set[str]()
-    campaigns = [
-        Campaign(
-            each, each.claims, seeds, needed=needed, until=until, distinct=distinct, notes=notes, is_timed=is_timed
-        )
-        for each in groups
-    ]
-    with running(options) as runner:
-        _check_timers(runner, groups)
-        if not options.keeps_going:
-            runner.run_until_failure(campaigns)
-        elif is_timed:
-            runner.run(campaigns, saves_each_claim=False)
-            runner.finish_checks(campaigns)
-        elif options.results is None:
-            runner.run_to_end(campaigns)
-        else:
-            with open_results_file(options.results, provenance(groups, registry, seeds), seeds) as journal:
-                runner.run_to_end(campaigns, journal)
-    _note_unknown_accepts(runner, campaigns)
-    result = Outcomes(runner, registry, campaigns).summarize(checked, [options.variant])
-    return structs.replace(result, states=state_coverage(campaigns, registry))
+    outcomes = _run_campaigns({options.variant: tested}, groups, choose_run_policy(options), registry, options)
+    result = outcomes.summarize(checked, [options.variant])
+    return structs.replace(result, states=state_coverage(outcomes.campaigns, registry))
 
 
 def _applies_to(claim: Claim, options: Options) -> bool:

@@ -28,8 +28,9 @@ from ..specs.workloads.cell_calls import (
     written_values,
 )
 from ..specs.workloads.planning import planned_calls, planned_final_reads
+from .modules import names_built_in
 from .plan import LAST, Delay, Plan, PlannedOperation
-from .system import Stage
+from .system import Stage, Workload
 
 __all__ = [
     "RARELY_TO_OFTEN",
@@ -234,3 +235,20 @@ def final_reads(stage: Stage, keys: Sequence[str | None], action: str = "get") -
         PlannedOperation(client=number % stage.clients, at_ns=stage.final_ns, action=action, key=key, node=node)
         for number, (node, key) in enumerate(targets)
     ]
+
+
+def is_from_user(workload: Workload) -> bool:
+    """Return whether the function that plans the operations is defined outside upheld."""
+    function = _unwrap(workload).operations
+    return not names_built_in(getattr(function, "func", function).__module__ or "")
+
+
+def requires_every_action(workload: Workload) -> bool:
+    """Return whether a pass needs each action to succeed. A user's workload may have some that are always refused."""
+    # A subclass of `GetsAndPuts` still lists the actions that the system supports.
+    return not is_from_user(workload) or isinstance(_unwrap(workload), GetsAndPuts)
+
+
+def _unwrap(workload: Workload) -> Workload:
+    """Return the workload that the planner of a service wraps, or else the argument."""
+    return getattr(workload, "given_workload", None) or workload

@@ -12,6 +12,9 @@ CRASH_ADVICE: Final = "Fix the code, or raise an exception of your own class if 
 MISTAKE: Final = "mistake"
 """The code of the coverage entry for an exception that `is_mistake`."""
 
+VANISHED: Final = "vanished-assertion"
+"""The code of the entry for a failed assertion that may or may not have been expected."""
+
 CAUSED_BY_FAULTS: Final = (OSError, EOFError, ValueError, ExceptionGroup)
 """The built-in exceptions that a broken connection or a truncated message or file causes in correct code."""
 

@@ -8,9 +8,7 @@ from typing import Final
 
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...harness.simulator.node_errors import DETAILS_SEPARATOR
-from ...histories.coverage import CoverageEntry
 from ...histories.evidence import Evidence
-from ...histories.node_error import MISTAKE
 from ..claim import Claim, Trials
 from .suite import SuiteClaim
 
@@ -32,12 +30,6 @@ def exception_claim(claims: Iterable[Claim]) -> SuiteClaim | None:
     """Return the claim about exceptions, or None if it is not among the claims or does not apply."""
     applicable = (claim for claim in claims if isinstance(claim, SuiteClaim) and not claim.not_applicable)
     return next((claim for claim in applicable if claim.id.endswith(f".{NO_EXCEPTIONS}")), None)
-
-
-def find_forbidden_exception(claim: SuiteClaim, coverage: Iterable[CoverageEntry]) -> CoverageEntry | None:
-    """Return the first entry for an exception that `claim`, the claim about exceptions, forbids, or None."""
-    raised = (each for each in coverage if each.kind == "exception")
-    return next((each for each in raised if each.code == MISTAKE or not claim.forbids_only_mistakes), None)
 
 
 def with_exception_claim(claims: Sequence[SuiteClaim]) -> tuple[SuiteClaim, ...]:

@@ -20,6 +20,7 @@ from ...harness.programs.go.package import GoPackage
 from ...harness.programs.labs.build import is_lab
 from ...harness.services.definition import Service
 from ...harness.system import System
+from ...harness.traits import SUITE_TRAITS, TRAITS_ATTRIBUTE
 from ...histories.errors import UsageError
 from ...platforms import shell
 from ...usercode.loading import is_module, load_object, split_source
@@ -115,6 +116,7 @@ def _python_module(origin: str) -> ModuleType:
 def _as_module(name: str, system: System, claims: Sequence[SuiteClaim]) -> ModuleType:
     module = ModuleType(name)
     vars(module).update(SYSTEM=system, CLAIMS=with_exception_claim(claims))
+    setattr(module, TRAITS_ATTRIBUTE, SUITE_TRAITS)
     return module
 
 

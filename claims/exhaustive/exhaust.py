@@ -25,6 +25,7 @@ from ...histories.evidence import Evidence
 from ..action_coverage import action_entries, field_entries
 from ..claim import Claim
 from ..outcomes import result_of_verdict
+from ..registry import load
 from ..results import ClaimResult
 from .counterexample import check_schedule, save_counterexample, save_schedule_error
 from .scoping import SearchProblem, trials_of
@@ -110,7 +111,7 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         NondeterministicRun: The system behaves in two ways in the same state.
     """
     plan, defaults = problem.plan, problem.system.variant(problem.plan.variant).settings
-    options = replace(options, stops_at_errors=not expects_errors(plan, problem.origin))
+    options = replace(options, stops_at_errors=not expects_errors(plan, load(problem.origin).traits))
     checkers = {each.id: trials_of(each).checker for each in problem.claims}
     try:
         explored = search(plan, problem.system, problem.bounds, checkers, options)

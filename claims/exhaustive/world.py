@@ -24,6 +24,7 @@ from ...histories.errors import UsageError
 from ...histories.steps import StepRecord
 from ...usercode.ownership import display_path
 from ..outcomes import result_of_replay
+from ..registry import load
 from ..replay import ReplayResult
 from ..worlds import open_plan_registry
 from .counterexample import check_schedule
@@ -83,7 +84,7 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
         plan, registry = read_scheduled(path), open_plan_registry(path, options)
         system, origin = registry.system(plan.system), registry.origin_of(plan.system)
         run, skipped = cls(system).run(plan)
-        if error := find_fatal_error(run, origin):
+        if error := find_fatal_error(run, load(origin).traits):
             raise UsageError(error.explain(f"in the replay of {display_path(path)}"))
         claims = chosen_claims(plan.claims, claims_about(system.name, plan.variant, registry), system.name)
         verdicts = {each.id: check_schedule(each, run.evidence) for each in claims}

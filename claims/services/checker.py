@@ -29,10 +29,10 @@ from ...histories.coverage import CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...histories.node_error import VANISHED
 from ...specs.workloads import Workload
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
-from .coverage import VANISHED
 from .exceptions import find_violation
 from .recovery import (
     RECOVERY_ADVICE,

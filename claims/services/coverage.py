@@ -12,9 +12,6 @@ from ...harness.services.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import POWER_LOSS, RESET, has_power_loss, has_resets
 from ...histories.coverage import CoverageEntry
 
-VANISHED: Final = "vanished-assertion"
-"""The code of the entry for a failed assertion that may or may not have been expected."""
-
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
 """Matches the names of the errors that faults are expected to cause."""
 
@@ -44,6 +41,6 @@ def untried_calls(group: RunGroup, seeds: Sequence[int]) -> Iterator[CoverageEnt
     from ...harness.services.plans.planner import EDGE_CASES_EVERY, Planner  # noqa: PLC0415  # only for services
 
     planner = group.system.variants[group.variant].workloads.get(group.workload)
-    if isinstance(planner, Planner) and not group.saved_plans and planner.omits_edge_cases(seeds):
+    if isinstance(planner, Planner) and planner.omits_edge_cases(seeds):
         name = f"edge cases not tried, such as a write of zero; make at least {EDGE_CASES_EVERY} runs"
         yield CoverageEntry(kind="caveat", name=name, treatment="ignored")

@@ -14,6 +14,7 @@ from ...harness.modules import import_plugin, resolve_model, split_origin
 from ...harness.services.definition import Service
 from ...harness.services.plans.faults import fault_kinds
 from ...harness.services.plans.planner import WORKLOAD, Planner
+from ...harness.traits import SERVICE_TRAITS, TRAITS_ATTRIBUTE
 from ...harness.transactions import is_about_isolation
 from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
@@ -75,7 +76,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     planner = Planner(
         service, name=name, reference=origin, model=model, actions=actions, has_final_writes=has_final_writes
     )
-    return {"SYSTEM": planner.system, "CLAIMS": (claim,)}
+    return {"SYSTEM": planner.system, "CLAIMS": (claim,), TRAITS_ATTRIBUTE: SERVICE_TRAITS}
 
 
 def _workload_of(service: Service, model: Model[Any], question: Question) -> Workload:

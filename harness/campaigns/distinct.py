@@ -57,5 +57,5 @@ class DistinctFailures:
     def add(self, run: FailingRun, violation: Violation) -> DistinctFailure:
         """Count a run under its first violation, and return the failure."""
         failure = self.by_id.setdefault(violation.failure, DistinctFailure(run, violation, self.is_known(violation)))
-        failure.runs += run.seed >= 0
+        failure.runs += run.run.source == "seed"
         return failure

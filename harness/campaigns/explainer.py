@@ -44,7 +44,7 @@ class Explainer:
     def report_distinct(self, failing: FailingRun) -> None:
         """Add a distinct failure to `reported`, under a name that does not replace the run of another one."""
         if not failing.name:
-            usual = name_run(failing.group, failing.claim, failing.original_seed)
+            usual = name_run(failing.group, failing.claim, failing.run.seed)
             names = chain([usual], (f"{usual}-{number}" for number in count(2)))
             failing.name = next(
                 name for name in names if name not in self.taken_names and self._may_replace(name, failing)
@@ -68,7 +68,7 @@ class Explainer:
 
         def announce(progress: ShrinkProgress) -> None:
             self._save(failing, progress)
-            if group.saved_plans and not is_under_test:  # a known finding, which the summary shows
+            if failing.run.source == "corpus" and not is_under_test:  # a known finding, which the summary shows
                 self._control.notify(f"expected finding: {group.subject} violates {claim}")
             elif original := failing.shrunk:
                 subject = claim if is_under_test else f"{claim} ({group.variant})"
@@ -137,7 +137,7 @@ class Explainer:
         group = failing.group
         key = f"{verb} {failing.kind} of {failing.name or failing.claim} of {group.label}"
         work, activity = partial(function, failing, self._options.store), f"{verb} a run of {group.subject}"
-        self._jobs.submit(key, work, failing.seed, on_result, activity=activity, timeout_factor=timeout_factor)
+        self._jobs.submit(key, work, failing.run.seed, on_result, activity=activity, timeout_factor=timeout_factor)
 
     def _save(self, failing: FailingRun, progress: ShrinkProgress) -> None:
         """Make this run the result for the failure, and save it if the store can be written."""

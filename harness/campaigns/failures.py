@@ -41,7 +41,6 @@ from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
 from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from ..steps.simulated import record_steps
-from ..swarm import ROUNDS
 from ..system import AS_STATED
 from .checking import apply_checker, depends_on_heal
 from .determinism import check_program
@@ -49,6 +48,7 @@ from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
 from .properties import Property
 from .run_group import RunGroup
+from .run_ids import RunId
 from .store import EncodedRun, Store
 from .violations import Refutation, in_causal_order
 
@@ -88,7 +88,7 @@ class FailingRun:
     """A run that refuted a claim.
 
     Attributes:
-        group, seed: The run's plan is `group.plan(seed)`.
+        group, run: The run group, and the identity of the run in it.
         claim, kind: The claim and the kind of anomaly.
         number: The number of seeds that the campaign had run by then.
         compared: For a distinct failure, the claims among which it must stay the first violation while it is shrunk.
@@ -100,7 +100,7 @@ class FailingRun:
     """
 
     group: RunGroup
-    seed: int
+    run: RunId
     claim: str
     kind: str
     number: int = 0
@@ -119,24 +119,18 @@ class FailingRun:
         return self.prop.is_sometimes
 
     @property
-    def original_seed(self) -> int:
-        """The seed from which the plan was generated."""
-        return self.seed if self.seed >= 0 else self.group.plan(self.seed).original_seed
-
-    @property
     def found_in(self) -> str:
         """The run, as a phrase such as `run 3`."""
-        if self.seed >= 0:
+        if self.run.source == "seed":
             return f"run {self.number:,}"
-        plan = self.group.plan(self.seed)
-        if plan.expect.found:
+        if self.run.source == "saved":
             return "a saved run"
-        return f"the rounds of seed {plan.seed}" if plan.style == ROUNDS else "a calibration run"
+        return self.run.describe()
 
     def prepare(self) -> tuple[Reproduction, Plan, int]:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
         reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
-        plan = self.group.plan(self.seed)
+        plan = self.group.plan_of(self.run)
         if not self.failure_id:
             return reproduction, plan, plan.seed
         found = plan.expect.found
@@ -249,16 +243,16 @@ def resume_shrinking(
     return _rerun(reproduction, last._replace(is_final=True), plan.original_seed, store, name)
 
 
-def rerun_unrefuted(group: RunGroup, undecided: str | None, store: Store, seed: int) -> EncodedRun:
-    """Return the run of a seed that leaves the claim `undecided`, or with None, in which a handler raised an error."""
-    group, plan = replace(group, store=None), group.plan(seed)
+def rerun_unrefuted(group: RunGroup, run_id: RunId, undecided: str | None, store: Store, _seed: int) -> EncodedRun:
+    """Repeat a run that leaves the claim `undecided`, or with None, in which a handler raised an error."""
+    group, plan = replace(group, store=None), group.plan_of(run_id)
     name = f"{plan.variant}-{f'{undecided}-undecided' if undecided else 'error'}-{plan.seed}"
     plan = msgspec.structs.replace(plan, claims=(undecided,) if undecided else plan.claims or group.claims)
     run = group.run(store.with_source(plan, name, group.origin), trace="full")
-    if not undecided and not find_fatal_error(run, group.origin):  # it was raised when the run was extended
+    if not undecided and not find_fatal_error(run, group.traits):  # it was raised when the run was extended
         extended = (group.decide(each, run)[0] for each in group.properties)
         run = group.run(
-            next((each for each in extended if find_fatal_error(each, group.origin)), run).plan, trace="full"
+            next((each for each in extended if find_fatal_error(each, group.traits)), run).plan, trace="full"
         )
     verdicts = {each.claim: group.check(each, run) for each in group.properties if each.claim == undecided}
     return EncodedRun.of(name, run, verdicts, steps=record_steps(run, group.system, verdicts))

@@ -15,22 +15,22 @@ from ...checkers.verdict import Refuted, RunChecker
 from ...histories.errors import UpheldError
 from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
-from ..modules import names_suite
 from ..plan import Plan
 from ..simulator.node_errors import first_programming_error
 from ..simulator.run import Run
+from ..traits import SystemTraits
 from .checking import apply_checker
 
 
-def expects_errors(plan: Plan, origin: str) -> bool:
-    """Return whether programming errors are mere crashes in runs of `plan`, whose system is defined at `origin`."""
-    return bool(plan.mutants or names_suite(origin))
+def expects_errors(plan: Plan, traits: SystemTraits) -> bool:
+    """Return whether programming errors are mere crashes in runs of `plan`."""
+    return bool(plan.mutants or traits.has_exception_claim)
 
 
-def find_fatal_error(run: Run, origin: str, checkers: Iterable[RunChecker] = ()) -> NodeError | None:
+def find_fatal_error(run: Run, traits: SystemTraits, checkers: Iterable[RunChecker] = ()) -> NodeError | None:
     """Return the exception in `run` that must end the command, or None. `checkers` are those of the run's claims."""
     error = first_programming_error(run.errors)
-    if error is None or expects_errors(run.plan, origin):
+    if error is None or expects_errors(run.plan, traits):
         return None
     return None if any(_refutes_exceptions(checker, run.evidence) for checker in checkers) else error
 

@@ -58,13 +58,12 @@ def is_still_drawn(group: RunGroup, plan: Plan) -> bool:
     return found is not None and found.drawn == group.digest_drawn(plan.original_seed, plan.profile, found.nodes)
 
 
-def try_saved_plan(group: RunGroup, claims: Sequence[str], seed: int) -> RunResult:
-    """Run the saved plan that is `group.plan(seed)`, and return only what counts against a pass.
+def try_saved_plan(group: RunGroup, claims: Sequence[str], plan: Plan) -> RunResult:
+    """Run a saved plan, and return only what counts against a pass.
 
     Shrinking kept the preconditions of the saved anomaly alone. Any other one counts if it does not depend on the time
     to recover, and if this run has the notes that its claim needs.
     """
-    plan = group.plan(seed)
     found = plan.expect.found
     if found is None or not is_still_drawn(group, plan):
         return RunResult(lacking="the settings, features or fault budget have changed; delete it if it is outdated")

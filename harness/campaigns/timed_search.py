@@ -43,10 +43,10 @@ def take_turns(campaigns: Sequence[Campaign], duration_s: float) -> Iterator[Cam
             turn_s = min(max(remaining_s / len(active) / 2, TURN_MIN_S), TURN_MAX_S, remaining_s)
             growth = turn_s / max(took_s, turn_s / GROWTH_MAX)
             campaign.turn_size = min(max(round(seeds * growth), 1), TURN_SEEDS_MAX)
-        taken = campaign.taken
+        taken = campaign.totals.taken
         yield campaign
-        campaign.compact()
+        campaign.totals.compact()
         took_s = perf_counter() - started_s
-        previous[campaign] = campaign.taken - taken, took_s
+        previous[campaign] = campaign.totals.taken - taken, took_s
         by_system[campaign.group.system.name] += took_s
         by_campaign[campaign] += took_s

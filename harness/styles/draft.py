@@ -9,21 +9,15 @@ from msgspec.structs import replace
 
 from ..faults.generator import STOPPING
 from ..faults.membership import needs_operator
-from ..modules import names_built_in
 from ..plan import LEADER, Fault, Plan
 from ..randomness import SeededRng
 from ..swarm import Outline
-from ..system import System, Workload, has_independent_requests
+from ..system import System, has_independent_requests
+from ..workloads import is_from_user
 from .calibration import Calibration
 
 FAULT_WEIGHTS: Final = {"partition": 12, "crash": 6, "pause": 1}
 """The kinds of fault that take a node out of the protocol for a while."""
-
-
-def _is_from_user(workload: Workload) -> bool:
-    """Return whether the function that plans the operations is defined outside upheld."""
-    function = (getattr(workload, "given_workload", None) or workload).operations  # a service wraps its workload
-    return not names_built_in(getattr(function, "func", function).__module__ or "")
 
 
 class Draft:
@@ -63,7 +57,7 @@ class Draft:
         self.nodes = (*plan.node_ids, *(fault.joins for fault in plan.faults if fault.joins))
         self.has_ordered_links = variant.ordered_links
         self.has_fifo_links = any(link.fifo for link in plan.links.values())
-        self.has_user_workload = _is_from_user(variant.workloads[plan.workload])
+        self.has_user_workload = is_from_user(variant.workloads[plan.workload])
         self.has_independent_requests = has_independent_requests(variant.workloads[plan.workload])
         self.crashable = [node for node in self.nodes if "crash" in kinds and node not in variant.never_crash]
         if system.budget.crashed_max != "all" and not beyond_budget:

@@ -18,6 +18,7 @@ from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import Inline
 from upheld.harness.campaigns.executors.work import SeedRunner
 from upheld.harness.campaigns.options import CampaignProgress, Options
+from upheld.harness.campaigns.policy import Quota, choose_run_policy
 from upheld.harness.campaigns.runner import running
 from upheld.harness.styles import calibration
 from upheld.usercode.stopping import RunControl
@@ -43,9 +44,11 @@ def run(**options: Any) -> ClaimResult:
 
 def calibrated_group():
     (group,) = run_groups(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options())
-    campaign = Campaign(group, group.claims, range(3), needed=3, until="end")
-    with running(Options()) as runner:
-        runner.calibrate([campaign], Campaign.next_seeds)
+    policy = choose_run_policy(Options())
+    campaign = Campaign(group, policy, Quota(seeds=range(3), runs=3))
+    with running([campaign], policy, Options()) as runner:
+        runner.checks.start = lambda: None  # it starts a process
+        runner.run()
     return campaign.group
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import msgspec
 import pytest
 
@@ -13,6 +11,7 @@ from upheld.claims.registry import open_registry
 from upheld.claims.replication.catalog import CLAIMS, SYSTEM
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.system import kebab
 
 SEEDS = 25
@@ -43,6 +42,6 @@ def test_every_mutant_has_a_claim_that_must_kill_it() -> None:
 
 def test_a_plan_with_a_shared_front_is_run_by_the_reference_as_well() -> None:
     written, reference = (opened("replication.reads_distributed", variant) for variant in ("as-written", "reference"))
-    shared = (msgspec.structs.replace(written.plan(0), front="one"),)
-    assert replace(written, saved_plans=shared).plan(0).front == "one"
-    assert reference.run(replace(reference, saved_plans=shared).plan(0)).evidence.history.operations
+    shared = RunId.of_plan("corpus", msgspec.structs.replace(written.plan(0), front="one"))
+    assert written.plan_of(shared).front == "one"
+    assert reference.run(reference.plan_of(shared)).evidence.history.operations

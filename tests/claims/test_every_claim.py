@@ -14,7 +14,7 @@ import pytest
 
 from upheld.checkers.verdict import Refuted, Upheld, Verdict
 from upheld.claims.claim import Claim, Examination
-from upheld.claims.groups import CORPUS, corpus_groups, run_groups
+from upheld.claims.groups import CORPUS, find_corpus_plans, run_groups
 from upheld.claims.registry import open_registry
 from upheld.claims.verification import verify
 from upheld.harness.campaigns.determinism import check_digests
@@ -59,8 +59,9 @@ def test_every_note_has_the_facts_that_are_listed(variant: str) -> None:
 
 
 def test_references_replay_their_own_corpus_plans_first() -> None:
-    for group in corpus_groups(groups_of("reference")):
-        is_foreign = [plan.variant != "reference" for plan in group.saved_plans]
+    groups = groups_of("reference")
+    for group, plans in zip(groups, find_corpus_plans(groups), strict=True):
+        is_foreign = [plan.variant != "reference" for plan in plans]
         assert is_foreign == sorted(is_foreign), group.name
 
 

@@ -29,11 +29,11 @@ from upheld.claims.failure_rate import failure_rate_bound
 from upheld.claims.registry import Registry, load
 from upheld.claims.results import ClaimResult
 from upheld.claims.verification import run_system, verify
+from upheld.harness.campaigns.determinism_jobs import DeterminismChecks
 from upheld.harness.campaigns.executors import Inline
 from upheld.harness.campaigns.executors.work import SeedRunner
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.results_file import DECODER
-from upheld.harness.campaigns.runner import Runner
 from upheld.harness.maelstrom.campaign import _replaces
 from upheld.harness.modules import import_origin
 from upheld.harness.plan import PlannedOperation
@@ -85,7 +85,7 @@ Define = Callable[..., Registry]
 @pytest.fixture
 def define(monkeypatch: pytest.MonkeyPatch) -> Define:
     """Register a counter with one claim under `ORIGIN`. Further keywords replace fields of its variant."""
-    monkeypatch.setattr(Runner, "check_determinism", lambda *_: {})  # it starts a process
+    monkeypatch.setattr(DeterminismChecks, "require", lambda *_: None)  # it starts a process
 
     def define(
         checker: Any = lambda _: Upheld(), *, antecedent: Any = None, budget: Any = None, **fields: Any

@@ -12,7 +12,7 @@ import pytest
 
 from upheld.checkers.linearizability.check import Linearizable
 from upheld.checkers.traces import refines
-from upheld.harness.campaigns.runner import Runner
+from upheld.harness.campaigns.determinism_jobs import DeterminismChecks
 from upheld.harness.campaigns.store import Store
 
 SOURCE = """
@@ -110,7 +110,7 @@ in_run_and_exhaust = pytest.mark.parametrize("command", ["run", "exhaust"])
 @pytest.fixture
 def call(upheld: Call, monkeypatch: pytest.MonkeyPatch) -> Call:
     """Write the system with some parts replaced, and run a command on it."""
-    monkeypatch.setattr(Runner, "check_determinism", lambda *_: {})  # it starts a process
+    monkeypatch.setattr(DeterminismChecks, "require", lambda *_: None)  # it starts a process
 
     def call(command: str, *options: object, file: str = "own.py", **parts: object) -> Any:
         Path(file).write_text(SOURCE.format(**DEFAULTS | parts))

@@ -13,10 +13,12 @@ from upheld.claims.groups import run_groups
 from upheld.claims.state_coverage import with_state_coverage
 from upheld.claims.verification import run_system
 from upheld.cli.listing import registry_of
+from upheld.harness.campaigns.batches import SeedBatch
 from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.executors import SeedResult
 from upheld.harness.campaigns.guided_search import UNGUIDED_RUNS
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import Quota, choose_run_policy
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.campaigns.runner import Runner
 from upheld.histories.errors import UsageError
@@ -45,12 +47,15 @@ def guided(system: str, claim: str, runs: int, *, is_backwards: bool = False) ->
     """The seeds whose plans a campaign has varied, each with its group as a worker gets it."""
     registry, options = registry_of([system]), Options(is_guided=True, nodes=3)
     (group,) = run_groups([registry.claim(claim)], registry, options)
-    campaign = Campaign(with_state_coverage(group, registry, options), [claim], range(runs), needed=1, until="failed")
-    job = campaign.next_round()
+    campaign = Campaign(
+        with_state_coverage(group, registry, options), choose_run_policy(options), Quota(seeds=range(runs), runs=1)
+    )
+    batch = SeedBatch(campaign, runs)
+    job = batch.job
     seeds = reversed(job.seeds) if is_backwards else job.seeds
     options.engine.completed = lambda: (SeedResult(job.key, seed, job.work(seed)) for seed in seeds)
-    Runner(options)._run_round([campaign], {campaign: job})
-    assert not campaign.failing
+    Runner([campaign], campaign.policy, options)._run_round([batch])
+    assert not campaign.has_failed(claim)
     campaign.next_round()
     sent = pickle.loads(pickle.dumps(campaign.group))  # our own
     return [(sent, seed) for seed in sent.varied]

@@ -176,7 +176,7 @@ def test_what_does_not_exist_is_named_with_what_does(counters: Registry, named: 
 
 @pytest.mark.slow
 def test_the_corpus_runs_first_and_a_system_is_reported_before_the_next_starts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.runner.CAMPAIGNS_PER_ROUND", 1)
+    monkeypatch.setattr("upheld.harness.campaigns.schedule.CAMPAIGNS_PER_ROUND", 1)
     registry, activities, reports = open_registry(), [], []
     result = verify_claims(
         registry.select(["bank.total", "chat.no_duplicates", "cap.experiment.chat"]),

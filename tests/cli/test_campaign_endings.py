@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.campaigns import runner
+from upheld.harness.campaigns import determinism_jobs
 from upheld.harness.campaigns.executors import Inline, Job, SeedResult
 from upheld.usercode.time_limits import TimeUp
 
@@ -55,7 +55,7 @@ def test_no_claim_is_upheld_without_the_determinism_check(
         submit(self, job, first=not first)
 
     def stop_the_check(self: Inline, job: Job, seed: int) -> SeedResult:
-        if job.work.func is not runner._check_determinism:
+        if job.work.func is not determinism_jobs._check_determinism:
             return run(self, job, seed)
         if stop:
             raise stop
@@ -74,7 +74,7 @@ def test_a_check_that_is_slower_than_the_run_timeout_gets_more_time(upheld, syst
     run, factors = Inline._run, []
 
     def kill_the_first_check(self: Inline, job: Job, seed: int) -> SeedResult:
-        if job.work.func is runner._check_determinism:
+        if job.work.func is determinism_jobs._check_determinism:
             factors.append(job.timeout_factor)
             if len(factors) == 1:
                 return SeedResult(job.key, seed, None, lost="seed 0 hung")
@@ -82,7 +82,7 @@ def test_a_check_that_is_slower_than_the_run_timeout_gets_more_time(upheld, syst
 
     monkeypatch.setattr(Inline, "_run", kill_the_first_check)
     result = upheld(*arguments, system("pass"), "--variant", "reference", "--runs", 1)
-    assert (result.status, factors) == (0, [1, runner.CHECK_TIMEOUT_FACTOR]), result
+    assert (result.status, factors) == (0, [1, determinism_jobs.CHECK_TIMEOUT_FACTOR]), result
 
 
 def test_a_time_limit_after_the_determinism_check_leaves_a_claim_upheld(upheld, system, monkeypatch):

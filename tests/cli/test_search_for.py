@@ -13,10 +13,12 @@ import pytest
 from upheld.claims.groups import run_groups
 from upheld.claims.outcomes import _distribution
 from upheld.harness.campaigns import timed_search
-from upheld.harness.campaigns.campaign import DISTINCT_MAX, Campaign
-from upheld.harness.campaigns.executors import SeedResult
+from upheld.harness.campaigns.campaign import Campaign
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import choose_quota, choose_verify_policy
 from upheld.harness.campaigns.run_group import RunResult, VerdictSummary
+from upheld.harness.campaigns.run_ids import RunId
+from upheld.harness.campaigns.tallies import DISTINCT_MAX
 from upheld.testing.campaign import MarkerArguments, registry_of, run_campaign
 from upheld.testing.conforming import Conform
 
@@ -35,9 +37,9 @@ def clock(monkeypatch):
     """Makes each seed take `run_s`, and a refuted one `failure_s` more."""
     clock, take = SimpleNamespace(now_s=0, run_s=1, failure_s=0), Campaign.take
 
-    def timed_take(campaign, result):
-        failures = list(take(campaign, result))
-        clock.now_s += clock.run_s * (result.seed >= 0) + clock.failure_s * len(failures)
+    def timed_take(campaign, run, *result):
+        failures = take(campaign, run, *result)
+        clock.now_s += clock.run_s * (run.source == "seed") + clock.failure_s * len(failures)
         return failures
 
     monkeypatch.setenv("SUBJECT", "correct")
@@ -111,7 +113,9 @@ def campaign_of(system, needed=1):
     registry = registry_of(CELL)
     (group,) = run_groups(registry.select(), registry, Options(faults="calm"))
     group = replace(group, system=replace(group.system, name=system))
-    return Campaign(group, group.claims, range(needed), needed=needed, until="decided", is_timed=True)
+    options = Options(runs=needed, search_s=1)
+    policy = choose_verify_policy(options)
+    return Campaign(group, policy, choose_quota(policy, options, group))
 
 
 def spend(clock, run_s_by_campaign, duration_s):
@@ -119,9 +123,9 @@ def spend(clock, run_s_by_campaign, duration_s):
     for campaign in timed_search.take_turns(list(run_s_by_campaign), duration_s):
         clock.run_s = run_s_by_campaign[campaign]
         for seed in campaign.next_round().seeds:
-            judged = dict.fromkeys(campaign.tallies, VerdictSummary("upheld", at_risk=1, took_ns=10**6 + seed))
-            campaign.take(SeedResult("key", seed, RunResult(judged=judged, findings=(f"error {seed}",))))
-    return [campaign.taken * run_s for campaign, run_s in run_s_by_campaign.items()]
+            judged = dict.fromkeys(campaign.totals.tallies, VerdictSummary("upheld", at_risk=1, took_ns=10**6 + seed))
+            campaign.take(RunId("seed", seed), RunResult(judged=judged, findings=(f"error {seed}",)))
+    return [campaign.totals.taken * run_s for campaign, run_s in run_s_by_campaign.items()]
 
 
 def test_systems_get_equal_time_whatever_their_speed_and_number_of_groups(clock):
@@ -136,7 +140,7 @@ def test_a_claim_that_lacks_runs_goes_first(clock):
 def test_statistics_stay_bounded_and_keep_their_totals(clock):
     campaign = campaign_of("a")
     spend(clock, {campaign: 1 / 64}, 24)
-    (tally,) = campaign.tallies.values()
-    assert max(len(campaign.findings), len(tally.took_ns)) <= DISTINCT_MAX + 1
-    assert campaign.findings.total() == tally.took_ns.total() == 24 * 64
+    (tally,) = campaign.totals.tallies.values()
+    assert max(len(campaign.totals.findings), len(tally.took_ns)) <= DISTINCT_MAX + 1
+    assert campaign.totals.findings.total() == tally.took_ns.total() == 24 * 64
     assert _distribution(tally.took_ns)["max"] == 10**6 + 24 * 64 - 1

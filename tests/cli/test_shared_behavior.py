@@ -16,7 +16,7 @@ import psutil
 import pytest
 
 from upheld.cli import app
-from upheld.harness.campaigns.runner import Runner
+from upheld.harness.campaigns.determinism_jobs import DeterminismChecks
 from upheld.harness.campaigns.store import Store
 from upheld.harness.sql.sqlite import SqliteSession
 from upheld.usercode.loading import load_object
@@ -189,7 +189,7 @@ def test_an_interrupt_that_the_subject_catches_stops_the_test_and_refutes_nothin
 
 @pytest.mark.slow
 def test_a_time_limit_that_a_node_catches_refutes_nothing(run, monkeypatch):
-    monkeypatch.setattr(Runner, "check_determinism", lambda *_: None)  # so that a seed's run catches it
+    monkeypatch.setattr(DeterminismChecks, "require", lambda *_: None)  # so that a seed's run catches it
     result, report = run(COMMANDS[0], "catches-the-limit", "--max-time", "2s")
     assert (result.status, report["verdict"], report["stopped_by"]) == (3, "undecided", "time-limit")
 

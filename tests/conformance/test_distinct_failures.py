@@ -8,7 +8,9 @@ from pathlib import Path
 import pytest
 
 from upheld.claims.conformance import loading
-from upheld.harness.campaigns import explainer, runner
+from upheld.harness.campaigns import explainer, schedule
+from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.campaigns.store import Store
 from upheld.harness.styles import calibration
 from upheld.usercode.time_limits import TimeUp
 
@@ -72,7 +74,7 @@ def test_each_failure_has_a_saved_run_and_the_first_is_the_latest(conform, uphel
     result = conform("-k", "--runs", 30, on_put=RARELY_RAISES, sync="pass")
     assert sorted(ids(result)) == [LOSES, RAISES]
     assert result["claims"][0]["plan"] == result["failures"][0]["plan"]
-    assert runner.Store(Path("runs")).find("latest").samefile(Path(result["failures"][0]["plan"]).parent)
+    assert Store(Path("runs")).find("latest").samefile(Path(result["failures"][0]["plan"]).parent)
     assert len({each["seed"] for each in result["failures"]}) == 2
     for each in result["failures"]:
         replayed = json.loads(upheld("replay", each["plan"], "--json").out)
@@ -95,12 +97,11 @@ def test_a_violation_in_a_calibration_run_is_reported(conform):
 
 @pytest.mark.slow
 def test_a_time_limit_before_a_failing_calibration_is_repeated_is_no_pass(conform, monkeypatch):
-    def stop(self, campaigns, *_):
-        if any(each.untried for each in campaigns):
-            raise TimeUp
+    def stop(_campaign):
+        raise TimeUp
 
-    monkeypatch.setattr(runner.RunGroup, "calibrate", lambda group, *_: ({}, [group.plan(0)]))
-    monkeypatch.setattr(runner.Runner, "_run_extra_plans", stop)
+    monkeypatch.setattr(RunGroup, "calibrate", lambda group, *_: ({}, [group.plan(0)]))
+    monkeypatch.setattr(schedule, "PlanBatch", stop)
     result = conform("--runs", 2, "--accept", "all")
     assert (result["verdict"], "during the calibration" in result["claims"][0]["reason"]) == ("undecided", True)
 

@@ -6,11 +6,16 @@ from pathlib import Path
 import pytest
 
 from upheld import Refuted, Upheld
-from upheld.claims.conformance.exceptions import exception_claim, find_forbidden_exception
-from upheld.claims.registry import load
+from upheld.claims.groups import run_groups
+from upheld.claims.registry import Registry, load
 from upheld.claims.replay import replay
-from upheld.claims.run_coverage import error_entries
 from upheld.claims.worlds import open_plan_registry
+from upheld.harness.campaigns.campaign import Campaign
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import Quota, choose_verify_policy
+from upheld.harness.campaigns.requirements import find_shortfalls
+from upheld.harness.campaigns.run_group import RunResult
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.services.host import close_servers
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -75,11 +80,13 @@ def test_exception_that_a_fault_can_cause_is_no_refutation():
 
 
 def test_exception_that_a_fault_can_cause_neither_blocks_a_claim_nor_hides_a_mistake():
-    errors = ((NodeError("n1", name, "", "store.py:7"), 1, 0) for name in ("ConnectionResetError", "NameError"))
-    reset, mistake = error_entries(errors)
-    claim = exception_claim(load(f"{FILE}:SERVICE@linearizable-store").claims)
-    assert find_forbidden_exception(claim, [reset]) is None
-    assert find_forbidden_exception(claim, [reset, mistake]) is mistake
+    reset, mistake = (NodeError("n1", name, "", "store.py:7") for name in ("ConnectionResetError", "NameError"))
+    registry = Registry((load(f"{FILE}:SERVICE@linearizable-store"),))
+    (group,) = run_groups([registry.claim("store.durable")], registry, Options())
+    campaign = Campaign(group, choose_verify_policy(Options()), Quota(seeds=range(4), runs=1))
+    campaign.take(RunId("seed", 0), RunResult(errors=(reset, mistake)))
+    shortfalls = find_shortfalls(group.properties[0], campaign)
+    assert [each.name for each in shortfalls if each.kind == "exception"] == [mistake.site]
 
 
 def test_service_with_an_unreadable_key_is_undecided():

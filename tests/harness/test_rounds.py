@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import sys
 from itertools import pairwise
 from typing import Any
 
@@ -13,10 +14,12 @@ from msgspec.structs import replace
 from upheld import Anomaly, Linearizable, Refuted, Undecided, Upheld, on_history
 from upheld.checkers.runs.timeline import Timeline
 from upheld.harness.campaigns.campaign import Campaign
-from upheld.harness.campaigns.executors import SeedResult
-from upheld.harness.campaigns.failures import shrink_failure
+from upheld.harness.campaigns.failures import shrink_slice
+from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import Quota, choose_run_policy
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.campaigns.screening import with_both_endings, with_short_ending
 from upheld.harness.plan import Fault, Link, Plan, PlannedOperation, parse_plan, write_plan
 from upheld.harness.simulator.clock import EPOCH_NS
@@ -246,31 +249,38 @@ def test_a_campaign_reports_a_failure_that_replays_and_shrinks() -> None:
     group = group_of(TakesOldGrants)
     seeds = (seed for seed in range(400) if has_rounds(seed, IndependentGetsAndPuts()))
     seed, result = next((seed, result) for seed in seeds if (result := group.result(group.claims, seed)).rounds)
-    campaign = Campaign(group, group.claims, [seed], needed=1, until="failed")
-    (key,) = campaign.take(SeedResult(group.name, seed, result))
-    failing = campaign.failing[key]
+    campaign = Campaign(group, choose_run_policy(Options()), Quota(seeds=range(seed, seed + 1), runs=1))
+    (failing,) = campaign.take(RunId("seed", seed), result)
     assert failing.found_in == f"the rounds of seed {seed}"
-    plan = failing.group.plan(failing.seed)
+    plan = failing.group.plan_of(failing.run)
     assert group.run(plan).digest == result.rounds[-1][1].digest
-    shrunk = shrink_failure(failing.group, *key, None, failing.seed)
+    shrunk = shrink_slice(failing, None, seed, search_id="rounds", replays=sys.maxsize).failure
     assert shrunk.operations <= 5
     assert shrunk.faults <= 3
 
 
 def take_only_rounds(group: RunGroup, seeds: int = 3) -> Campaign:
     """Return a campaign of seeds whose own runs show nothing."""
-    campaign = Campaign(group, group.claims, range(seeds), needed=1, until="end")
+    campaign = Campaign(group, choose_run_policy(Options(keeps_going=True)), Quota(seeds=range(seeds), runs=1))
     for seed in campaign.seeds:
-        list(campaign.take(SeedResult(group.name, seed, RunResult(rounds=group.try_rounds(group.claims, seed)))))
+        campaign.take(RunId("seed", seed), RunResult(rounds=group.try_rounds(group.claims, seed)))
     return campaign
 
 
-def test_undecided_rounds_count_and_only_the_first_plan_is_kept() -> None:
+def test_undecided_rounds_count_and_the_first_is_named() -> None:
     claim = Property(claim="hard", checker=lambda _: Undecided("too hard"))
     campaign = take_only_rounds(dataclasses.replace(group_of(LeasedStore), properties=(claim,)))
-    undecided = campaign.tallies["hard"].undecided
-    assert (undecided.runs, campaign.name_run(undecided.seed)) == (3, "the rounds of seed 0")
-    assert len(campaign.group.extra_plans) == 1
+    undecided = campaign.totals.tallies["hard"].undecided
+    assert (undecided.runs, undecided.first.describe()) == (3, "the rounds of seed 0")
+
+
+@pytest.mark.parametrize("is_required", [True, False])
+def test_only_the_failure_of_a_required_claim_skips_the_rounds(is_required):
+    fails = Property(claim="fails", checker=lambda _: Refuted(Anomaly("x", ("It fails.",))), is_required=is_required)
+    hard = Property(claim="hard", checker=lambda _: Undecided("too hard"))
+    group = dataclasses.replace(group_of(LeasedStore), properties=(fails, hard))
+    seed = next(seed for seed in range(400) if has_rounds(seed, IndependentGetsAndPuts()))
+    assert bool(group.result(group.claims, seed).rounds) is not is_required
 
 
 def test_an_exception_in_rounds_is_reported() -> None:
@@ -282,7 +292,7 @@ def test_an_exception_in_rounds_is_reported() -> None:
             raise StopError(name)
 
     campaign = take_only_rounds(group_of(Raises))
-    assert [count.runs for _, count in campaign.errors.values()] == [3]
+    assert [count.runs for _, count in campaign.totals.errors.values()] == [3]
 
 
 def test_a_short_ending_tries_each_kind_of_update() -> None:
@@ -347,8 +357,8 @@ def test_an_exception_in_the_short_ending_is_reported(error: type, *, is_fatal: 
     if not is_fatal:  # it is also reported beside an undecided claim
         claim = Property(claim="hard", checker=lambda _: Undecided("too hard"))
         campaign = take_only_rounds(dataclasses.replace(group, properties=(claim,)), seeds=1)
-        assert campaign.tallies["hard"].undecided.runs == 1
-        assert result.errors[0].site in campaign.errors
+        assert campaign.totals.tallies["hard"].undecided.runs == 1
+        assert result.errors[0].site in campaign.totals.errors
 
 
 @pytest.mark.parametrize("drops_late", [False, True])

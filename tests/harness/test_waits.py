@@ -18,6 +18,7 @@ import pytest
 
 from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult, create_executor
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import choose_run_policy
 from upheld.harness.campaigns.runner import Runner
 from upheld.usercode.stopping import RunControl
 
@@ -138,7 +139,9 @@ class Deserted:
 
 def test_a_campaign_without_workers_says_so_once_and_goes_no_further() -> None:
     news: list[str] = []
-    runner = Runner(Options(engine=Deserted(), control=RunControl(notify=news.append)))
+    runner = Runner(
+        [], choose_run_policy(Options()), Options(engine=Deserted(), control=RunControl(notify=news.append))
+    )
     results: list[int] = []
     runner.jobs.submit("squares", works.square, 7, results.append)
     for _ in range(2):

@@ -1,0 +1,114 @@
+"""Schedules the determinism check of each run group. `determinism.py` does the work.
+
+A pass needs the check, and so does shrinking, because the check explains a nondeterministic run better. It starts a
+process, which is slow, so it is submitted only after the first seeds or the first failure, and one job checks many groups.
+If that job is killed, each of its groups is checked again alone, with more time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from typing import Final
+
+from ..system import AS_STATED
+from . import hash_seeds
+from .campaign import Campaign
+from .determinism import check_digests
+from .jobs import Jobs
+from .run_group import RunGroup
+
+GROUPS_PER_CHECK: Final = 24
+"""Number of groups per determinism check. Each check starts a process, which costs more than one group's runs."""
+
+CHECK_TIMEOUT_FACTOR: Final = 6
+"""Timeout for checking one group alone, as a multiple of the timeout of one run. It makes four runs and starts a process."""
+
+
+class DeterminismChecks:
+    """The checks that the first seed of each group gives the same run every time.
+
+    Attributes:
+        digests: The digest of that run, by the name of each group whose check has finished.
+    """
+
+    def __init__(self, jobs: Jobs, seed: int) -> None:
+        self.digests: dict[str, str] = {}
+        self._jobs = jobs
+        self._seed = seed
+        self._required: dict[str, Campaign] = {}  # by group name
+        self._job_keys: dict[str, str] = {}  # by group name, once its check is submitted
+        self._waiting: list[Callable[[], None]] = []
+
+    @property
+    def are_finished(self) -> bool:
+        return self._required.keys() <= self.digests.keys()
+
+    def is_unfinished(self, group: RunGroup) -> bool:
+        return group.name in self._required and group.name not in self.digests
+
+    def why_killed(self, group: RunGroup) -> str:
+        """Return how the last check of a group was killed, or "" if it was not."""
+        if group.name in self.digests or group.name not in self._job_keys:
+            return ""
+        return self._jobs.lost.get(self._job_keys[group.name], "")
+
+    def require(self, campaigns: Iterable[Campaign]) -> None:
+        """Note the campaigns to check, without submitting a job."""
+        implementations = set()
+        for campaign in campaigns:
+            group = campaign.group
+            variant = "reference" if group.variant == AS_STATED else group.variant
+            may_share = group.traits.shares_determinism_check and not campaign.policy.checks_every_group
+            if not (may_share and (group.origin, variant) in implementations):
+                self._required[group.name] = campaign
+            implementations.add((group.origin, variant))
+
+    def start(self) -> None:
+        """Submit the required checks, unless that has been done."""
+        if self._job_keys:
+            return
+        groups = [each.group for each in self._required.values()]
+        for at in range(0, len(groups), GROUPS_PER_CHECK):
+            self._submit(groups[at : at + GROUPS_PER_CHECK])
+
+    def repeat_killed(self) -> None:
+        """Submit a check for each group whose check was killed, unless its first seed was killed too."""
+        for campaign in self._required.values():
+            is_seed_killed = campaign.totals.taken > 0 and not campaign.totals.first_digest
+            if self.why_killed(campaign.group) and not is_seed_killed:
+                self._submit([campaign.group], CHECK_TIMEOUT_FACTOR)
+
+    def then(self, action: Callable[[], None]) -> None:
+        """Start the checks, and call `action` when none is running."""
+        self.start()
+        self._waiting.append(action)
+        self.release_waiting()
+
+    def release_waiting(self) -> None:
+        """Call the waiting actions if no check is running."""
+        while self._waiting and self._jobs.pending.keys().isdisjoint(self._job_keys.values()):
+            action = self._waiting.pop(0)
+            action()
+
+    def drop_waiting(self) -> None:
+        self._waiting.clear()
+
+    def _submit(self, groups: Sequence[RunGroup], timeout_factor: int = 1) -> None:
+        key = f"checking the determinism of {groups[0].label}"
+        for group in groups:
+            self._job_keys[group.name] = key
+        work = partial(_check_determinism, groups, hash_seeds.PINNED)
+        self._jobs.submit(
+            key, work, self._seed, self.digests.update, activity="checking determinism", timeout_factor=timeout_factor
+        )
+
+
+def _check_determinism(groups: Sequence[RunGroup], hash_seed: str | None, seed: int) -> dict[str, str]:
+    """Return the digest of this seed's run by group name, after repeating the run here and in a fresh process.
+
+    Raises:
+        NondeterministicRun: The repetitions differ.
+    """
+    cases = [(group.plan(seed), f"{group.origin}:SYSTEM") for group in groups]
+    return dict(zip((group.name for group in groups), check_digests(cases, hash_seed), strict=True))

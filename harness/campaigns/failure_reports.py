@@ -1,0 +1,208 @@
+"""Chooses the runs that a command saves, and when to announce and shrink them. `explainer.py` schedules that work.
+
+`Policy.reports` selects one of three ways:
+
+- `leading`: after the last round, the most specific failure. A required claim goes before an optional one.
+- `per-claim`: the first failure of each claim and anomaly kind, as soon as it is found.
+- `distinct`: every distinct failure. The first is shrunk at once, and the next few after the last round.
+
+A run without a refutation is saved too if the user must look at it: one that ends the command with an error, or the first
+undecided run of a service.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from ...histories.errors import PlanError
+from ...histories.text import escape
+from ...platforms import shell
+from ...usercode.ownership import display_path
+from ...usercode.stopping import RunControl
+from ..modules import names_service
+from ..plan import parse_plan, write_plan
+from ..simulator.run import Simulator
+from ..world import PLAN_FILE
+from .campaign import Campaign, HandlerFailed
+from .determinism_jobs import DeterminismChecks
+from .distinct import DistinctFailure
+from .explainer import Explainer
+from .failures import FailingRun, rerun_unrefuted
+from .jobs import Jobs
+from .options import Options
+from .policy import Policy
+from .store import EncodedRun, Store
+
+SHRUNK_MAX: Final = 5
+"""Maximum number of distinct failures that a command shrinks. The others are saved as they were found."""
+
+
+class FailureReporter:
+    """Reports the failures and witnesses of a command's campaigns."""
+
+    def __init__(
+        self,
+        campaigns: Sequence[Campaign],
+        policy: Policy,
+        options: Options,
+        control: RunControl,
+        jobs: Jobs,
+        checks: DeterminismChecks,
+    ) -> None:
+        self._campaigns = campaigns
+        self._policy = policy
+        self._options = options
+        self._control = control
+        self._jobs = jobs
+        self._checks = checks
+        self._explainer = Explainer(options, control, jobs)
+        self._distinct: list[FailingRun] = []  # the first run of each distinct failure that is not known
+
+    def reserve_names(self, names: Iterable[str]) -> None:
+        """Keep other failures from replacing the saved runs with these names."""
+        self._explainer.taken_names.update(names)
+
+    def add(self, campaign: Campaign, found: Sequence[FailingRun], *, goes_on: bool) -> None:
+        """Act on what `campaign.take` has found. `goes_on` says whether the command makes more runs."""
+        for failing in found:
+            if failing.is_witness:
+                if self._policy.saves_each_claim:
+                    self._report_now(failing)
+            elif self._policy.reports == "per-claim":
+                self._report_now(failing)
+            elif self._policy.reports == "leading":
+                self._explainer.reported = self._rank_failures()[:1]
+        if campaign.distinct is not None:
+            for failure in campaign.distinct.new[len(self._distinct) :]:
+                self._report_distinct(failure, goes_on=goes_on)
+
+    def report_postponed(self, *, is_stopped: bool) -> None:
+        """Submit the work that waits for the end of the last round."""
+        if self._policy.reports == "leading":
+            for failing in self._explainer.reported:
+                self._checks.then(partial(self._explainer.announce_and_shrink, failing))
+            if not self._explainer.reported and self._options.store is not None:
+                self._save_undecided(self._options.store)
+        elif self._policy.reports == "distinct":
+            if self._options.shrinks:
+                self._shrink_later_failures()
+            if self._policy.saves_each_claim and not is_stopped:
+                self._report_consequences()
+
+    def save_unsaved(self) -> None:
+        """Submit a job that saves each reported failure that has no run yet, and shrink no further ones."""
+        self._checks.drop_waiting()
+        self._explainer.save_unsaved()
+
+    def conclude(self) -> None:
+        """Point `latest` at the first distinct failure, and name the failures that could be shrunk further."""
+        store = self._options.store
+        if store is not None and self._distinct:
+            # The summary leads with the first failure, so `show latest` must open that one.
+            first = self._distinct[0].shrunk
+            if first is not None and first.folder is not None:
+                with self._control.saving(store.root):
+                    store.link_latest(first.folder)
+        self._explainer.suggest_shrinking()
+
+    def _rank_failures(self) -> list[FailingRun]:
+        """Return the first run of each claim and anomaly kind, in the order in which to report them."""
+
+        def rank(failing: FailingRun) -> tuple[int, ...]:
+            prop = failing.prop
+            is_seed = failing.run.source == "seed"
+            return not prop.is_required, prop.is_composite, prop.vagueness, is_seed, failing.run.seed
+
+        return sorted((each for campaign in self._campaigns for each in campaign.totals.refutations), key=rank)
+
+    def _report_now(self, failing: FailingRun) -> None:
+        self._explainer.reported.append(failing)
+        self._checks.then(partial(self._explainer.announce_and_shrink, failing))
+
+    def _report_distinct(self, failure: DistinctFailure, *, goes_on: bool) -> None:
+        """Announce a new distinct failure. Shrink it now if it is the first one."""
+        failing = failure.first
+        explains_now = self._options.shrinks and not self._distinct
+        self._distinct.append(failing)
+        if self._options.shrinks:
+            self._explainer.report_distinct(failing)
+        if explains_now and not failing.is_minimal:
+            self._checks.then(partial(self._explainer.announce_and_shrink, failing, prints_result=goes_on))
+            return
+        if len(self._distinct) <= SHRUNK_MAX:
+            headline = escape(failure.violation.headline.rstrip(":."))
+            self._control.notify(f"found {failure.violation.failure} in {failing.found_in}: {headline}")
+        if explains_now:
+            self._explainer.shrink(failing, prints_result=goes_on)
+
+    def _shrink_later_failures(self) -> None:
+        unshrunk = [each for each in self._distinct[1:] if not each.is_minimal]
+        for failing in reversed(unshrunk[: SHRUNK_MAX - 1]):  # Each job goes ahead of the earlier ones.
+            self._checks.then(partial(self._explainer.shrink, failing))
+
+    def _report_consequences(self) -> None:
+        """Give a saved run to each claim that has failed only as a consequence of another failure."""
+        for failing in self._rank_failures():
+            if all(each.claim != failing.claim for each in self._explainer.reported):
+                self._explainer.report_distinct(failing)
+
+    def _save_undecided(self, store: Store) -> None:
+        """Save the first undecided run of a service, which usually shows a hang."""
+
+        def save(encoded: EncodedRun) -> None:
+            with self._control.saving(store.root):
+                command = shell.join(["upheld", "show", display_path(encoded.save(store))])
+                self._control.notify(f"saved an undecided run; to read it: {command}")
+
+        for campaign in self._campaigns:
+            for claim, tally in campaign.totals.tallies.items():
+                run = tally.undecided.first
+                if run is not None and names_service(campaign.group.origin):
+                    work = partial(rerun_unrefuted, campaign.group, run, claim, store)
+                    self._jobs.submit("saving an undecided run", work, run.seed, save)
+                    return
+
+    def save_handler_error(self, error: HandlerFailed, store: Store) -> None:
+        """Submit a job that saves the run that raised `error`, and adds its replay command to the message."""
+
+        def save(encoded: EncodedRun) -> None:
+            _add_replay_command(error, encoded.save(store))
+
+        work = partial(rerun_unrefuted, error.group, error.run, None, store)
+        self._jobs.submit("saving the run", work, error.run.seed, save)
+
+    def add_earlier_failures(self, error: HandlerFailed) -> None:
+        """Name the failures so far in the message of the error that ends the command."""
+        for failing in self._explainer.reported:
+            if failing.is_witness:
+                continue
+            line = f"Before that, {failing.claim} was refuted"
+            if failing.shrunk is not None and failing.shrunk.folder is not None:
+                line += f"; see {display_path(failing.shrunk.folder)}"
+            error.args = (f"{error}\n{line}",)
+
+    def save_plan_error(self, error: PlanError) -> None:
+        """Save the plan during which the error occurred, and add its replay command to the message."""
+        store = self._options.store
+        if store is None or not error.plan:
+            return
+        plan = parse_plan(error.plan)
+        group = next((each.group for each in self._campaigns if each.group.system.name == plan.system), None)
+        if group is None:
+            return
+        name = f"{plan.variant}-error-{plan.seed}"
+        plan = store.with_module(msgspec.structs.replace(plan, claims=group.claims[:1]), name, group.origin)
+        with suppress(OSError):  # `error` matters more.
+            folder = store.write(plan.system, name, {PLAN_FILE: write_plan(plan)}, world=Simulator.name)
+            _add_replay_command(error, folder)
+
+
+def _add_replay_command(error: Exception, folder: Path) -> None:
+    command = shell.join(["upheld", "replay", display_path(folder)])
+    error.args = (f"{error}\nTo repeat the run: {command}",)

@@ -1,0 +1,200 @@
+"""The order in which the campaigns of a command make their runs.
+
+`Schedule.rounds` yields one round at a time, as a list of batches. The runner finishes a round before it asks for the next,
+so each round can depend on all earlier results, and on nothing else. Auxiliary jobs run in every round, and an empty
+round only waits for them.
+
+The corpus runs first, then the saved failures, and then the seeds in one of three orders:
+
+- by system, so that `verify` can report each system as soon as it is done;
+- in lockstep, for `run --keep-going` and its results file;
+- by turns, for `--search-for`.
+
+A campaign is calibrated just before the first seed that needs it. The plans that fail there are repeated in full after that
+round of seeds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import islice
+from math import ceil
+from typing import Final, TypeAlias
+
+from ...histories.errors import UsageError
+from ..plan import Plan
+from ..styles import style_of
+from ..styles.calibration import Calibration, known_calibrations
+from .batches import Batch, FinishedRun, Journal, LockstepBatch, PlanBatch, SeedBatch, unpack_line
+from .campaign import Campaign
+from .determinism_jobs import DeterminismChecks
+from .jobs import Jobs
+from .notes import NOTE_WAIT
+from .options import Options
+from .policy import ROUND_MIN, Policy, choose_quota
+from .results_file import Line
+from .run_ids import RunId
+from .timed_search import take_turns
+
+CAMPAIGNS_PER_ROUND: Final = 12
+"""Number of campaigns beyond which a round takes no further system, so that systems finish one after another."""
+
+Rounds: TypeAlias = Iterator[Sequence[Batch]]
+
+OnRound: TypeAlias = Callable[[Sequence[Campaign]], None]
+"""Called before a round of seeds, with its campaigns."""
+
+
+@dataclass(kw_only=True)
+class Schedule:
+    """Chooses the rounds of a command.
+
+    Attributes:
+        campaigns, policy, options: What to run, and how.
+        jobs, checks: The auxiliary jobs, and the determinism checks among them.
+        saved: The saved failures that each campaign tries before its seeds.
+        journal: The results file to resume and to write, or None.
+        on_round: Called before each round of seeds that is not in lockstep.
+        on_resumed: Receives each run that is read from the results file.
+        notify: Shows a message to the user.
+    """
+
+    campaigns: Sequence[Campaign]
+    policy: Policy
+    options: Options
+    jobs: Jobs
+    checks: DeterminismChecks
+    saved: Mapping[Campaign, Sequence[RunId]]
+    journal: Journal | None
+    on_round: OnRound
+    on_resumed: Callable[[FinishedRun], None]
+    notify: Callable[[str], None]
+    _calibrated: set[Campaign] = field(default_factory=set, init=False)
+
+    def rounds(self) -> Rounds:
+        """Yield the rounds until every campaign is over, or the time of a search is spent."""
+        yield from self._replay_corpus()
+        # The failures of the corpus are known to replay, so their reports have not waited for these checks.
+        self.checks.require(self.campaigns)
+        for campaign, runs in self.saved.items():
+            campaign.untried += runs
+        yield from _try_plans(self.campaigns)
+        if self.policy.search_s is not None:
+            yield from self._run_by_turns(self.policy.search_s)
+            return
+        if self.policy.is_lockstep:
+            yield from self._run_in_lockstep()  # It leaves only the seeds that the wait for notes adds.
+        while active := _choose_next_systems(self.campaigns):
+            yield from self._run_seeds(active)
+
+    def _replay_corpus(self) -> Rounds:
+        """Run the plans that the campaigns start with, and revise the quotas of the variants that they refute."""
+        # The references come last, so that the first findings appear soon.
+        yield from _try_plans(sorted(self.campaigns, key=lambda each: each.group.variant == "reference"))
+        broken = {(each.group.origin, each.group.variant) for each in self.campaigns if each.corpus.refutations}
+        for campaign in self.campaigns:
+            if (campaign.group.origin, campaign.group.variant) in broken:
+                campaign.quota = choose_quota(self.policy, self.options, campaign.group, is_broken=True)
+
+    def _run_seeds(self, active: Sequence[Campaign]) -> Rounds:
+        self.on_round(active)
+        share = ceil(ROUND_MIN / len(active))
+        yield from self._calibrate({each: each.next_seeds(share) for each in active})
+        yield [SeedBatch(each, share) for each in active]
+        yield from _try_plans(self.campaigns)
+
+    def _run_by_turns(self, duration_s: float) -> Rounds:
+        seed = self.options.seed
+        repeat = f"to try the same seeds again, pass --seed {seed} (in pytest, seed={seed})"
+        self.notify(f"searching for {duration_s:g} s; {repeat}")
+        # These finish before the clock starts, so that the time goes to seeds.
+        yield from self._calibrate({each: each.seeds for each in self.campaigns if not each.is_over})
+        self.checks.start()
+        yield []
+        for campaign in take_turns(self.campaigns, duration_s):
+            yield from self._run_seeds([campaign])
+
+    def _run_in_lockstep(self) -> Rounds:
+        """Run all seeds in two parts: during the wait for notes, and after it.
+
+        A results file must not depend on where it was resumed, so the checked claims change only between the parts.
+        """
+        seeds = self.campaigns[0].quota.seeds
+        yield from self._calibrate(dict.fromkeys(self.campaigns, seeds))
+        lines: Iterator[Line] = iter(())
+        if self.journal is not None:
+            self.checks.start()  # Its digests show whether the file was written for the same system.
+            yield []
+            lines = self.journal.file.read()
+        yield from self._run_part(seeds[:NOTE_WAIT], islice(lines, NOTE_WAIT))
+        yield from _try_plans(self.campaigns)
+        yield from self._run_part(seeds[NOTE_WAIT:], lines)
+
+    def _run_part(self, seeds: range, lines: Iterable[Line]) -> Rounds:
+        """Take the results of the first seeds from these lines of the results file, and run the others."""
+        claims = [each.open_claims for each in self.campaigns]
+        resumed = 0
+        for line in lines:
+            if line.seed == self.options.seed and not line.lost:
+                self._require_same_system(line)
+            for run in unpack_line(self.campaigns, line):
+                self.on_resumed(run)
+            resumed += 1
+        if resumed < len(seeds):
+            yield [LockstepBatch(self.campaigns, claims, seeds[resumed:], self.journal)]
+
+    def _require_same_system(self, first_line: Line) -> None:
+        """Raise `UsageError` unless the first seed gives the runs that the results file has for it."""
+        assert self.journal is not None
+        for campaign, stored in zip(self.campaigns, first_line.runs, strict=False):
+            name = campaign.group.name
+            if stored.digest != self.checks.digests.get(name, stored.digest):
+                raise UsageError(
+                    f"{self.journal.file.path}: written for another system (the first run of {name} differs); "
+                    "use another file, or remove this one"
+                )
+
+    def _calibrate(self, next_seeds: Mapping[Campaign, Sequence[int]]) -> Rounds:
+        """Calibrate each campaign whose next seeds are the first to need it, in one worker for all workers."""
+        submitted = []
+        for campaign, seeds in next_seeds.items():
+            group = campaign.group
+            seed = next(filter(style_of, seeds), None)
+            if seed is None and group.traits.always_calibrates and len(campaign.seeds) == 1:
+                seed = campaign.seeds[0]
+            if seed is None or not group.has_styles or campaign in self._calibrated:
+                continue
+            key = f"calibrating {group.label}"
+            activity = f"calibrating the fault schedules for {group.subject}"
+            work = partial(group.calibrate, campaign.open_claims)
+            self.jobs.submit(key, work, seed, partial(_add_calibration, campaign), activity=activity)
+            self._calibrated.add(campaign)
+            submitted.append((campaign, key, seed))
+        if submitted:
+            yield []
+        for campaign, key, seed in submitted:
+            loss = self.jobs.lost.get(key, "").removeprefix(f"seed {seed} ")
+            campaign.group = replace(campaign.group, calibration_loss=loss)
+
+
+def _add_calibration(campaign: Campaign, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
+    calibrations, failing = result
+    known_calibrations(campaign.group.system).update(calibrations)
+    campaign.untried += [RunId.of_plan("calibration", plan) for plan in failing]
+
+
+def _try_plans(campaigns: Sequence[Campaign]) -> Rounds:
+    """Yield a round with the untried plans, if there are any."""
+    if batches := [PlanBatch(each) for each in campaigns if each.untried]:
+        yield batches
+
+
+def _choose_next_systems(campaigns: Sequence[Campaign]) -> list[Campaign]:
+    """Return the unfinished campaigns of the first systems that have any."""
+    chosen: list[Campaign] = []
+    for system in dict.fromkeys(each.group.system.name for each in campaigns):
+        if len(chosen) < CAMPAIGNS_PER_ROUND:
+            chosen += [each for each in campaigns if each.group.system.name == system and not each.is_over]
+    return chosen
