@@ -107,7 +107,7 @@ def measure(plans: Sequence[Plan], edit: str) -> bool:
         verdicts[result.verdict] += 1
         exact[result.results[0].verdict] += 1
         times_s.append(cpu_s)
-        if nearby := result.nearby:
+        if (nearby := result.nearby) is not None:
             name = f"{plan.system} {'+'.join(plan.mutants)}"
             counts = f"{nearby.passed} of {nearby.runs} nearby passed"
             print(f"  {name:<58} {result.verdict:<9} {cpu_s:5.1f} s  {counts}  {nearby.reason[:100]}", flush=True)

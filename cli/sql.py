@@ -134,7 +134,7 @@ def _run_each_level(
     from ..reports.sql import render_sql_levels
 
     results = SqlWorld(url, store, warn).run_each_level(plan, seed, control)
-    reports = [_report(result) for result in results.values() if result]
+    reports = [_report(result) for result in results.values() if result is not None]
     if not reports:
         return None
     outcome = most_severe_name(each.fields["verdict"] for each in reports)

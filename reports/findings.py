@@ -88,13 +88,13 @@ def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
     findings = [
         Finding(topic.title, best)
         for topic in TOPICS
-        if (best := _best_refutation(filter(topic.includes, rows), topic.preferred))
+        if (best := _best_refutation(filter(topic.includes, rows), topic.preferred)) is not None
     ]
     others = [row for row in rows if not any(topic.includes(row) for topic in TOPICS)]
     if findings:  # a claim about several systems would repeat one of its premises
         others = [row for row in others if row.system]
     by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
-    other_findings = [Finding("", best) for each in by_system if (best := _best_refutation(each))]
+    other_findings = [Finding("", best) for each in by_system if (best := _best_refutation(each)) is not None]
     return findings + other_findings[:OTHER_SYSTEMS_MAX]
 
 

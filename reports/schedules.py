@@ -71,9 +71,9 @@ def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int]) -> Re
             parts.append(indented([format_exact_reason(row.reason, replayed.nearby)]))
         if shown.verdict == row.verdict == "upheld" and row.id in plan.expect.anomaly:
             parts.append(indented(["This schedule no longer refutes it; `upheld exhaust` checks all schedules."]))
-    if replayed.nearby:
+    if replayed.nearby is not None:
         parts += render_nearby(replayed.nearby, plan, can_shrink=False)
-    title = Text("The saved schedule:" if replayed.nearby else "The schedule:")
+    title = Text("The saved schedule:" if replayed.nearby is not None else "The schedule:")
     hint = [Text(SHOW_HINT, "dim")] if any(row.verdict == "refuted" for row in replayed.results) else []
     return Group(*parts, title, indented(_steps(plan.schedule, skipped)), *hint)
 

@@ -33,12 +33,12 @@ def render_sql_result(result: SqlResult, subject: str) -> Prose:
 def render_sql_levels(by_level: Mapping[str, SqlResult | None], stop_reason: str, subject: str) -> Prose:
     """Render a run at each of a database's levels, and one table of their anomalies."""
     parts: list[Prose] = []
-    results = [each for each in by_level.values() if each]
+    results = [each for each in by_level.values() if each is not None]
     for result in results:
         parts += _render_run(result, subject)
         parts.append(unwrapped(f"the run is saved in {display_path(result.folder)}", "dim"))
     parts += _render_anomalies(results)
-    if missing := [level for level, result in by_level.items() if not result]:
+    if missing := [level for level, result in by_level.items() if result is None]:
         parts.append(
             unwrapped(f"undecided at {', '.join(missing)}: {stop_reason or 'an error ended the test'}", "bold")
         )

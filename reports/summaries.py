@@ -50,7 +50,7 @@ def leading_refutation(rows: Iterable[ClaimResult]) -> ClaimResult | None:
 def render_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
     """Render the result of `upheld run`. With `has_details`, the output of `--details` follows it."""
     undecided = [row for row in result.claims if row.verdict == "undecided"]
-    if first := leading_refutation(result.claims):
+    if (first := leading_refutation(result.claims)) is not None:
         others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
         is_saved = any(row.plan or any(each.plan for each in row.failures) for row in result.claims)
         hint = SHOW_HINT if is_saved else UNSAVED_HINT
@@ -123,7 +123,9 @@ def render_nearby(nearby: NearbyResult | None, saved: Plan, *, can_shrink: bool 
 
 def format_exact_reason(reason: str, nearby: NearbyResult | None) -> str:
     """Return why the exact replay is undecided, worded so that it is not taken for the reason of the overall verdict."""
-    return f"The saved plan alone proves nothing, so nearby plans were tried ({reason})." if nearby else reason
+    return (
+        f"The saved plan alone proves nothing, so nearby plans were tried ({reason})." if nearby is not None else reason
+    )
 
 
 def format_nearby_counts(nearby: NearbyResult) -> str:

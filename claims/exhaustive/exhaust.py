@@ -139,7 +139,10 @@ def exhaust(problem: SearchProblem, options: SearchOptions, store: Store) -> Exh
         is_complete=not (explored.is_refuted or explored.cut_short),
         cut_short=explored.cut_short,
         reached=[name for name in problem.all_bounds if name in explored.space.reached],
-        claims=[refuted.get(each.id) or _result(each, verdicts[each.id], problem, explored) for each in problem.claims],
+        claims=[
+            refuted[each.id] if each.id in refuted else _result(each, verdicts[each.id], problem, explored)
+            for each in problem.claims
+        ],
         left_out=problem.left_out,
         schedule=schedule,
         notes=list(_notes(explored)),

@@ -87,7 +87,7 @@ def run_campaign(
         def shrink_failure() -> None:
             if not keep_going:
                 lookahead.close()
-            if tally.result and tally.result.checked.program.time != "real":
+            if tally.result is not None and tally.result.checked.program.time != "real":
                 tally.result = _Shrinker(tally.result, starts_max, progress, control).shrink(tally.outcomes.total())
 
         loop = SeedLoop(seeds, tally.add, control, keep_going)
@@ -113,7 +113,7 @@ class _Tally:
         self.outcomes[type(checked.verdict)] += 1
         self.tried |= kinds_begun(checked.run)
         saves = bool(checked.anomaly) or not isinstance(self.setup, Search)
-        earlier = self.result.checked.verdict if self.result else None
+        earlier = self.result.checked.verdict if self.result is not None else None
         if earlier is None or _replaces(checked.verdict, earlier, accepts_undecided=self.accepts_undecided):
             self.result = MaelstromResult(checked, None)  # kept even if saving is interrupted
             self.result = MaelstromResult(checked, self._save(checked) if saves else None)
@@ -125,12 +125,13 @@ class _Tally:
         """Add a run that was checked after the campaign had stopped. It is counted only if it failed."""
         if checked.anomaly:
             self.add(checked)
-            if self.result and self.result.checked is checked:
+            if self.result is not None and self.result.checked is checked:
                 self.result = dataclasses.replace(self.result, stop_reason=self.control.reason)
             return
         checked = dataclasses.replace(checked, verdict=stopped_verdict(checked.verdict, self.control))
         folder = self._save(checked)
-        self.result = self.result or MaelstromResult(checked, folder)
+        if self.result is None:
+            self.result = MaelstromResult(checked, folder)
 
     def conclude(self, planned: int, rejected_modes: tuple[str, ...]) -> MaelstromResult | None:
         result, control, outcomes = self.result, self.control, self.outcomes

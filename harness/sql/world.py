@@ -83,7 +83,8 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
         results: dict[str, SqlResult | None] = dict.fromkeys(SESSIONS[self._url.scheme].levels)
 
         def has_failed() -> bool:
-            return any(isinstance(each, Refuted) for result in results.values() if result for each in result.verdicts)
+            finished = [result for result in results.values() if result is not None]
+            return any(isinstance(each, Refuted) for result in finished for each in result.verdicts)
 
         with control.after_failure(has_failed, enforces_limit=False):
             for level in results:
@@ -124,7 +125,9 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
                 result = check(frontier=True)
         if control.stopped_by:
             self._warn(f"{control.reason}; the partial run is saved in {display_path(folder)}")
-            if (result := result or check_after_stop(partial(check, frontier=False), control)) is not None:
+            if result is None:
+                result = check_after_stop(partial(check, frontier=False), control)
+            if result is not None:
                 result = replace(result, verdicts=[stopped_verdict(each, control) for each in result.verdicts])
         if result is not None:
             with control.saving(self._store):

@@ -399,7 +399,9 @@ def _save(checked: CheckedRun, coverage: Coverage, store: Path | None, control: 
     result = None
     with control.saving(store or Path()):
         result = report_failure(checked, coverage.testbed, coverage.runs, store)
-    return result or report_failure(checked, coverage.testbed, coverage.runs, None)
+    if result is None:
+        result = report_failure(checked, coverage.testbed, coverage.runs, None)
+    return result
 
 
 def _find_failures(
