@@ -17,7 +17,7 @@ from .inference import InferenceResult
 from .inference.named_checkers import NAMED_CHECKERS
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
-from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
+from .verdict import Refuted, Undecided, Verdict, describe, truth_of, undecided_on
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -113,6 +113,9 @@ class Assessment:
     interrupted: bool = False
     coverage: Coverage = field(default_factory=Coverage)
     also_violated: ViolatedModel | None = None
+
+    def __bool__(self) -> bool:
+        return truth_of(self.verdict)
 
     @property
     def model_verdicts(self) -> list[ModelVerdict]:

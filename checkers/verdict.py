@@ -22,6 +22,7 @@ from ..histories.event import Operation
 from ..histories.evidence import Evidence
 from ..histories.history import History
 from ..histories.trace import Note, Trace
+from ..histories.truth import require_upheld
 from ..histories.values import Value, thaw, to_json
 from .advice import Advice
 from .graphs import Edge, anomaly_graph, in_graph_order
@@ -58,7 +59,7 @@ class Finding:
     advice: tuple[Advice, ...] = field(default=(), compare=False, repr=False)
 
     def __bool__(self) -> NoReturn:
-        raise TypeError("a verdict is not a bool: match it against Upheld, Refuted and Undecided")
+        raise TypeError(f"a verdict is not a bool: match it against Upheld, Refuted and Undecided\n{self}")
 
     def __str__(self) -> str:
         subject = f"{self.checker} of {self.model}" if self.model else self.checker
@@ -331,6 +332,11 @@ VERDICT_NAMES: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refute
 def verdict_name(verdict: Verdict) -> str:
     """Return `upheld`, `refuted` or `undecided`."""
     return VERDICT_NAMES[type(verdict)]
+
+
+def truth_of(verdict: Verdict) -> bool:
+    """Return the truth value of a result that holds `verdict`: True if it is upheld. Otherwise raise `TypeError`."""
+    return require_upheld(verdict_name(verdict), str(verdict))
 
 
 def is_vacuous(verdict: Verdict) -> bool:

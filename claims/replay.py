@@ -25,6 +25,7 @@ from ..histories.coverage import Coverage
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
 from ..histories.history import History
+from ..histories.truth import require_upheld
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .claim import Trials
@@ -60,6 +61,9 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     differs_at: int | None = None
     nearby: NearbyResult | None = None
     extended: Run | None = None
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
     @property
     def cited_run(self) -> Run:

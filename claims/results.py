@@ -8,12 +8,14 @@ from typing import Any
 import msgspec
 
 from ..checkers.traces.reached import StatesReached
+from ..checkers.verdict import most_severe_name
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailure
 from ..harness.campaigns.failures import FailingRun
 from ..harness.campaigns.requirements import Shortfall
 from ..harness.faults import kinds_of
 from ..histories.coverage import NO_COVERAGE, Coverage
+from ..histories.truth import require_upheld
 from ..platforms import shell
 from .applicability import NotApplicable
 from .code_coverage import CodeCoverage
@@ -148,6 +150,17 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     failures: tuple[FailureResult, ...] = ()
     coverage: Coverage = NO_COVERAGE
 
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict, self.id, self.reason, *self.story)
+
+
+class ClaimResults(list[ClaimResult]):
+    """A list of results that passes `assert` only if it is not empty and all of them are upheld."""
+
+    def __bool__(self) -> bool:
+        failing = [f"{row.id}: {row.verdict}" for row in self if row.verdict != "upheld"]
+        return require_upheld(most_severe_name(row.verdict for row in self), *failing)
+
 
 class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
     """Statistics of the runs of one group, independent of its claims.
@@ -209,6 +222,15 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
     not_applicable: list[NotApplicable] = []
     failures: list[DistinctResult] = []
     known_absent: list[str] = []
+
+    def __bool__(self) -> bool:
+        required = [row for row in self.claims if row.required]
+        # Other variants are expected to fail when they are tested beside the reference.
+        references = [row for row in required if row.variant == "reference"]
+        verdicts = [row.verdict for row in references or required]
+        if any(each.is_undecided for each in self.not_applicable):
+            verdicts.append("undecided")
+        return require_upheld(most_severe_name(verdicts))
 
 
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:

@@ -15,6 +15,7 @@ from ..harness.campaigns.nearby import NearbyResult, is_replay_name
 from ..harness.campaigns.store import Store
 from ..harness.world import PLAN_FILES, ReplayOptions, SavedRun, load_world
 from ..histories.errors import UpheldError, UsageError
+from ..histories.truth import require_upheld
 from ..usercode.ownership import display_path
 from .exhaustive.world import ScheduleReplayResult
 from .replay import ReplayResult
@@ -39,6 +40,9 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
     outcome: str
     reason: str = ""
     nearby: NearbyResult | None = None
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.outcome, self.reason)
 
 
 def verdict_of_replay(result: Any) -> str:

@@ -12,6 +12,7 @@ from ..harness.campaigns.options import Options
 from ..harness.modules import program_of, split_origin
 from ..harness.programs.bridge.executable import find_executable
 from ..histories.errors import UsageError, no_such
+from ..histories.truth import require_upheld
 from ..platforms import shell
 from .applicability import NotApplicable
 from .claim import Claim, ids_matching
@@ -63,6 +64,9 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
     known_absent: list[str] = []
     remarks: tuple[str, ...] = ()
     is_lab: bool = False
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
 
 def run_suite(

@@ -12,7 +12,7 @@ from rich.console import Group
 
 from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
-from ..claims.results import ClaimResult
+from ..claims.results import ClaimResult, ClaimResults
 from ..claims.verification import verify_claims
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
@@ -136,7 +136,7 @@ def keywords_of(arguments: MarkerArguments, *, seed: int, store: Path) -> Keywor
 
 
 @renamed_parameters(told="arguments")
-def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[ClaimResult]:
+def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> ClaimResults:
     """Run the campaign and return the result of each claim.
 
     Raises:
@@ -168,7 +168,7 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> list[
     if inapplicable or not results:
         problem = f"{min(inapplicable)} does not apply" if inapplicable else "no claim applies"
         raise UsageError(f"{problem} to {arguments.system} {arguments.variant}")
-    return results
+    return ClaimResults(results)
 
 
 @renamed_parameters(again="command")

@@ -11,7 +11,7 @@ from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.text import counted
 from ...specs.protocols.rules import Goal, Rules
 from ...usercode.time_limits import TimeUp, time_limit
-from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields
+from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields, truth_of
 from .fair_cycles import FairCycles
 from .graph import Graph, TooManyStates, build_graph
 from .itf import to_itf
@@ -32,6 +32,9 @@ class GoalResult(NamedTuple):
     name: str
     verdict: Verdict
     run: dict[str, Any] | None = None
+
+    def __bool__(self) -> bool:
+        return truth_of(self.verdict)
 
 
 def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float | None = None) -> Iterator[GoalResult]:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, Literal, TypeAlias
 
+from ...histories.truth import require_upheld
 from ...specs.protocols.rules import Rules
 from .run import Behavior
 
@@ -45,6 +46,7 @@ class ExplorationResult:
         deadlocks: The number of states found that are not final and have no enabled step.
         deadlock_run: A run to the first of them, or None.
         runs: The number of runs of a simulation, or None for an exhaustive search.
+        has_invariants: Whether the protocol has an invariant to check.
     """
 
     states: int
@@ -60,6 +62,16 @@ class ExplorationResult:
     deadlocks: int = 0
     deadlock_run: Behavior | None = None
     runs: int | None = None
+    has_invariants: bool = True
+
+    def __bool__(self) -> bool:
+        if self.run is not None:
+            return require_upheld("refuted", self.broken)
+        is_complete = self.runs is None and not self.cut_short
+        has_property = self.has_invariants or self.deadlock_mode == "refute"
+        if is_complete and has_property and any(self.fired.values()):
+            return True
+        return require_upheld("undecided", "invariant_verdict(rules, result) gives the reason")
 
     @property
     def never_fired(self) -> list[str]:

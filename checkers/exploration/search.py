@@ -179,6 +179,7 @@ class Search:
             states=len(self.seen),
             generated=len(self.rules.initial_states) + sum(self.tally.fired),
             depth=self.depth,
+            has_invariants=bool(self.rules.invariants),
             deadlock_mode=self.mode,
             **self.tally.result_fields(self.rules),
             **outcome,

@@ -156,6 +156,7 @@ class _Simulator:
             states=self._visited,
             generated=self._runs + sum(self._tally.fired),
             depth=self._longest,
+            has_invariants=bool(rules.invariants),
             broken=broken,
             run=run,
             cut_short=cut_short,

@@ -22,6 +22,7 @@ from ...harness.exhaustive.search import ScheduleError, ScheduleSearch, SearchOp
 from ...harness.plan import plain
 from ...histories.coverage import Coverage
 from ...histories.evidence import Evidence
+from ...histories.truth import require_upheld
 from ..action_coverage import action_entries, field_entries
 from ..claim import Claim
 from ..outcomes import result_of_verdict
@@ -82,6 +83,9 @@ class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
     left_out: tuple[str, ...]
     schedule: tuple[Move, ...]
     notes: list[str]
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
     @property
     def verdict(self) -> str:

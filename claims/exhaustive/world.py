@@ -22,6 +22,7 @@ from ...harness.system import System
 from ...harness.world import ReplayOptions, World
 from ...histories.errors import UsageError
 from ...histories.steps import StepRecord
+from ...histories.truth import require_upheld
 from ...usercode.ownership import display_path
 from ..outcomes import result_of_replay
 from ..registry import load
@@ -52,6 +53,9 @@ class ScheduleReplayResult(NamedTuple):
 
     replayed: ReplayResult
     skipped: tuple[int, ...]
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
     @property
     def verdict(self) -> str:

@@ -24,6 +24,7 @@ import msgspec
 from msgspec.structs import astuple, replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict
+from ...histories.truth import require_upheld
 from ...impl.node import MS, SECOND
 from ...platforms import shell
 from ..plan import Delay, Expectation, Fault, Link, Phases, Plan
@@ -83,6 +84,9 @@ class NearbyResult(msgspec.Struct, frozen=True, kw_only=True):
     story: tuple[str, ...] = ()
     plan: str | None = None
     replay: str | None = None
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
     def saved_by(self, save: Callable[[], Path], options: ReplayOptions) -> NearbyResult:
         """Call `save`, which returns the folder of a run, and return the result with its paths."""

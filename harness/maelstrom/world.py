@@ -17,6 +17,7 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_nam
 from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.history import History, HistoryBuilder
+from ...histories.truth import require_upheld
 from ...platforms import shell
 from ..campaigns.nearby import (
     NOT_AT_RISK,
@@ -85,6 +86,9 @@ class MaelstromResult:
     stop_reason: str = ""
     original_folder: Path | None = None
     nearby: NearbyResult | None = None
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.verdict)
 
     @property
     def verdict(self) -> str:

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ...checkers.verdict import Refuted, Verdict
+from ...checkers.verdict import Refuted, Verdict, truth_of
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...specs.objects.registry import MODELS
@@ -76,6 +76,9 @@ class ServersResult:
     verdict: Verdict
     folder: Path
     config: ClusterConfig
+
+    def __bool__(self) -> bool:
+        return truth_of(self.verdict)
 
 
 class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):

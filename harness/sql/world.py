@@ -16,11 +16,12 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.isolation.phenomena import Occurrence, find_phenomena
-from ...checkers.verdict import Refuted, Verdict
+from ...checkers.verdict import Refuted, Verdict, most_severe_name, verdict_name
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError, no_such
 from ...histories.files import read_history
 from ...histories.history import History
+from ...histories.truth import require_upheld
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store, encode_json
@@ -61,6 +62,9 @@ class SqlResult:
     table: str
     is_dropped: bool
     folder: Path
+
+    def __bool__(self) -> bool:
+        return require_upheld(most_severe_name(map(verdict_name, self.verdicts)))
 
 
 class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):

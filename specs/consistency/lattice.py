@@ -13,6 +13,7 @@ from typing import Final, Literal, TypeAlias
 import msgspec
 
 from ...histories.errors import UsageError, no_such
+from ...histories.truth import require_upheld
 from .elle_names import isolation_level_named
 from .models import MODELS, Consistency
 
@@ -24,6 +25,9 @@ class Conclusion(msgspec.Struct, frozen=True):
 
     word: Word
     because: str
+
+    def __bool__(self) -> bool:
+        return require_upheld(self.word)
 
 
 class Contradiction(AssertionError):

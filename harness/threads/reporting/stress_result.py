@@ -8,7 +8,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ....checkers.verdict import Refuted, Upheld, Verdict
+from ....checkers.verdict import Refuted, Upheld, Verdict, truth_of
 from ....histories.errors import UsageError
 from ....histories.history import History
 from ....usercode.naming import source_of
@@ -48,6 +48,9 @@ class StressResult:
     calls: Mapping[str, str] = field(default_factory=dict)
     interleaving: Sequence[Row] = field(default=(), repr=False)
     import_paths: Sequence[Path] = ()
+
+    def __bool__(self) -> bool:
+        return truth_of(self.verdict)
 
     def as_test(self, *, factory: object = None) -> str:
         """Return the source of a pytest module that fails for as long as the calls of this failure can fail.
