@@ -14,8 +14,9 @@ from typing import Any, Final, Literal, TypeAlias
 
 from ..checkers.assess import check_linearizability
 from ..checkers.runs.notes import milliseconds
-from ..checkers.runs.requests import NodeRequest, RequestTable, classify_requests
+from ..checkers.runs.requests import UNAVAILABLE_OUTCOMES, NodeRequest, RequestTable, classify_requests
 from ..checkers.runs.timeline import FOREVER, Partition
+from ..checkers.runs.unknown_faults import describe_unknown
 from ..checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, undecided_on
 from ..histories.event import Kind
 from ..histories.evidence import Evidence
@@ -32,7 +33,8 @@ class Availability:
 
     An operation is a request for the node that it names. Operations without a node or a time are ignored, as are
     unanswered requests whose node crashes or pauses in the meantime. The verdict is undecided if a client times out, or
-    the history ends, before the bound. Times are taken as recorded, even if the clock error is known.
+    the history ends, before the bound, or if a fault with unknown effects may have halted the node. Times are taken as
+    recorded, even if the clock error is known.
 
     Attributes:
         bound_ns: The maximum response time.
@@ -68,10 +70,15 @@ class Availability:
             "evidence": {"bound_ns": self.bound_ns, "rows": [row.to_json() for row in table.rows]},
             "notes": (f"{table.unplaced} operations have no node or no time",) if table.unplaced else (),
         }
+        unexplained = [request for request in requests if not request.possible_halts]
         for outcome in ("unanswered", "refused", "late"):
-            failed = next((request for request in requests if request.outcome == outcome), None)
+            failed = next((request for request in unexplained if request.outcome == outcome), None)
             if failed is not None:
                 return Refuted(self._explain(failed, table), **details)
+        for request in requests:
+            if request.outcome in UNAVAILABLE_OUTCOMES:
+                violation = f"the {request.outcome} request to {request.node} ({request.operation})"
+                return Undecided(describe_unknown(violation, request.possible_halts), **details)
         inconclusive = [request for request in requests if request.outcome in {"given-up", "not-due"}]
         if inconclusive:
             first = inconclusive[0]

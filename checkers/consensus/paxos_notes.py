@@ -17,7 +17,8 @@ from ...histories.values import Value
 from ..runs.delays import delays_of
 from ..runs.monitor import SafetyProperty
 from ..runs.notes import anomaly_from_notes, malformed_note, number
-from ..runs.timeline import ActiveFault, Timeline
+from ..runs.timeline import ActiveFault
+from ..runs.unknown_faults import check_with_possible_pauses
 from ..verdict import Anomaly, Refuted, Verdict
 from .paxos import Ballot, as_ballot, ballot_of, format_ballot, slot_of
 
@@ -35,7 +36,10 @@ class OnSyncedNotes:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the checker's verdict on the remaining Paxos notes."""
-        unsynced = set(map(id, _unsynced(evidence)))
+        return check_with_possible_pauses(self._check, evidence)
+
+    def _check(self, evidence: Evidence, faults: Sequence[ActiveFault]) -> Verdict:
+        unsynced = set(map(id, _unsynced(evidence, faults)))
         notes = [note for note in _paxos_notes(evidence.trace) if id(note) not in unsynced]
         return self.checker.check(Trace(notes, nodes=evidence.trace.nodes))
 
@@ -51,9 +55,12 @@ class OnPossibleVotes:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         """Return the checker's verdict."""
+        return check_with_possible_pauses(self._check, evidence)
+
+    def _check(self, evidence: Evidence, faults: Sequence[ActiveFault]) -> Verdict:
         notes = [note for note in _paxos_notes(evidence.trace) if note.kind in VOTES]
         notes += [Note(note.time, note.node, "interrupted") for note in evidence.trace.of_kind("crash")]
-        pauses = [fault for fault in Timeline(evidence).faults if fault.kind == "pause"]
+        pauses = [fault for fault in faults if fault.traits.node == "paused"]
         notes += [Note(fault.time.begin_ns, str(fault.target), "interrupted") for fault in pauses]
         notes = [note for note in notes if note.node in evidence.trace.nodes]
         notes.sort(key=lambda note: (note.time, VOTES.index(note.kind) if note.kind in VOTES else -1))
@@ -76,9 +83,9 @@ def _paxos_notes(trace: Trace) -> list[Note]:
     return notes
 
 
-def _unsynced(evidence: Evidence) -> Iterator[Note]:
+def _unsynced(evidence: Evidence, faults: Sequence[ActiveFault]) -> Iterator[Note]:
     """Yield the notes of each node's last instant before a crash, unless there was time to sync them."""
-    stalls = [fault for fault in Timeline(evidence).faults if fault.kind in {"pause", "slow-node", "disk-slow"}]
+    stalls = [fault for fault in faults if fault.traits.node in {"paused", "slow", "slow-disk"}]
     syncs_ns = SYNCS_PER_HANDLER_MAX * delays_of(evidence).sync_ns
     latest: dict[str, list[Note]] = {}
     for note in evidence.trace.of_kind(*VOTES, "crash"):

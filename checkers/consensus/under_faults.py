@@ -16,6 +16,7 @@ from ...histories.trace import LIFECYCLE, Note, Trace
 from ..runs.deadline import Bound, BoundedLiveness, as_sent, is_cut_off, nanoseconds
 from ..runs.notes import milliseconds, number, quote
 from ..runs.timeline import FOREVER, Partition, Timeline, named_by
+from ..runs.unknown_faults import describe_unknown
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, most_severe
 from .paxos import Ballot, ballot_of
 
@@ -187,10 +188,6 @@ def _explain_unstable(
     return Anomaly("no-stable-leader", lines, facts=tuple(elections[:QUOTED_NOTES_MAX]))
 
 
-LOSSY_FAULTS: Final = frozenset({"loss", "partition", "queue", "bandwidth"})
-"""Faults that can drop a message or delay it until the fault ends."""
-
-
 class DecidesUnderDelays:
     """Checks that a cluster makes a requested decision while messages are delayed and at most one node is down.
 
@@ -219,7 +216,7 @@ class DecidesUnderDelays:
                 is_vacuous=True,
                 checker=self.name,
             )
-        lossy = sorted({fault.kind for fault in timeline.faults} & LOSSY_FAULTS)
+        lossy = sorted({fault.kind for fault in timeline.faults if fault.traits.messages in {"held", "lost"}})
         if lossy:
             return Undecided(
                 f"nothing to check: messages may be lost to {', '.join(lossy)}", is_vacuous=True, checker=self.name
@@ -233,6 +230,13 @@ class DecidesUnderDelays:
             for note in evidence.trace.of_kind("committed", "decided", "applied")
             if begin_ns <= note.time <= end_ns
         ]
+        unknown = [fault for fault in timeline.faults if "unknown" in {fault.traits.messages, fault.traits.node}]
+        if unknown and decided:
+            reason = f"nothing to check: the effects of the fault {unknown[0].kind!r} are unknown"
+            return Undecided(reason, is_vacuous=True, checker=self.name)
+        if unknown:
+            # This is not vacuous: if the fault is harmless, the run is a violation that other runs must not hide.
+            return Undecided(describe_unknown("why no decision was made", unknown), checker=self.name)
         if decided:
             stats = {"decisions": len(decided)}
             return Upheld(checker=self.name, method=METHOD, evidence=stats)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ...histories.evidence import Evidence
@@ -11,24 +11,22 @@ from ...histories.trace import Note, Trace
 from ...histories.values import Value
 from ..runs.delays import delays_of
 from ..runs.notes import anomaly_from_notes, number
-from ..runs.timeline import Timeline
+from ..runs.timeline import ActiveFault, Timeline
+from ..runs.unknown_faults import check_with_possible_pauses
 from ..verdict import Anomaly, Verdict
 from .raft_property import RaftProperty
 
 SYNCS_PER_STEP_MAX: Final = 4
 """How many syncs a handler is assumed to make after a note, at most."""
 
-STALLING: Final = frozenset({"pause", "disk-slow"})
-"""The faults that can prolong a step."""
 
-
-def durable_votes(evidence: Evidence) -> Trace:
+def durable_votes(evidence: Evidence, faults: Sequence[ActiveFault]) -> Trace:
     """Return the `voted` and `restored` notes, without the votes whose step may have been cut short by a crash.
 
     A node that notes a vote just before it syncs is correct, although a crash can make it forget the vote.
     """
     timeline, step_ns = Timeline(evidence), SYNCS_PER_STEP_MAX * delays_of(evidence).sync_ns
-    stalls = [fault for fault in timeline.faults if fault.kind in STALLING]
+    stalls = [fault for fault in faults if fault.traits.node in {"paused", "slow-disk"}]
 
     def is_durable(note: Note) -> bool:
         end_ns = note.time + step_ns
@@ -44,7 +42,12 @@ class VoteProperty(RaftProperty):
     """A property of a node's votes across restarts. With sparse notes, only its durable votes count."""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        return self.check(durable_votes(evidence) if self.sparse else evidence.trace)
+        if self.sparse:
+            return check_with_possible_pauses(self._check_durable, evidence)
+        return self.check(evidence.trace)
+
+    def _check_durable(self, evidence: Evidence, faults: Sequence[ActiveFault]) -> Verdict:
+        return self.check(durable_votes(evidence, faults))
 
 
 class RemembersVotes(VoteProperty):

@@ -11,7 +11,8 @@ from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..grouping import group_by
-from .timeline import FOREVER, Partition, Period, Timeline, named_by
+from .timeline import FOREVER, ActiveFault, Partition, Period, Timeline, named_by
+from .unknown_faults import possible_halts
 
 RequestOutcome: TypeAlias = Literal[
     "answered", "late", "refused", "unanswered", "given-up", "not-due", "down", "cut-off"
@@ -45,6 +46,7 @@ class NodeRequest(NamedTuple):
         waited_ns: How long the client waited, until completion or at most the bound.
         cut: The index of the partition during which it was invoked, or None if there was none.
         side: The nodes reachable from `node`, including itself. All nodes if there was no partition.
+        possible_halts: The faults with unknown effects that were active on the node while the client waited.
     """
 
     operation: Operation
@@ -53,6 +55,7 @@ class NodeRequest(NamedTuple):
     waited_ns: int
     cut: int | None
     side: tuple[str, ...]
+    possible_halts: tuple[ActiveFault, ...] = ()
 
 
 class Row(NamedTuple):
@@ -142,6 +145,7 @@ def classify_requests(history: History, *, bound_ns: int, nodes: Sequence[str] =
     all_nodes = tuple(nodes) or _nodes(timeline)
     partitions = [*timeline.partitions(all_nodes)]
     sides = [_sides(partition, all_nodes) for partition in partitions]
+    halts = possible_halts(timeline, all_nodes)
     disconnected: dict[tuple[Process, str], Sequence[Period]] = {}
     requests: list[NodeRequest] = []
     unplaced, partition_index = 0, 0
@@ -161,8 +165,11 @@ def classify_requests(history: History, *, bound_ns: int, nodes: Sequence[str] =
             operation, bound_ns, timeline.ended_ns, timeline.halted[node], disconnected[link]
         )
         side = sides[partition_index].get(node, (node,)) if is_partitioned else all_nodes
+        active = tuple(
+            each for each in halts if each.target == node and each.time.overlaps(began + 1, began + waited_ns)
+        )
         requests.append(
-            NodeRequest(operation, node, outcome, waited_ns, partition_index if is_partitioned else None, side)
+            NodeRequest(operation, node, outcome, waited_ns, partition_index if is_partitioned else None, side, active)
         )
     return RequestTable(requests, partitions, unplaced + len(history.operations) - len(operations))
 

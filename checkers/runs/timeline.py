@@ -20,16 +20,11 @@ from typing import Final, NamedTuple
 
 from ...histories.event import PHASES, Event, Kind, Missing, Operation
 from ...histories.evidence import Evidence
+from ...histories.fault_traits import FaultTraits, traits_of
 from ...histories.trace import LIFECYCLE, TRANSPORT
 from ...histories.values import Value
 
 FOREVER: Final = 2**63
-
-HALTING: Final = frozenset({"crash", "crash-loop", "pause", "forsake"})
-"""Faults during which a node processes nothing."""
-
-PASSIVE: Final = frozenset({"delivery-after-restart"})
-"""Faults that only change what other faults do, and so excuse nothing."""
 
 
 class Period(NamedTuple):
@@ -55,6 +50,11 @@ class ActiveFault(NamedTuple):
     kind: str
     target: Value
     time: Period
+
+    @property
+    def traits(self) -> FaultTraits:
+        """The effects of its kind."""
+        return traits_of(self.kind)
 
 
 class Partition(NamedTuple):
@@ -128,7 +128,7 @@ class Timeline:
 
     @cached_property
     def faults(self) -> Sequence[ActiveFault]:
-        """The active period of every fault on each of its targets, except for the `PASSIVE` ones."""
+        """The active period of every fault on each of its targets, except for the passive ones."""
         faults: list[ActiveFault] = []
         start_times: dict[tuple[str, Value], list[int]] = {}
         for event in self.events:
@@ -136,7 +136,7 @@ class Timeline:
             keys = [(kind, target) for target in _targets(event.value)]
             if kind == "heal":
                 keys = [key for key in start_times if key[0] != "forsake"]
-            elif event.process == PHASES or kind in PASSIVE:
+            elif event.process == PHASES or traits_of(kind).is_passive:
                 continue
             elif kind == event.action:
                 for key in keys:
@@ -206,10 +206,10 @@ class Timeline:
 
     @cached_property
     def halted(self) -> Mapping[str, Sequence[Period]]:
-        """The periods in which a fault halted each node, according to the history."""
+        """The periods in which a fault is known to have halted each node, according to the history."""
         periods: dict[str, list[Period]] = defaultdict(list)
         for fault in self.faults:
-            if fault.kind in HALTING and isinstance(fault.target, str):
+            if fault.traits.halts and isinstance(fault.target, str):
                 periods[fault.target].append(fault.time)
         return periods
 

@@ -20,6 +20,7 @@ from ...checkers.verdict import RunChecker, all_of, on_history
 from ...harness.system import Budget, System
 from ...histories.errors import UsageError
 from ...histories.evidence import Evidence
+from ...histories.fault_traits import TRAITS
 from ...impl.conformance.broadcast import BroadcastClient, BroadcastNotes
 from ...impl.convergence.chat.conforming import ChatBroadcastClient
 from ...impl.convergence.chat.mutants import MUTANTS
@@ -46,7 +47,7 @@ FEATURE_FAULTS: Final = {
 }
 """The faults that each feature adds. A default budget has only faults that affect every correct implementation."""
 
-LOSSES: Final = frozenset({"loss", "queue", "partition"})
+LOSSES: Final = frozenset(kind for kind, traits in TRAITS.items() if traits.messages == "lost")
 CRASHES: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", "read-error"})
 
 SETTINGS: Final = {

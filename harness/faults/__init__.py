@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from typing import Final
 
 from ...histories.errors import no_such
+from ...histories.fault_traits import traits_of
 from ..fault_names import split_faults
 from . import after_restart, clocks, disks, links, membership, nodes, partitions
 from .kind import FaultKind
@@ -51,7 +52,7 @@ PROFILES: Final[Mapping[str, tuple[str, ...]]] = {
 
 def without_passive(kinds: Iterable[str]) -> tuple[str, ...]:
     """Return the kinds that have an effect by themselves."""
-    return tuple(kind for kind in kinds if kind not in FAULTS or not FAULTS[kind].is_passive)
+    return tuple(kind for kind in kinds if not traits_of(kind).is_passive)
 
 
 def kinds_of(profile: str) -> tuple[str, ...]:

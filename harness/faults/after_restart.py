@@ -36,6 +36,5 @@ KINDS: Final = (
         inverse="such messages are lost",
         reads=("nodes",),
         draw=lambda _: [AFTER_EVERY_RESTART],
-        is_passive=True,
     ),
 )

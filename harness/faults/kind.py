@@ -27,6 +27,8 @@ def needs_rate(fault: Fault) -> str:
 class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     """A kind of fault. Each runtime implements it separately; see `simulator.faults` for the simulator.
 
+    Its effects on messages and nodes are declared in `histories.fault_traits`, where checkers can read them.
+
     Attributes:
         name: The name used in plans, budgets and reports.
         does: A one-sentence description of the effect.
@@ -36,8 +38,6 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
         problem: Validates a fault. Returns an error message, to be printed after the fault's name, or "".
         draws_max: The maximum number of draws per plan.
         weight: The relative probability that a plan includes this kind.
-        is_passive: Whether it only changes what other faults do. Such a kind is drawn after them, and need not fire.
-            An operation that overlaps no other fault does not count as one under faults.
     """
 
     name: str
@@ -48,4 +48,3 @@ class FaultKind(msgspec.Struct, frozen=True, kw_only=True):
     problem: Callable[[Fault], str] = _always_valid
     draws_max: int = 4
     weight: int = 1
-    is_passive: bool = False

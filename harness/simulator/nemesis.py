@@ -8,6 +8,7 @@ from functools import partial
 import msgspec
 
 from ...histories.event import NOTHING, Kind
+from ...histories.fault_traits import traits_of
 from ...histories.values import Map, Value
 from ..faults import FAULTS
 from ..plan import LEADER, Fault
@@ -60,7 +61,7 @@ class Nemesis:
             return
         self.began_ns[number] = self._kernel.now
         self._record(resolved.fault, fault_targets(resolved), resolved.messages)
-        if not FAULTS[resolved.fault].is_passive:
+        if not traits_of(resolved.fault).is_passive:
             self._kernel.active_faults += 1
             self._kernel.instant_faults += resolved.undo_after_ns == 0
         self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
@@ -72,7 +73,7 @@ class Nemesis:
         if entry is None:
             return
         fault, undo = entry
-        if not FAULTS[fault.fault].is_passive:
+        if not traits_of(fault.fault).is_passive:
             self._kernel.active_faults -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
             self._record(f"undo-{fault.fault}", fault_targets(fault), fault.messages)

@@ -9,7 +9,6 @@ import pytest
 from msgspec.structs import replace
 from toys import COUNTERS, Add, Counter, Gossip, Total, first_node, plan_of, system_of
 
-from upheld.checkers.runs.timeline import PASSIVE
 from upheld.claims.conformance.stores.availability import lasting_fault
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.faults import FAULTS, PROFILES, without_passive
@@ -152,7 +151,6 @@ def test_a_saved_failure_stays_valid_when_the_budget_gains_the_kind() -> None:
 def test_a_passive_fault_does_not_suspend_a_claim_about_one_lasting_crash() -> None:
     plan = plan_of(AFTER_EVERY_RESTART, Fault(fault="crash", nodes=("n2",), at_ns=MS))
     assert lasting_fault(run_plan(plan, COUNTERS).evidence) is not None
-    assert {name for name, kind in FAULTS.items() if kind.is_passive} == PASSIVE
 
 
 def test_a_failure_beyond_the_budget_stays_valid_when_the_profile_gains_the_kind(
