@@ -21,6 +21,7 @@ from ..harness.modules import program_of
 from ..harness.plan import Plan, read_plan
 from ..harness.programs.bridge.executable import find_executable
 from ..harness.simulator.run import Run, run_plan
+from ..harness.witnesses import describe_verdicts
 from ..histories.coverage import Coverage
 from ..histories.errors import UpheldError, UsageError
 from ..histories.files import read_history
@@ -50,6 +51,7 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
         differs_at: The index of the first event that differs from the saved history. None if there is no difference or
             no saved history.
         nearby: The result of the search near a saved failure that now passes, or None if there was no search.
+        folder: The folder in which this run was saved, or None.
     """
 
     run: Run
@@ -61,6 +63,17 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
     differs_at: int | None = None
     nearby: NearbyResult | None = None
     extended: Run | None = None
+    folder: Path | None = None
+
+    @property
+    def sometimes(self) -> list[str]:
+        """The ids of the *sometimes* claims."""
+        return [row.id for row in self.results if row.kind == "sometimes"]
+
+    @property
+    def witnessed(self) -> list[str]:
+        """The ids of the *sometimes* claims of which the run is a witness."""
+        return [row.id for row in self.results if row.kind == "sometimes" and row.verdict == "upheld"]
 
     def __bool__(self) -> bool:
         return require_upheld(self.verdict)
@@ -136,9 +149,7 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         msgspec.structs.replace(result_of_replay(registry.claim(name), plan, verdict, run.digest), coverage=coverage)
         for name, verdict in verdicts.items()
     ]
-    if store is not None:
-        store.save(name_replay(run.digest), cited, verdicts)
-    return ReplayResult(
+    result = ReplayResult(
         run=run,
         extended=None if cited is run else cited,
         results=rows,
@@ -148,6 +159,10 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         is_same_code=_is_same_code(plan, registry.origin_of(system.name)),
         differs_at=_first_difference(path.with_name("history.jsonl"), run.evidence.history),
     )
+    if store is None:
+        return result
+    folder = store.save(name_replay(run.digest), cited, describe_verdicts(verdicts, result.sometimes))
+    return msgspec.structs.replace(result, folder=folder)
 
 
 def _is_same_code(plan: Plan, origin: str) -> bool | None:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import Refuted, Undecided, Upheld, verdict_name
 from ..harness.campaigns.nearby import NearbyResult, is_replay_name
-from ..harness.campaigns.store import Store
+from ..harness.campaigns.store import Store, classify_run
 from ..harness.world import PLAN_FILES, ReplayOptions, SavedRun, load_world
 from ..histories.errors import UpheldError, UsageError
 from ..histories.truth import require_upheld
@@ -33,6 +33,7 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
         outcome: `upheld`, `refuted`, `undecided`, `error` or `skipped`.
         reason: The error, or why the run was skipped, or "".
         nearby: The result of the nearby search, or None if there was none or the world does not report one.
+        is_witness: Whether the run was skipped as the witness of a *sometimes* claim.
     """
 
     run: str
@@ -40,6 +41,7 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
     outcome: str
     reason: str = ""
     nearby: NearbyResult | None = None
+    is_witness: bool = False
 
     def __bool__(self) -> bool:
         return require_upheld(self.outcome, self.reason)
@@ -66,12 +68,18 @@ def replay_failures(options: ReplayOptions) -> Iterator[FailureReplay]:
         entry = FailureReplay(run=f"{folder.parent.name}/{folder.name}", folder=folder, outcome="skipped")
         try:
             run = SavedRun.open(folder)
-            if "refuted" in run.known_world().summarize(run).verdicts.values():
+            if classify_run(folder) == "witness":
+                yield _skip_witness(entry)
+            elif "refuted" in run.known_world().summarize(run).verdicts.values():
                 yield _replay(entry, run, options)
         except UpheldError as error:
             yield replace(entry, outcome="error", reason=str(error))
         if options.control and options.control.stopped_by:
             return
+
+
+def _skip_witness(entry: FailureReplay) -> FailureReplay:
+    return replace(entry, reason="it is the witness of a `sometimes` claim, not a failure", is_witness=True)
 
 
 def _replay(entry: FailureReplay, run: SavedRun, options: ReplayOptions) -> FailureReplay:
@@ -81,7 +89,7 @@ def _replay(entry: FailureReplay, run: SavedRun, options: ReplayOptions) -> Fail
     result = result.replayed if isinstance(result, ScheduleReplayResult) else result
     if isinstance(result, ReplayResult):
         if all(row.kind == "sometimes" for row in result.results):
-            return replace(entry, reason="it is the witness of a `sometimes` claim, not a failure")
+            return _skip_witness(entry)  # an earlier release did not save the kind
         if result.differs:
             return replace(entry, outcome="error", reason="the run differs although the code is unchanged")
     return replace(entry, outcome=verdict_of_replay(result), nearby=getattr(result, "nearby", None))

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
+import msgspec
+
 from ..checkers.verdict import Refuted
 from ..harness.campaigns.failures import resume_shrinking
 from ..harness.campaigns.store import Store
@@ -29,6 +31,7 @@ def shrink_saved_run(world: type[SimulatorWorld], path: Path, options: ReplayOpt
         control.notify(NOTHING_TO_SHRINK)
     if not failures or original.differs:
         return path, original
+    failures.sort(key=lambda failure: failure[0] in original.witnessed)  # a failure comes before a witness
     (claim, kind), plan, store = failures[0], original.cited_run.plan, Store(options.store)
     registry = open_plan_registry(path, replace(options, warn=lambda _: None))  # the replay has shown the warnings
     try:
@@ -41,7 +44,8 @@ def shrink_saved_run(world: type[SimulatorWorld], path: Path, options: ReplayOpt
             )
             if not shrunk.is_complete:
                 control.suggest_shrinking(folder)
-            return folder / PLAN_FILE, replay(folder / PLAN_FILE, registry)
+            replayed = replay(folder / PLAN_FILE, registry)
+            return folder / PLAN_FILE, msgspec.structs.replace(replayed, folder=folder)
     finally:
         close_servers()
     return path, original

@@ -24,6 +24,7 @@ from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
 from ..harness.steps.simulated import record_steps
 from ..harness.system import System
+from ..harness.witnesses import describe_verdicts
 from ..harness.world import ReplayOptions, Requirements, SavedRun, World
 from ..histories.errors import UsageError
 from ..histories.evidence import Evidence
@@ -90,7 +91,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
 
     @classmethod
     def save(cls, checked: ReplayResult, store: Path, name: str, /) -> Path:
-        return Store(store).save(name, checked.cited_run, checked.verdicts, world=cls.name)
+        verdicts = describe_verdicts(checked.verdicts, checked.sometimes)
+        return Store(store).save(name, checked.cited_run, verdicts, world=cls.name)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
@@ -106,14 +108,15 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
 
         def prepare_saving(name: str, run: Run, saved: Plan, verdicts: dict[str, Verdict]) -> Callable[[], Path]:
             run = dataclasses.replace(run, plan=saved)
-            return partial(store.save, name, run, verdicts, world=cls.name, steps=record_steps(run, system, verdicts))
+            described = describe_verdicts(verdicts, result.sometimes)
+            return partial(store.save, name, run, described, world=cls.name, steps=record_steps(run, system, verdicts))
 
         if options.saves_copy:
             name = name_replay(result.digest)
             cited = result.cited_run
             save = prepare_saving(name, cited, store.with_module(cited.plan, name, origin), result.verdicts)
             with options.saving():
-                save()
+                result = replace(result, folder=save())
         if options.exact or not result.lost_claims:
             return result
         nearby, found = search_near_failure(result, registry)

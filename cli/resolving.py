@@ -65,10 +65,13 @@ def _find_in_store(name: str, store: Path) -> Path:
 
 
 def _newer_pytest_failure(latest: Path) -> Path | None:
-    """Return the run of the last failed test, unless it was deleted or the store's `latest` link is newer."""
+    """Return the run of the last failed test, unless it was deleted or `latest` is newer and not a witness."""
+    from ..harness.campaigns.store import classify_run
+
     with suppress(OSError, ValueError, TypeError):
         folder = Path(json.loads(PYTEST_LATEST.read_bytes()))
-        has_run = follow_link_file(latest, "latest").is_dir()
+        linked = follow_link_file(latest, "latest")
+        has_run = linked.is_dir() and classify_run(linked) != "witness"
         is_newer = not has_run or PYTEST_LATEST.stat().st_mtime_ns >= latest.lstat().st_mtime_ns
         if is_newer and folder.is_dir():
             return folder

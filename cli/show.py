@@ -249,11 +249,12 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
     plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
     requested = {verdict.get("consistency") for verdict in report_input.verdicts}
-    outcomes = [verdict["verdict"] for verdict in report_input.verdicts]
+    outcomes = [verdict["verdict"] for verdict in report_input.claim_verdicts]
     explanations: list[RenderableType] = [
         render_verdict(verdict.get("claim", report_input.path), verdict, about)
-        for verdict in report_input.verdicts
-        if verdict["verdict"] != "upheld" and not (verdict.get("implied_by") and verdict["implied_by"] in requested)
+        for verdict in report_input.claim_verdicts
+        if verdict["verdict"] != "upheld" or verdict.get("is_witness")
+        if not (verdict.get("implied_by") and verdict["implied_by"] in requested)
     ]
     if report_input.frontier:
         explanations += filter(None, [render_frontier(report_input.frontier, ())])

@@ -30,6 +30,7 @@ from ..usercode.loading import load_object
 from ..usercode.stopping import RunControl
 from .modules import import_plugin, origin_of_file
 from .plan import Plan, read_plan
+from .witnesses import claim_verdict, infer_sometimes
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "SavedRun", "World", "find_plan", "load_world", "register_world"]
 
@@ -87,7 +88,8 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
         folder: The run's folder.
         variant, mutants, seed: Taken from the plan. `seed` is None if the plan has none.
         operations, faults: The size of the plan.
-        verdicts: The outcome of each claim. Empty for a run that was killed.
+        verdicts: The outcome of each claim's checker. Empty for a run that was killed.
+        sometimes: The *sometimes* claims. The run is a witness of those whose checker refuted it.
         anomalies: The anomaly kind of each claim that has one.
         is_running: Whether the run is in progress or was killed.
     """
@@ -103,6 +105,15 @@ class StoredRun(msgspec.Struct, frozen=True, kw_only=True):
     verdicts: dict[str, str]
     anomalies: dict[str, str]
     is_running: bool = False
+    sometimes: tuple[str, ...] = ()
+
+    @property
+    def claim_verdicts(self) -> dict[str, str]:
+        """The outcome of each claim, in which a witness is upheld."""
+        return {
+            claim: claim_verdict(verdict, is_sometimes=claim in self.sometimes)
+            for claim, verdict in self.verdicts.items()
+        }
 
 
 class Requirements(msgspec.Struct, frozen=True, kw_only=True):
@@ -207,6 +218,7 @@ class World(PlanRunner[PlanT, RunT], Generic[PlanT, RunT, CheckedT]):
             verdicts={claim: entry["verdict"] for claim, entry in claims.items()},
             anomalies={claim: entry["anomaly"]["kind"] for claim, entry in claims.items() if entry["anomaly"]},
             is_running=run.folder.name.startswith("running-"),
+            sometimes=tuple(claim for claim, entry in claims.items() if entry.get("is_sometimes")),
         )
 
     @classmethod
@@ -327,6 +339,7 @@ class _SavedVerdict(msgspec.Struct):
 
     verdict: Literal["upheld", "refuted", "undecided"]
     anomaly: dict[str, Any] | None
+    is_sometimes: bool = False
 
 
 @dataclass(frozen=True)
@@ -363,7 +376,7 @@ class SavedRun:
         return read_steps(path) if (path := self.folder / STEPS_FILE).is_file() else None
 
     def verdicts(self) -> list[dict[str, Any]]:
-        """Return the saved verdicts in the form of `describe`. A run that was killed has none."""
+        """Return the checkers' verdicts in the form of `describe_verdicts`. A run that was killed has none."""
         path = self.folder / VERDICTS_FILE
         try:
             verdicts = msgspec.json.decode(path.read_bytes(), type=list[dict[str, Any]]) if path.is_file() else []
@@ -372,7 +385,20 @@ class SavedRun:
             raise UsageError(
                 f"{path}: cannot read the verdicts: {error}. Replay the run's plan to recompute them"
             ) from error
+        self._mark_sometimes(verdicts)
         return verdicts
+
+    def _mark_sometimes(self, verdicts: list[dict[str, Any]]) -> None:
+        """Add `is_sometimes` to the verdicts of *sometimes* claims that an earlier release saved."""
+        unmarked = [each for each in verdicts if "is_sometimes" not in each]
+        if not unmarked or self.world not in {"simulator", "services"}:
+            return
+        # Only a replay saved the steps of a witness. Any other run with steps failed, whatever the source says now.
+        has_failed = (self.folder / STEPS_FILE).is_file() and not self.folder.resolve().name.startswith("replay-")
+        sometimes = infer_sometimes(self.plan_file, reads_source=not has_failed)
+        for each in unmarked:
+            if each.get("claim") in sometimes:
+                each["is_sometimes"] = True
 
     def known_world(self) -> AnyWorld:
         """Return the run's world if it is built in or registered, and otherwise `World` for its default methods."""

@@ -13,6 +13,7 @@ import msgspec
 
 from ..claims.results import ClaimResult
 from ..harness.plan import Plan
+from ..harness.witnesses import to_claim_verdict
 from ..harness.world import SavedRun
 from ..histories.errors import UsageError
 from ..histories.files import read_history
@@ -67,6 +68,11 @@ class ReportInput:
     def read_saved_steps(self) -> StepRecord | None:
         """Return the steps as they were saved, without rewording."""
         return _read_steps(self.run) if self.run else self.steps
+
+    @cached_property
+    def claim_verdicts(self) -> list[dict[str, Any]]:
+        """The verdicts to display, in which a witness is upheld."""
+        return [to_claim_verdict(each) for each in self.verdicts]
 
     @property
     def is_live(self) -> bool:
@@ -151,12 +157,16 @@ def load_run(folder: Path, history: History | None = None) -> ReportInput:
     run = SavedRun.open(folder)
     history = read_history(run.history_file) if history is None else history
     trace, steps = run.trace(), _read_steps(run)
+    verdicts = run.verdicts()
     if steps is not None:
+        for each in verdicts:
+            if each.get("is_sometimes"):  # a witness has no violation and no suspected cause
+                steps.selections.pop(each.get("claim", ""), None)
         reword_steps(steps, trace)
     return ReportInput(
         path=str(run.history_file),
         history=history,
-        verdicts=run.verdicts(),
+        verdicts=verdicts,
         trace=trace,
         plan=run.plan(),
         steps=steps,

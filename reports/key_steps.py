@@ -63,7 +63,8 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     notes.append(f"next: `upheld show {run} --step {first}` (state and source), or --all")
     used = _height([*head.unbroken(), *notes]) + len(ending) + 2
     rows = [Row(""), *_key_step_rows(record, selection, DETAILS_LINES - used), *ending]
-    totals = unwrapped(f"{display_path(report_input.path)}: {tally(each['verdict'] for each in report_input.verdicts)}")
+    outcomes = [each["verdict"] for each in report_input.claim_verdicts]
+    totals = unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}")
     return Passage(head, StepRows(rows, is_shortened=True), totals, Indented(notes, "dim", by=0))
 
 
@@ -131,7 +132,10 @@ def explain_missing_steps(run: ReportInput, command: str) -> str:
         return run.steps.limitation
     if run.plan is None or run.is_live or run.plan.python or run.plan.program:
         return ""
-    commands = f"`{short_replay(Path(run.path).parent)}` and then `upheld {command} latest`"
+    following = f"`upheld {command} latest`"
+    if any(each.get("is_witness") for each in run.claim_verdicts):  # `latest` may stay at a failure
+        following = f"`upheld {command}` on the run that it names"
+    commands = f"`{short_replay(Path(run.path).parent)}` and then {following}"
     return f"This run was saved without its steps; to record them, run {commands}."
 
 

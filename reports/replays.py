@@ -52,8 +52,11 @@ def render_replays(store: Path, replays: Sequence[FailureReplay]) -> RenderableT
         about = f"nearby: {format_nearby_counts(each.nearby)}" if each.nearby is not None else ""
         parts.append(Headed(Text.assemble(word, "  ", (escape(each.run), "bold")), about))
         parts += [indented([each.reason])] if each.reason else []
-    totals = ", ".join(f"{count:,} {outcome}" for outcome, count in Counter(each.outcome for each in replays).items())
-    parts.append(Text(f"{counted(len(replays), 'saved failure')} in {display_path(store)}{totals and ': '}{totals}"))
+    failures = [each for each in replays if not each.is_witness]
+    totals = ", ".join(f"{count:,} {outcome}" for outcome, count in Counter(each.outcome for each in failures).items())
+    parts.append(Text(f"{counted(len(failures), 'saved failure')} in {display_path(store)}{totals and ': '}{totals}"))
+    if witnesses := len(replays) - len(failures):
+        parts.append(Text(f"{counted(witnesses, 'witness', 'witnesses')} skipped"))
     if (first := next((each for each in replays if each.outcome in {"refuted", "undecided"}), None)) is not None:
         parts += [Text("replay the first:"), command_line(short_replay(first.folder))]
     return Group(*parts)

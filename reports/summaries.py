@@ -28,7 +28,7 @@ from .run_coverage import first_screen_lines
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
-from .text import Headed, command_line, indented, quote_claim, subject, verdict_word
+from .text import WITNESS, Headed, command_line, indented, quote_claim, subject, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10
@@ -81,8 +81,10 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     for row in sorted(replayed.results, key=lambda row: row.verdict != "refuted"):
         is_lost = row.id in replayed.lost_claims
         parts.append(Headed(_verdict_heading(replace(row, verdict=replayed.verdict) if is_lost else row), about))
-        if row.verdict == ("upheld" if row.kind == "sometimes" else "refuted"):
-            parts += [indented([quote_claim(row.statement, row.verdict)]), *render_failure(row)]
+        if row.id in replayed.witnessed:
+            parts += [indented([quote_claim(row.statement, row.verdict), WITNESS]), *render_failure(row)]
+        elif row.verdict == "refuted":
+            parts += [indented([quote_claim(row.statement)]), *render_failure(row)]
         elif is_lost and replayed.verdict == "refuted":
             parts.append(indented([quote_claim(row.statement)]))
         elif row.id in plan.expect.anomaly and row.verdict == "upheld":
@@ -98,7 +100,11 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     if anomalies and plan.python:
         parts += render_brief(build_account(plan, history, replayed.cited_run.evidence.trace, marked))
     elif anomalies:
-        parts += [Text(), HistoryTimeline(history, marked=marked, facts=facts), Text(SHOW_HINT, "dim")]
+        parts += [Text(), HistoryTimeline(history, marked=marked, facts=facts)]
+        if any(row.verdict == "refuted" for row in replayed.results):
+            parts.append(Text(SHOW_HINT, "dim"))
+        elif replayed.folder:  # `latest` prefers a failure to this witness
+            parts += [Text("show it:"), command_line(f"upheld show {run_argument(replayed.folder)}")]
     return Group(*parts)
 
 

@@ -193,12 +193,13 @@ def runs_table(runs: Sequence[StoredRun]) -> RenderableType:
 
 
 def _outcomes(run: StoredRun) -> str:
-    refuted = [
-        f"{claim} ({run.anomalies.get(claim, outcome)})"
-        for claim, outcome in run.verdicts.items()
-        if outcome == "refuted"
-    ]
-    return "refuted: " + ", ".join(refuted) if refuted else tally(run.verdicts.values())
+    named: dict[str, list[str]] = {"refuted": [], "witness": []}
+    for claim, outcome in run.claim_verdicts.items():
+        word = "witness" if claim in run.sometimes and outcome == "upheld" else outcome
+        if word in named:
+            named[word].append(f"{claim} ({run.anomalies.get(claim, outcome)})")
+    parts = [f"{word}: {', '.join(claims)}" for word, claims in named.items() if claims]
+    return "; ".join(parts) or tally(run.claim_verdicts.values())
 
 
 def facts_table(facts: Mapping[str, Sequence[str]]) -> RenderableType:

@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 SIGNS: Final = {"upheld": "✓", "refuted": "✗", "undecided": "?"}
 STYLES: Final = {"upheld": "green", "refuted": "bold red", "undecided": "yellow"}
 
+WITNESS: Final = "This run is a witness: it shows what the claim says can happen."
+
 TEXT_MIN: Final = 20
 """Minimum width at which lines are wrapped."""
 

@@ -13,7 +13,7 @@ from ..checkers.runs.notes import milliseconds
 from ..histories.text import counted, escape
 from ..specs.consistency.models import MODELS
 from .coverage import render_coverage
-from .text import Headed, Passage, Prose, StyledLine, indented, tally, verdict_part
+from .text import WITNESS, Headed, Passage, Prose, StyledLine, indented, tally, verdict_part
 
 
 def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") -> Prose:
@@ -25,6 +25,8 @@ def render_verdict(subject: str, verdict: Mapping[str, Any], about: str = "") ->
     line = Headed(head, about or format_basis(verdict), "dim")
     anomaly = verdict["anomaly"]
     explanation = anomaly["story"] if anomaly else [verdict["reason"]] if verdict["reason"] else []
+    if verdict.get("is_witness"):
+        explanation = [WITNESS, *explanation]
     notes = indented([f"note: {note}" for note in verdict["notes"]], "dim")
     return Passage(line, indented(explanation), notes, render_coverage(verdict))
 
@@ -33,6 +35,8 @@ def render_verdict_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     """Render a verdict on one line, with the first sentence of its explanation."""
     anomaly = verdict["anomaly"]
     first_sentence = (anomaly["story"][0] if anomaly else verdict["reason"]).partition("\n")[0].rstrip(":")
+    if verdict.get("is_witness"):
+        first_sentence = WITNESS
     return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (escape(subject), "bold")), first_sentence)
 
 

@@ -5,6 +5,8 @@ A shrunk or replayed run of Python nodes also has steps.json.
 
 The files contain no timings, so the same run always produces the same bytes. Files are written atomically, except the
 history of a run in progress. That is appended line by line in `running-<process>-<worker>`, so that it survives a kill.
+
+`latest` is the run that was saved last, except that a failure is preferred to the witness of a *sometimes* claim.
 """
 
 from __future__ import annotations
@@ -12,12 +14,12 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from io import RawIOBase
 from pathlib import Path
 from tempfile import TemporaryFile
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 from uuid import uuid4
 
 import msgspec
@@ -38,6 +40,7 @@ from ...usercode.locations import relative_word
 from ..modules import names_built_in, relative_origin
 from ..plan import Plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
+from ..witnesses import to_claim_verdict
 from ..world import (
     HISTORY_FILE,
     MANIFEST_FILE,
@@ -65,7 +68,7 @@ class Store:
     def save(
         self, name: str, run: Run, verdicts: Verdicts, *, world: str = "", steps: StepRecord | None = None
     ) -> Path:
-        """Save a run, replacing any run of the same name, point `latest` at it, and return its folder.
+        """Save a run, replacing any run of the same name, update `latest`, and return its folder.
 
         Args:
             name: The name of the run's folder, below the system's folder.
@@ -120,7 +123,7 @@ class Store:
         history: History | None = None,
         verdicts: Verdicts | None = None,
     ) -> Path:
-        """Write the files of a run, point `latest` at it, and return its folder.
+        """Write the files of a run, update `latest`, and return its folder.
 
         Args:
             system: The name of the system's folder.
@@ -140,7 +143,10 @@ class Store:
             write_verdicts(folder, verdicts)
         for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
             write_atomically(folder / file, content)
-        self.link_latest(folder)
+        if classify_run(folder) != "witness":
+            self.link_latest(folder)
+        elif classify_run(self._linked_run()) != "failure":
+            self.link_latest(self._newest_failure() or folder)
         return folder
 
     def runs(self) -> list[StoredRun]:
@@ -161,8 +167,10 @@ class Store:
         wanted = name.replace(os.sep, "/")
         matches = [folder for folder in folders if wanted in {folder.name, f"{folder.parent.name}/{folder.name}"}]
         matches = matches or [folder for folder in folders if wanted == short_run_name(folder)]
-        latest = follow_link_file(self.root / "latest", "latest")
+        latest = self._linked_run()
         if name == "latest" and latest.is_dir():
+            if classify_run(latest) == "witness":  # earlier releases linked every run
+                latest = self._newest_failure() or latest
             matches = [latest.resolve()]
         if len(matches) != 1:
             problem = "holds no run" if not matches else "holds several runs"
@@ -194,6 +202,31 @@ class Store:
         if not link.is_symlink() and (link / MANIFEST_FILE).is_file():  # copying the store turned the link into a run
             link.rename(link.with_name(f"latest-copy-{uuid4().hex[:8]}"))
         write_link(link, folder)
+
+    def _linked_run(self) -> Path:
+        return follow_link_file(self.root / "latest", "latest")
+
+    def _newest_failure(self) -> Path | None:
+        saved_ns: dict[Path, int] = {}
+        for folder in self.folders(HISTORY_FILE):
+            if classify_run(folder) == "failure":
+                with suppress(OSError):  # a run may have no history
+                    saved_ns[folder] = (folder / HISTORY_FILE).stat().st_mtime_ns
+        return max(saved_ns, key=lambda folder: saved_ns[folder], default=None)
+
+
+def classify_run(folder: Path) -> Literal["failure", "witness", "other"]:
+    """Return what a saved run shows. A run that is both is a failure, and one that cannot be read is neither."""
+    if not folder.is_dir() or folder.name.startswith("running-"):
+        return "other"
+    try:
+        verdicts = [to_claim_verdict(each) for each in SavedRun.open(folder).verdicts()]
+    except UsageError:
+        return "other"
+    # A run in which the user's code raised an error is saved without verdicts.
+    if not verdicts or any(each["verdict"] == "refuted" for each in verdicts):
+        return "failure"
+    return "witness" if any(each.get("is_witness") for each in verdicts) else "other"
 
 
 class EncodedRun(NamedTuple):

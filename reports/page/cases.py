@@ -123,7 +123,7 @@ def _replay(item: ReportInput) -> str:
 
 def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]) -> Case:
     plan = item.plan
-    verdicts = [_verdict(described, item, claims_by_id) for described in item.verdicts]
+    verdicts = [_verdict(described, item) for described in item.claim_verdicts]
     explained = verdicts if len(verdicts) == 1 else [verdict for verdict in verdicts if verdict["has_anomaly"]]
     claims = [verdict["claim"] for verdict in explained if verdict["claim"]]
     title = f"A run of {plan.system}" if plan else Path(item.path).name
@@ -200,12 +200,9 @@ def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
     return [{"name": plan.variant, "means": describe_variant(plan.variant, claims_by_id.values())}, *mutants]
 
 
-def _verdict(
-    described: Mapping[str, Any], item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
-) -> dict[str, Any]:
-    """Return the template fields of a verdict. A run that refutes the negation of a *sometimes* claim upholds it."""
+def _verdict(described: Mapping[str, Any], item: ReportInput) -> dict[str, Any]:
+    """Return the template fields of one of the item's `claim_verdicts`."""
     claim = described.get("claim", "")
-    is_witness = described["verdict"] == "refuted" and claim in claims_by_id and claims_by_id[claim].kind == "sometimes"
     anomaly = described["anomaly"] or {"story": [], "graph": []}
     is_isolation = described["anomaly"] and described["checker"] == "isolation"
     figure = isolation_figure(anomaly, item.history) if is_isolation else None
@@ -215,8 +212,8 @@ def _verdict(
         "claim": claim,
         "name": claim or described.get("consistency") or described["checker"],
         "has_anomaly": described["anomaly"] is not None,
-        "word": "upheld" if is_witness else described["verdict"],
-        "subject": f"this run is a witness: {basis}" if is_witness else basis,
+        "word": described["verdict"],
+        "subject": f"this run is a witness: {basis}" if described.get("is_witness") else basis,
         "story": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in lines],
         "order": _format_order(anomaly.get("order", []), item),
         "figure": figure,
@@ -231,7 +228,8 @@ def _merge_duplicates(verdicts: Sequence[dict[str, Any]]) -> list[dict[str, Any]
     """Merge verdicts that have the same explanation, listing the names of the merged ones under `alike`."""
     by_explanation: dict[str, dict[str, Any]] = {}
     for verdict in verdicts:
-        first = by_explanation.setdefault(to_json([verdict["story"], verdict["figure"]]), {**verdict, "alike": []})
+        key = to_json([verdict["word"], verdict["story"], verdict["figure"]])  # a witness must not absorb a failure
+        first = by_explanation.setdefault(key, {**verdict, "alike": []})
         first["alike"] += [] if first["name"] == verdict["name"] else [verdict["name"]]
     return list(by_explanation.values())
 
