@@ -20,6 +20,7 @@ from ..harness.campaigns.requirements import find_shortfalls
 from ..harness.campaigns.runner import Runner
 from ..harness.plan import Plan
 from ..harness.system import AS_STATED
+from ..harness.witnesses import NO_WITNESS, claim_verdict
 from ..histories.text import counted
 from ..usercode.blame import blaming
 from .applicability import find_not_applicable
@@ -191,6 +192,8 @@ def result_of_verdict(claim: Claim, system: str, variant: str, verdict: Verdict)
 def result_of_replay(claim: Claim, plan: Plan, verdict: Verdict, digest: str) -> ClaimResult:
     """Return the result of a claim after one replayed run."""
     row = result_of_verdict(claim, plan.system, plan.variant, verdict)
+    if claim.kind == "sometimes" and isinstance(verdict, Upheld):
+        row = replace(row, reason=NO_WITNESS)
     operations, faults = plan.size
     return replace(
         row,
@@ -205,7 +208,7 @@ def result_of_replay(claim: Claim, plan: Plan, verdict: Verdict, digest: str) ->
 
 def _claim_verdict(claim: Claim, verdict: str) -> str:
     """Translate a checker's verdict into the claim's. The checker of a *sometimes* claim checks its negation."""
-    return {"refuted": "upheld", "upheld": "undecided"}.get(verdict, verdict) if claim.kind == "sometimes" else verdict
+    return claim_verdict(verdict, is_sometimes=claim.kind == "sometimes")
 
 
 def _verdict_of(result: ClaimResult) -> Verdict:

@@ -42,6 +42,7 @@ from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSear
 from ..simulator.run import Run
 from ..steps.simulated import record_steps
 from ..system import AS_STATED
+from ..witnesses import describe_verdicts
 from .checking import apply_checker, depends_on_heal
 from .determinism import check_program
 from .handler_errors import find_fatal_error
@@ -316,7 +317,8 @@ def _rerun(
     )
     has_steps = step.is_final and store is not None and not reproduction.prop.is_sometimes  # a witness shows no bug
     steps = record_steps(run, group.system, {claim: verdict}) if has_steps else None
-    return ShrinkProgress(failure, EncodedRun.of(name, run, {claim: verdict}, steps=steps), step.is_final)
+    verdicts = describe_verdicts({claim: verdict}, [claim] if reproduction.prop.is_sometimes else [])
+    return ShrinkProgress(failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final)
 
 
 @dataclass(frozen=True, kw_only=True)
