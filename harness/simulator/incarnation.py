@@ -16,6 +16,7 @@ from typing import Any, Final
 from ...histories.errors import UpheldError, UsageError, set_occasion
 from ...histories.trace import SIMULATOR_KINDS
 from ...histories.values import Value
+from ...impl.call_sites import LocatedEffect
 from ...impl.node import Context, Message, NodeId
 from ...usercode.blame import add_context, is_stop
 from .clock import MILLION, NodeClock
@@ -87,7 +88,10 @@ class Incarnation:
 
     def send(self, to: NodeId, message: Message, /) -> None:
         if self.busy:
-            self.postpone(self.send, to, message)
+            if message.__class__ in CHECKED and to.__class__ is str and to in self._routes:
+                self.postpone(self.send, to, message)
+            else:
+                self.postpone(LocatedEffect(self.send), to, message)
             return
         try:
             route = self._routes[to]
@@ -106,7 +110,10 @@ class Incarnation:
     def set_timer(self, name: str, delay_ns: int, /) -> None:
         """Call `on_timer(name)` after `delay_ns`, as measured by the node's own clock."""
         if self.busy:
-            self.postpone(self.set_timer, name, delay_ns)
+            if delay_ns.__class__ is int and delay_ns >= 0:
+                self.postpone(self.set_timer, name, delay_ns)
+            else:
+                self.postpone(LocatedEffect(self.set_timer), name, delay_ns)
             return
         if delay_ns.__class__ is not int or delay_ns < 0:
             raise UsageError(

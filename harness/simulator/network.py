@@ -59,7 +59,7 @@ class Network:
         route = self._routes.get((sender.address, to))
         if route is None:
             if to not in self._endpoints:
-                raise LookupError(f"{sender.address} sends to unknown address {to!r}")
+                raise LookupError(_describe_unknown_address(sender.address, to))
             route = self._routes[sender.address, to] = self._open_route(sender, self._endpoints[to])
         return route
 
@@ -248,3 +248,9 @@ class Network:
             self.kernel.transport(route.sender.address, "drop", flight.message_id, route.receiver.address, reason)
             if self.kernel.probe:
                 self.kernel.probe.dropped(flight, reason)
+
+
+def _describe_unknown_address(sender: str, to: object) -> str:
+    if isinstance(to, Message):
+        return f"{sender} sends to a {type(to).__name__} instead of an address; the order is send(to, message)"
+    return f"{sender} sends to unknown address {to!r}"

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ...histories.values import Value
+from ...impl.call_sites import LocatedEffect
 from ...impl.node import Key, Message, NodeId
 from ..faults.after_restart import AFTER_RESTART
 from .clock import NodeClock
@@ -39,10 +40,12 @@ class NodeIncarnation(Incarnation):
         self._inputs: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
 
     def store(self, key: Key, value: Value | Message, /) -> None:
-        if self.busy:
+        if not self.busy:
+            self.disk.store(key, value)
+        elif value is None or isinstance(value, (int, str, tuple, Message, dict, float)):
             self.postpone(self.store, key, value)
         else:
-            self.disk.store(key, value)
+            self.postpone(LocatedEffect(self.store), key, value)
 
     def erase(self, key: Key, /) -> None:
         if self.busy:

@@ -7,6 +7,7 @@ from functools import partial
 
 from msgspec import UNSET
 
+from ...call_sites import LocatedEffect
 from ...node import Context, Message, NodeId, Outbox
 from .disk import LogDisk
 from .observer import Observer
@@ -27,6 +28,7 @@ class Replica:
 
     def __init__(self, context: Context, duties: Duties) -> None:
         self.duties = duties
+        self._peers = context.peers
         self.observer = Observer(context.id, applies=duties.applies, is_new=not context.stored)
         self.service = Service(context)
         self.disk = None if duties.persists else LogDisk(context.stored)
@@ -62,7 +64,10 @@ class Replica:
         self.sends += 1
         if not self.disk:
             self.observer.observe_send()
-        self.after_reports(partial(out.send, to, message))
+        send: Callable[[], None] = partial(out.send, to, message)
+        if not (to in self._peers and isinstance(message, Message)):
+            send = LocatedEffect(send)
+        self.after_reports(send)
 
     def after_reports(self, effect: Callable[[], None]) -> None:
         """Perform an effect. If upheld saves the state, wait for the step's end, since a later report may need a sync."""
