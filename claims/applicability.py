@@ -14,12 +14,40 @@ import msgspec
 
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.requirements import find_shortfalls
+from ..harness.campaigns.notes import FOLLOWER_COMMITS
+from ..histories.text import counted
 from .claim import Claim
 from .conformance.suite import SuiteClaim, tier_of
 
 NOTES_UNKNOWN: Final = (
     "its notes may be missing because the first runs were killed or had a known failure; fix that first"
 )
+
+EVENTS: Final = {
+    "leads": "became leader",
+    "term": "entered a term",
+    "voted": "voted",
+    "appended": "appended an entry",
+    "committed": "committed an entry",
+    FOLLOWER_COMMITS: "committed an entry as a follower",
+    "applied": "applied an entry",
+    "acknowledged": "acknowledged a write",
+    "reported_match": "saw a follower's log match",
+    "installed": "installed a snapshot",
+    "configured": "adopted a configuration",
+    "restored": "restored its state",
+    "proposed": "proposed a value",
+    "promised": "promised a ballot",
+    "accepted": "accepted a value",
+    "decided": "decided a value",
+    "posted": "posted a message",
+    "delivered": "delivered a message",
+    "stored": "stored a value",
+    "serves": "served a shard",
+    "prepared": "prepared a transaction",
+    "concluded": "concluded a transaction",
+}
+"""The event behind each kind of note. If several are missing, the first is the likely cause of the others."""
 
 
 class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
@@ -32,6 +60,7 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
         reason: What would enable it.
         missing_notes: The kinds of note that it needs and that no node recorded.
         is_undecided: Whether the claim might apply, because killed runs or known failures may have hidden its notes.
+        observed: What the runs never showed, or "" if the claim does not apply for another reason.
     """
 
     id: str
@@ -40,6 +69,7 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
     reason: str
     missing_notes: tuple[str, ...] = ()
     is_undecided: bool = False
+    observed: str = ""
 
 
 def lacks_feature(claim: Claim) -> bool:
@@ -63,8 +93,24 @@ def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) 
                 found[claim.id] = untested(reason=NOTES_UNKNOWN, is_undecided=True)
             else:
                 describe = (isinstance(claim, SuiteClaim) and claim.describe_missing) or describe_missing
-                found[claim.id] = untested(reason=describe(missing), missing_notes=missing)
+                observed = _describe_observed(missing, campaign, campaigns)
+                found[claim.id] = untested(reason=describe(missing), missing_notes=missing, observed=observed)
     return found
+
+
+def _describe_observed(missing: Sequence[str], campaign: Campaign, campaigns: Sequence[Campaign]) -> str:
+    """Say which event no run showed, or return "" if the missing notes appeared after the wait for them."""
+    absent = [kind for kind in missing if kind not in campaign.notes.recorded]
+    if not absent:
+        return ""
+    # The campaigns of one implementation share their notes.
+    runs = counted(sum(each.totals.taken for each in campaigns if each.group.origin == campaign.group.origin), "run")
+    if not campaign.notes.recorded:
+        return f"no node recorded anything in {runs}"
+    for kind, event in EVENTS.items():
+        if kind in absent:
+            return f"no node {event} in {runs}, or none reported it"
+    return f"no node recorded the note `{absent[0]}` in {runs}"
 
 
 def describe_missing(kinds: Iterable[str]) -> str:

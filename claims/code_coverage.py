@@ -5,15 +5,23 @@ See docs/reference/run.md.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+import re
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from difflib import get_close_matches
+from typing import Final
 
 import msgspec
 
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import user_sources
+from ..impl.conformance.log.core import LogCore
 from ..usercode.digests import source_digest
 from ..usercode.functions import functions_by_file
+
+HANDLERS: Final = ("on_invoke", *(name for name in vars(LogCore) if name.startswith("on_")))
+"""The handlers of clients, nodes and log cores."""
 
 
 class FileCoverage(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,6 +47,7 @@ class CodeCoverage(msgspec.Struct, frozen=True, kw_only=True):
         statements: The number of statements in these functions.
         unexecuted: The files with statements that no measured run executed.
         functions: The functions of all files that were never entered. Those next to executed code come first.
+        hints: The likely cause, for each of these functions that looks like a misnamed or `async` handler.
     """
 
     runs: int
@@ -46,6 +55,7 @@ class CodeCoverage(msgspec.Struct, frozen=True, kw_only=True):
     statements: int
     unexecuted: tuple[FileCoverage, ...]
     functions: tuple[str, ...] = ()
+    hints: dict[str, str] = {}
 
 
 def code_coverage(campaigns: Sequence[Campaign]) -> CodeCoverage | None:
@@ -75,7 +85,25 @@ def code_coverage(campaigns: Sequence[Campaign]) -> CodeCoverage | None:
         statements=statements,
         unexecuted=tuple(files),
         functions=tuple(name for _, name in sorted(ranked, key=lambda each: each[0])),
+        hints=_find_handler_mistakes([name for _, name in ranked], sources.values()),
     )
+
+
+def _find_handler_mistakes(unexecuted: Iterable[str], sources: Iterable[bytes]) -> dict[str, str]:
+    """Return a hint for each unexecuted method that was probably meant as a handler."""
+    text = b"\n".join(sources).decode(errors="replace")
+    mentions = Counter(re.findall(r"(?:def\s+|\.)(\w+)", text))
+    coroutines = re.findall(r"async\s+def\s+(\w+)", text)
+    undefined = [handler for handler in HANDLERS if not mentions[handler]]
+    hints = {}
+    for name in unexecuted:
+        owner, _, method = name.rpartition(".")
+        if method in HANDLERS:
+            if method in coroutines:
+                hints[name] = "upheld does not await handlers; remove `async`"
+        elif owner and mentions[method] == 1 and (similar := get_close_matches(method, undefined, cutoff=0.75)):
+            hints[name] = f"upheld calls no handler of this name; did you mean {similar[0]}?"
+    return hints
 
 
 def _rank(name: str, entered: Collection[str]) -> int:

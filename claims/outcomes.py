@@ -27,6 +27,7 @@ from .applicability import find_not_applicable
 from .claim import Claim, Derived, Examination
 from .code_coverage import code_coverage
 from .failure_rate import failure_rate_bound
+from .raised import collect_exceptions
 from .registry import Registry, variant_to_run
 from .results import (
     ClaimResult,
@@ -76,6 +77,7 @@ class Outcomes:
             code=code_coverage(self.campaigns),
             not_applicable=list(others.values()),
             failures=failures,
+            exceptions=collect_exceptions(self.campaigns, self.registry),
             known_absent=distinct.known_absent if is_complete and not self.runner.cut_short else [],
         )
 

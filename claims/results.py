@@ -202,6 +202,37 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
     findings: dict[str, int] = {}
 
 
+class ExceptionResult(msgspec.Struct, frozen=True, kw_only=True):
+    """The exceptions of one type that one line raised in the runs of a system.
+
+    Attributes:
+        system: The name of the system.
+        variant: The variant that was run.
+        type: The class name of the exception.
+        message: The message of the first one.
+        location: The user's line, as `file.py:17`.
+        node: The node or client that raised the first one.
+        runs: The number of runs that raised one, including calibration runs but not runs with a known failure.
+        seed: The seed of the first such run.
+        command: The command that shrinks and explains such a run, or None if no claim of a suite forbids the exception.
+    """
+
+    system: str
+    variant: str
+    type: str
+    message: str
+    location: str
+    node: str
+    runs: int
+    seed: int
+    command: str | None = None
+
+    @property
+    def site(self) -> str:
+        """The type and location."""
+        return f"{self.type} at {self.location}"
+
+
 class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of running one system, or of verifying some claims.
 
@@ -213,6 +244,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
         not_applicable: The claims of a suite that do not apply. They are not among `claims`.
         failures: The distinct failures in the order in which they were found, known ones last, if they were grouped.
         known_absent: The known failures that did not occur.
+        exceptions: The exceptions in nodes and clients, whichever claims were tested.
     """
 
     claims: list[ClaimResult]
@@ -222,6 +254,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
     not_applicable: list[NotApplicable] = []
     failures: list[DistinctResult] = []
     known_absent: list[str] = []
+    exceptions: list[ExceptionResult] = []
 
     def __bool__(self) -> bool:
         required = [row for row in self.claims if row.required]

@@ -20,7 +20,7 @@ from .code_coverage import CodeCoverage
 from .conformance.exceptions import exception_claim
 from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
-from .results import ClaimResult, DistinctResult, GroupResult
+from .results import ClaimResult, DistinctResult, ExceptionResult, GroupResult
 from .verification import check_fault_budget, verify_claims
 
 
@@ -45,6 +45,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
         known_absent: The known failures that did not occur.
         remarks: What the implementation or the suite adds to the verdict.
         is_lab: Whether the implementation is a solution of the Raft lab.
+        exceptions: The exceptions in nodes and clients, whichever claims were tested.
     """
 
     suite: str
@@ -64,6 +65,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
     known_absent: list[str] = []
     remarks: tuple[str, ...] = ()
     is_lab: bool = False
+    exceptions: list[ExceptionResult] = []
 
     def __bool__(self) -> bool:
         return require_upheld(self.verdict)
@@ -131,6 +133,7 @@ def run_suite(
         has_goroutines=program is not None and find_executable(program).has_goroutines,
         failures=result.failures,
         known_absent=result.known_absent,
+        exceptions=result.exceptions,
         remarks=system.remarks,
         is_lab=program is not None and find_executable(program).lab_folder is not None,
     )

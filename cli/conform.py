@@ -87,6 +87,7 @@ def conform(
     from ..histories.errors import UsageError
     from ..histories.text import as_names
     from ..reports.conformance import render_suite
+    from ..reports.diagnosis import without_exceptions
     from ..reports.tables import claims_table
 
     chosen = suite_named(suite)
@@ -120,8 +121,9 @@ def conform(
     output.show(lambda: render_suite(result, has_hints=not options.details))
     show_extra_runs(output, result.groups, shared)
     if options.details:
-        first = next((row for row in result.claims if row.verdict == "refuted"), None)
-        output.show(lambda: claims_table(result.claims, mutants, explained=first))
+        rows = without_exceptions(result.claims)
+        first = next((row for row in rows if row.verdict == "refuted"), None)
+        output.show(lambda: claims_table(rows, mutants, explained=first))
         show_unreached_code(output, result.code)
     return conclude(output, [result.verdict], asdict(result))
 
@@ -134,11 +136,12 @@ def report_not_applicable(result: SystemResult, named: Collection[str]) -> None:
             it is unknown whether one applies.
     """
     from ..histories.errors import UsageError
+    from ..reports.diagnosis import add_diagnosis
 
     others, is_refuted = result.not_applicable, any(row.verdict == "refuted" for row in result.claims)
     for each in others:
         if not is_refuted and (each.is_undecided or each.id in named or not result.claims):
-            raise UsageError(f"{each.id} is not applicable; {each.reason}")
+            raise UsageError(add_diagnosis(f"{each.id} is not applicable; {each.reason}", result))
     if others:
         print_error(f"not applicable: {', '.join(each.id for each in others)}", prefix="note")
 

@@ -17,6 +17,7 @@ from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.claim import Claim
+    from ..claims.registry import Registry
 
 
 @takes_shared_options(
@@ -86,9 +87,10 @@ def run(
     from ..harness.modules import names_suite
     from ..histories.errors import UsageError
     from ..histories.text import as_names
+    from ..reports.diagnosis import without_exceptions
     from ..reports.distinct import render_distinct_run
     from ..reports.reached import render_coverage
-    from ..reports.summaries import leading_refutation
+    from ..reports.summaries import leading_refutation, render_not_run
     from ..reports.tables import claims_table, groups_table
 
     if not shared.keep_going and (known or results or require_share or not shrink):
@@ -96,6 +98,7 @@ def run(
     mutants = mutant.split("+") if mutant else []
     registry = registry_of([system])
     claims: Sequence[Claim] = registry.select(claim) if claim else ()
+    not_run = [] if claim else _claims_without_runs(system, variant, registry)
     with output.progress(f"running {system}") as line:
         settings = options.to_options(
             output,
@@ -113,20 +116,35 @@ def run(
             is_guided=guide is not None and bool(one_of("--guide", guide, ("spec",))),
         )
         if names_suite(system):
-            claims = claims or registry.select()
+            claims = claims or [each for each in registry.select() if each.id not in not_run]
             require_features(claims, claim or ())
         result = verification.run_system(system, registry, settings, claims)
     report_not_applicable(result, claim or ())
     output.show(lambda: render_distinct_run(result, has_details=options.details))
+    if not_run:
+        output.show(lambda: render_not_run(not_run, system))
     show_extra_runs(output, result.groups, shared)
     if options.details:
-        rows = with_kills_provenance(result.claims, registry)
+        rows = with_kills_provenance(without_exceptions(result.claims), registry)
         output.show(lambda: claims_table(rows, mutants, explained=leading_refutation(rows)))
         output.show(lambda: groups_table(result.groups))
         if states := result.states:
             output.show(lambda: render_coverage(states))
         show_unreached_code(output, result.code)
     fields: dict[str, object] = {"claims": result.claims, "groups": result.groups, "code": result.code}
+    fields |= {"exceptions": result.exceptions, "not_run": not_run}
     fields |= {"states": result.states} if result.states else {}
     fields |= {"failures": result.failures, "known_absent": result.known_absent} if shared.keep_going else {}
     return conclude(output, (row.verdict for row in result.claims if row.required), fields)
+
+
+def _claims_without_runs(system: str, variant: str, registry: Registry) -> list[str]:
+    """Return the ids of the examinations and derived claims in the module of a user's system."""
+    from ..claims.claim import Trials
+    from ..harness.modules import names_built_in
+
+    origin = registry.origin_of(system)
+    if names_built_in(origin):
+        return []
+    claims = (claim for module in registry.modules if module.origin == origin for claim in module.claims)
+    return [claim.id for claim in claims if not isinstance(claim.by, Trials) and registry.is_about(claim, variant)]

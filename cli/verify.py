@@ -60,6 +60,7 @@ def verify(
     from ..claims.exhaustive.stored import with_stored_searches
     from ..claims.stored_kills import with_kills_provenance
     from ..harness.campaigns.store import Store
+    from ..harness.modules import names_suite
     from ..histories.errors import UsageError
     from ..reports.overview import overview
     from ..reports.systems import build_table
@@ -75,7 +76,8 @@ def verify(
                 f"no claim of {name} applies to the variant {' or '.join(variants)}; see `upheld list claims`"
             )
     with output.progress("verifying") as line:
-        settings = options.to_options(output, shared, line)
+        is_one_suite = names is not None and len(names) == 1 and names_suite(names[0])
+        settings = options.to_options(output, shared, line, records_lines=is_one_suite)
         claims = registry.select(names or ())
         require_features(claims, names or ())
         has_several = len({registry.system_of(claim) for claim in claims}) > 1
@@ -86,7 +88,7 @@ def verify(
     with output.control.stoppable(enforces_limit=False):
         results = with_kills_provenance(with_stored_searches(results, registry, Store(shared.store)), registry)
     table = build_table(results, verified.groups, registry)
-    output.show(lambda: render_verify(results, table, has_details=options.details))
+    output.show(lambda: render_verify(results, table, has_details=options.details, verified=verified))
     show_extra_runs(output, verified.groups, shared)
     if options.details:
         output.show(lambda: overview(results))
@@ -97,7 +99,8 @@ def verify(
     is_undecided = [row.verdict == "undecided" for row in results]
     if not verdicts and any(is_undecided) and (all(is_undecided) or output.control.stopped_by):
         verdicts = ["undecided"]
-    return conclude(output, verdicts, {"claims": results, "report": path and str(path.absolute())})
+    fields = {"claims": results, "exceptions": verified.exceptions, "report": path and str(path.absolute())}
+    return conclude(output, verdicts, fields)
 
 
 def _announce(output: Output, system: SystemResult) -> None:

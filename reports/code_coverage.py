@@ -67,6 +67,17 @@ def _unexecuted_lines(code: CodeCoverage) -> list[str]:
     return [f"{_never_executed(code)}: {total}; --details lists the lines"]
 
 
+def never_ran_lines(code: CodeCoverage | None) -> list[str]:
+    """Return the functions that no run entered, and the likely causes, for nodes that did too little to be tested."""
+    if code is None or not code.runs or not code.functions:
+        return []
+    names = sorted(code.functions, key=lambda name: name not in code.hints)
+    line = f"{_never_executed(code)}: {', '.join(names[:FUNCTIONS_MAX])}"
+    if len(names) > FUNCTIONS_MAX:
+        line += f" and {len(names) - FUNCTIONS_MAX:,} more"
+    return [line, *(f"{name}: {hint}" for name, hint in code.hints.items())]
+
+
 def unreached_details(code: CodeCoverage | None) -> list[str]:
     """Return the functions and lines of each file that no run executed, below a heading."""
     if code is None or not code.unexecuted:

@@ -18,6 +18,7 @@ from ..harness.campaigns.runner import EXITED_FIRST
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_in_goroutines, unreached_in_program, unreached_lines
+from .diagnosis import render_diagnosis, without_exceptions
 from .distinct import render_distinct
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
@@ -40,6 +41,7 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     parts: list[RenderableType] = [
         Headed(head, f"suite {result.suite}: {'stopped at the first failure' if has_exited else counts}"),
         *render_distinct(result, internal, states_harm=result.is_lab),
+        *render_diagnosis(result, has_details=not has_hints),
     ]
     if caution := _describe_reliance_on_notes(result):
         parts.append(Text(escape(caution), style="yellow"))
@@ -66,7 +68,7 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
         opening, *rest = reason.split("\n")
         parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
         parts += [indented(rest)] if rest and has_advice else []
-    parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
+    parts += [Text(escape(line), style="yellow") for line in first_screen_lines(without_exceptions(result.claims))]
     if result.verdict == "upheld":
         suite = suite_named(result.suite)
         if not result.is_program:

@@ -15,7 +15,7 @@ LINES_MAX: Final = 3
 """Maximum number of exceptions, and of claims with accepted runs, on the first screen."""
 
 
-def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = False) -> list[str]:
+def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     """Return what the verdicts do not say: accepted runs, faults and actions that never occurred, and exceptions."""
     upheld = [row for row in rows if row.verdict == "upheld"]
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
@@ -24,7 +24,7 @@ def first_screen_lines(rows: Sequence[ClaimResult], *, names_systems: bool = Fal
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
-        *_abbreviate(list(exception_lines(rows, names_systems=names_systems)), "exception", upheld),
+        *_abbreviate(list(exception_lines(rows, names_systems=False)), "exception", upheld),
         *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]

@@ -20,6 +20,7 @@ from ..histories.text import counted, escape
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_lines
+from .diagnosis import render_diagnosis, without_exceptions
 from .findings import (
     failure_rank,
     group_by_reason,
@@ -28,7 +29,7 @@ from .run_coverage import first_screen_lines
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
-from .text import WITNESS, Headed, command_line, indented, quote_claim, subject, verdict_word
+from .text import WITNESS, Headed, command_line, indented, quote_claim, subject, tally, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10
@@ -44,33 +45,66 @@ DETAILS_HINT: Final = "; --details lists every claim"
 
 def leading_refutation(rows: Iterable[ClaimResult]) -> ClaimResult | None:
     """Return the refuted claim that `render_run` explains, or None if no claim is refuted."""
-    return min((row for row in rows if row.verdict == "refuted"), key=failure_rank, default=None)
+    refuted = [row for row in rows if row.verdict == "refuted"]
+    required = [row for row in refuted if row.required]
+    return min(required or refuted, key=failure_rank, default=None)
+
+
+def render_optional(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
+    """Name the optional claims that are not upheld, and say what decides the exit status instead."""
+    optional = [row.id for row in rows if not row.required and row.verdict != "upheld"]
+    if not optional:
+        return
+    yield Text(escape(f"optional, with no effect on the exit status: {format_names(optional)}"), "yellow")
+    required = [row for row in rows if row.required]
+    if required:
+        yield Text(f"required claims: {tally(row.verdict for row in required)}")
+    first = leading_refutation(rows)
+    if first is not None and not first.required:
+        yield from _reasons([row for row in required if row.verdict == "undecided"])
+
+
+def show_hint(plan: str | None, rows: Sequence[ClaimResult]) -> str:
+    """Return the hint for the leading failure. It names the run if `latest` could be that of an optional claim."""
+    has_both_kinds = len({row.required for row in rows if row.verdict == "refuted"}) > 1
+    if plan and has_both_kinds:
+        return escape(f"next: `upheld show {run_argument(Path(plan).parent)}` explains the run")
+    return SHOW_HINT
 
 
 def render_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
     """Render the result of `upheld run`. With `has_details`, the output of `--details` follows it."""
     undecided = [row for row in result.claims if row.verdict == "undecided"]
+    rows = without_exceptions(result.claims)
+    remarks = [*render_optional(rows), *render_diagnosis(result, has_details=has_details)]
     if (first := leading_refutation(result.claims)) is not None:
         others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
         is_saved = any(row.plan or any(each.plan for each in row.failures) for row in result.claims)
-        hint = SHOW_HINT if is_saved else UNSAVED_HINT
+        hint = show_hint(first.plan, rows) if is_saved else UNSAVED_HINT
         return Group(
             _head(first, result),
             indented([quote_claim(first.statement)]),
             *render_failure(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
-            *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
+            *remarks,
+            *(Text(escape(line), "yellow") for line in first_screen_lines(rows)),
             Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
         text = f"{len(undecided)} of {counted(len(result.claims), 'claim')} about {_subject(result)} after {runs}"
         return Group(
-            Text.assemble(verdict_word("undecided"), "  ", text), *_reasons(undecided), *_caveats(result.claims)
+            Text.assemble(verdict_word("undecided"), "  ", text), *_reasons(undecided), *remarks, *_caveats(rows)
         )
     text = f"{counted(len(result.claims), 'claim')} about {_subject(result)}, in {runs}"
     unreached = [indented(lines, "yellow")] if (lines := unreached_lines(result.code, result.groups)) else []
-    return Group(Text.assemble(verdict_word("upheld"), "  ", text), *_caveats(result.claims), *unreached)
+    return Group(Text.assemble(verdict_word("upheld"), "  ", text), *remarks, *_caveats(rows), *unreached)
+
+
+def render_not_run(claims: Sequence[str], system: str) -> RenderableType:
+    """Name the claims that `upheld run` cannot test, and the command that tests them."""
+    command = shell.join(["upheld", "verify", system])
+    return Text(escape(f"not tested by runs: {format_names(claims)}; use `{command}`"), "yellow")
 
 
 def render_replay(replayed: ReplayResult) -> RenderableType:
@@ -195,7 +229,10 @@ def _head(row: ClaimResult, result: SystemResult) -> Headed:
     occurrence = f"failed in {failed_runs:,} of {counted(runs, 'run')}" if failed_runs > 1 else ""
     if not occurrence and "failed_in_run" in row.evidence:
         occurrence = f"failed in run {row.evidence['failed_in_run']:,}"
-    return Headed(_verdict_heading(row), ", ".join(filter(None, (f"about {_subject(result)}", occurrence))))
+    about = f"about {_subject(result)}"
+    if not row.required:
+        about = f"an optional claim {about}"
+    return Headed(_verdict_heading(row), ", ".join(filter(None, (about, occurrence))))
 
 
 def explanation_lines(explanation: Sequence[str]) -> list[str]:

@@ -12,10 +12,11 @@ from rich.table import Table
 from rich.text import Text
 
 from ..checkers.verdict import most_severe_name
-from ..claims.results import ClaimResult
+from ..claims.results import ClaimResult, SystemResult
 from ..harness.system import AS_STATED
 from ..histories.coverage import Coverage
 from ..histories.text import counted, escape
+from .diagnosis import render_diagnosis, without_exceptions
 from .findings import (
     TOPICS,
     Finding,
@@ -44,18 +45,25 @@ OUTCOME_STYLES: Final = {"preserved": STYLES["upheld"], "undecided": STYLES["und
 
 
 def render_verify(
-    results: Sequence[ClaimResult], table: SystemTable | None = None, *, has_details: bool = False
+    results: Sequence[ClaimResult],
+    table: SystemTable | None = None,
+    *,
+    has_details: bool = False,
+    verified: SystemResult | None = None,
 ) -> RenderableType:
     """Render the result of `upheld verify`. For several systems, it is brief unless `has_details` is set.
 
-    Errors come last and a long output repeats its verdict, because a short terminal shows only the end.
+    Errors come last and a long output repeats its verdict, because a short terminal shows only the end. `verified`
+    supplies what belongs to no claim, such as exceptions.
     """
     table = table or build_table(results)
     has_several = len(table.rows) > 1
     is_brief = has_several and not has_details
     summary = list(_summary(results, table.own_code or "references"))
-    caveats = first_screen_lines([_without_details(row) for row in results], names_systems=True)
+    caveats = first_screen_lines([_without_details(row) for row in without_exceptions(results)])
     problems = [*_render_failures(failures(results)), *_render_undecided(undecided_references(results))]
+    if verified is not None:
+        problems += render_diagnosis(_without_guide_exceptions(verified), has_details=has_details, names_systems=True)
     return Group(
         *summary,
         *_system_table(table),
@@ -85,11 +93,19 @@ def _has_stored_error(row: ClaimResult) -> bool:
 
 
 def _without_details(row: ClaimResult) -> ClaimResult:
-    """Leave to `--details` what a claim of the guide did not reach in a specification, and exceptions in the guide's code."""
+    """Leave to `--details` what a claim of the guide did not reach in a specification."""
     if not any(topic.chapter == row.chapter for topic in TOPICS):
         return row
-    omitted = {"action", "field"} if row.variant == "reference" else {"action", "field", "exception"}
+    omitted = {"action", "field"}
     return replace(row, coverage=Coverage(tuple(each for each in row.coverage if each.kind not in omitted)))
+
+
+def _without_guide_exceptions(result: SystemResult) -> SystemResult:
+    """Leave the exceptions in the guide's code to the overview of `--details`."""
+    chapters = {topic.chapter for topic in TOPICS}
+    systems = {row.system for row in result.claims if row.chapter in chapters}
+    kept = [each for each in result.exceptions if each.variant == "reference" or each.system not in systems]
+    return replace(result, exceptions=kept)
 
 
 def _summary(results: Sequence[ClaimResult], name: str) -> Iterator[Text]:

@@ -12,12 +12,13 @@ from rich.console import Group
 
 from ..aliases import renamed_parameters
 from ..claims.registry import Registry, load, open_registry
-from ..claims.results import ClaimResult, ClaimResults
+from ..claims.results import ClaimResult, ClaimResults, SystemResult
 from ..claims.verification import verify_claims
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..platforms import shell
+from ..reports.diagnosis import add_diagnosis, format_exceptions, without_exceptions
 from ..reports.tables import claim_row
 from .keywords import Keywords, conclude, render_text, warn_of_absent
 
@@ -123,7 +124,11 @@ def find_unexpected_results(arguments: MarkerArguments, *, seed: int, store: Pat
         UsageError: The system, a claim, the variant or a mutant is unknown, or a claim does not apply to the variant.
         NondeterministicRun: The system is not deterministic.
     """
-    results = run_campaign(arguments, seed=seed, store=store)
+    return select_unexpected(arguments, run_campaign(arguments, seed=seed, store=store))
+
+
+def select_unexpected(arguments: MarkerArguments, results: Sequence[ClaimResult]) -> list[ClaimResult]:
+    """Return the results that fail a test with this marker."""
     unexpected = [row for row in results if row.verdict != arguments.expect]
     is_caught = arguments.expect == "refuted" and not arguments.claims and len(unexpected) < len(results)
     return [] if is_caught else unexpected
@@ -143,6 +148,11 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> Claim
         UsageError: The system, a claim, the variant or a mutant is unknown, or a claim does not apply to the variant.
         NondeterministicRun: The system is not deterministic.
     """
+    return ClaimResults(run_marker(arguments, seed=seed, store=store).claims)
+
+
+def run_marker(arguments: MarkerArguments, *, seed: int, store: Path) -> SystemResult:
+    """Run the campaign as `run_campaign` does, and return the whole result."""
     registry = registry_of(arguments.system)
     requested = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
     shared = keywords_of(arguments, seed=seed, store=store)
@@ -167,14 +177,18 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> Claim
     inapplicable = {name for name in requested if name in registry.claims} - {row.id for row in results}
     if inapplicable or not results:
         problem = f"{min(inapplicable)} does not apply" if inapplicable else "no claim applies"
-        raise UsageError(f"{problem} to {arguments.system} {arguments.variant}")
-    return ClaimResults(results)
+        raise UsageError(add_diagnosis(f"{problem} to {arguments.system} {arguments.variant}", result))
+    return msgspec.structs.replace(result, claims=results)
 
 
 @renamed_parameters(again="command")
-def format_failure(rows: Sequence[ClaimResult], command: str) -> str:
+def format_failure(rows: Sequence[ClaimResult], command: str, result: SystemResult | None = None) -> str:
     """Return a test's failure message: the results with their replay commands, then the `command` that reruns the test."""
-    return f"{render_text(map(claim_row, rows))}\nreplay it:\n    {command}"
+    if result is not None and (exceptions := format_exceptions(result)):
+        text = f"{render_text(map(claim_row, without_exceptions(rows)))}\n{exceptions}"
+    else:
+        text = render_text(map(claim_row, rows))
+    return f"{text}\nreplay it:\n    {command}"
 
 
 @renamed_parameters(begun="default")

@@ -15,8 +15,9 @@ from ..harness.services.host import close_servers
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..reports.conformance import render_suite
+from ..reports.diagnosis import format_exceptions
 from ..usercode.naming import source_of
-from .keywords import CampaignFixture, warn_of_absent
+from .keywords import CampaignFixture, warn_of_absent, warn_of_exceptions
 from .saved_failures import SavedFailures
 
 __all__ = ["Conform"]
@@ -93,6 +94,7 @@ class Conform(CampaignFixture):
             saved.add_distinct(result.failures)
             warn_of_absent(result.known_absent)
             shared.conclude(control, result.verdict, lambda: render_suite(result, has_hints=False))
+        warn_of_exceptions(format_exceptions(result))
         return result
 
 

@@ -161,6 +161,17 @@ def warn_of_absent(known: Iterable[str]) -> None:
         warnings.warn(f"the known failure {name} did not occur; remove it from `known` if it is fixed", stacklevel=3)
 
 
+def warn_of_exceptions(text: str) -> None:
+    """Show the exceptions of a test that does not fail, in pytest's summary of warnings."""
+    if not text:
+        return
+    try:
+        warnings.warn(text, stacklevel=3)
+    except UserWarning as warning:
+        # A node may crash on purpose, so `-W error` must not fail the test.
+        warnings.showwarning(warning, UserWarning, "upheld", 0)
+
+
 def check_choice(name: str, value: object, choices: Collection[str]) -> None:
     if not isinstance(value, str) or value not in choices:
         raise UsageError(f"{name} must be {' or '.join(map(repr, choices))}, got {value!r}")

@@ -123,7 +123,17 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
     from ..harness.campaigns.options import choose_seed
     from ..histories.errors import UpheldError
-    from .campaign import find_unexpected_results, first_seed, format_failure, keywords_of, parse_markers, rerun_command
+    from ..reports.diagnosis import format_exceptions
+    from .campaign import (
+        first_seed,
+        format_failure,
+        keywords_of,
+        parse_markers,
+        rerun_command,
+        run_marker,
+        select_unexpected,
+    )
+    from .keywords import warn_of_exceptions
     from .saved_failures import SavedFailures
 
     def rerun(first: int) -> str:
@@ -138,16 +148,19 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
         saved = SavedFailures(shared, *tested, known=arguments.known)
         with shared.control() as control:
             saved.replay(control, rerun)
-        rows = find_unexpected_results(arguments, seed=seed, store=_folder(item))
+        result = run_marker(arguments, seed=seed, store=_folder(item))
     except UpheldError as error:
         raise pytest.fail.Exception(f"upheld: {error}", pytrace=False) from None
+    rows = select_unexpected(arguments, result.claims)
     saved.add_claims(rows)
     if not rows:
+        warn_of_exceptions(format_exceptions(result))
         _delete_runs(item)
         return
     if arguments.undecided == "skip" and all(row.verdict == "undecided" for row in rows):
+        warn_of_exceptions(format_exceptions(result))
         pytest.skip("; ".join(f"{row.id}: {row.reason}" for row in rows))
-    pytest.fail(format_failure(rows, rerun(first_seed(rows, seed))), pytrace=False)
+    pytest.fail(format_failure(rows, rerun(first_seed(rows, seed)), result), pytrace=False)
 
 
 @pytest.hookimpl(wrapper=True)

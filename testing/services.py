@@ -15,9 +15,10 @@ from ..harness.services.definition import Service
 from ..harness.services.host import close_servers
 from ..histories.errors import UsageError
 from ..histories.text import as_names
+from ..reports.diagnosis import format_exceptions
 from ..reports.distinct import render_distinct_run
 from ..usercode.naming import source_of
-from .keywords import CampaignFixture, warn_of_absent
+from .keywords import CampaignFixture, warn_of_absent, warn_of_exceptions
 from .saved_failures import SavedFailures
 
 __all__ = ["CheckService"]
@@ -63,6 +64,7 @@ class CheckService(CampaignFixture):
                 close_servers()
             warn_of_absent(result.known_absent)
             shared.conclude(control, result.claims[0].verdict, lambda: render_distinct_run(result, has_details=True))
+        warn_of_exceptions(format_exceptions(result))
         return result.claims[0]
 
     def _origin_of(self, service: object) -> str:

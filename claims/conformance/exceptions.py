@@ -15,6 +15,9 @@ from .suite import SuiteClaim
 NO_EXCEPTIONS: Final = "no_exceptions"
 """The last part of the claim's id."""
 
+CAUGHT: Final = "caught"
+"""The code of the coverage entry for an exception that a suite catches itself, so that it crashes no node."""
+
 
 def check_no_exceptions(evidence: Evidence) -> Verdict:
     """Check that no node or client raised an exception. The anomaly is the first one."""

@@ -44,16 +44,19 @@ COMMANDS: dict[str, tuple[list[object], set[str]]] = {
     "report": (["report", "stale.txt"], {"report", "histories"}),
     "list": (["list", "models"], {"models"}),
     "runs": (["runs"], {"store", "runs"}),
-    "verify": (["verify", CELL, "--runs", "3", "--engine", "inline"], {"claims", "report", "verdict", "stopped_by"}),
+    "verify": (
+        ["verify", CELL, "--runs", "3", "--engine", "inline"],
+        {"claims", "exceptions", "report", "verdict", "stopped_by"},
+    ),
     "conform": (
         ["conform", "crdt-counter", "--reference", "--runs", "1", "--claim", "converges"],
         {"stopped_by", "suite", "implementation", "verdict", "claims", "tiers", "notes", "not_applicable", "skipped"}
         | {"groups", "code", "is_program", "is_log", "is_lab", "remarks", "has_goroutines"}
-        | {"failures", "known_absent"},
+        | {"failures", "known_absent", "exceptions"},
     ),
     "run": (
         ["run", CELL, "--runs", "3", "--engine", "inline", "--variant", "as-written"],
-        {"claims", "groups", "code", "verdict", "stopped_by"},
+        {"claims", "groups", "code", "exceptions", "not_run", "verdict", "stopped_by"},
     ),
     "replay": (
         ["replay", "runs/latest/plan.json", CELL],

@@ -12,6 +12,7 @@ from ....checkers.verdict import Anomaly, Refuted, RunChecker, Verdict
 from ....histories.coverage import CoverageEntry
 from ....histories.evidence import Evidence
 from ....histories.trace import Note, Trace
+from ..exceptions import CAUGHT
 from .profile import Profile
 from .program import error_details
 
@@ -40,23 +41,25 @@ class WithCalls:
     advice: str = ""
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Return the checker's verdict. Unless it is a refutation, its coverage lists the library's exceptions."""
+        """Return the checker's verdict. Its coverage lists the library's exceptions, unless the anomaly is one."""
         verdict = self.checker(evidence)
+        raised = map(_exception_entry, evidence.trace.of_kind("raised"))
         if not isinstance(verdict, Refuted):
-            raised = map(_exception_entry, evidence.trace.of_kind("raised"))
             return replace(verdict, coverage=verdict.coverage.with_entries(raised))
         anomaly, notes = verdict.anomaly, notes_until(evidence.trace, verdict.anomaly)
         calls = _Calls(notes)
         headline, *rest = (calls.with_numbers(line) for line in anomaly.explanation if not line.startswith("  "))
         if anomaly.kind.startswith("exception-in-"):
             rest += error_details(self.profile.adapter)
+        else:
+            verdict = replace(verdict, coverage=verdict.coverage.with_entries(raised))
         lines = (headline, *calls.lines(), *rest, *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 
 
 def _exception_entry(note: Note) -> CoverageEntry:
     name, reason = f"{note.fact('type')} in `{note.fact('method')}`", f"first at {note.node}: {note.fact('error')}"
-    return CoverageEntry(kind="exception", name=name, treatment="interpreted", count=1, reason=reason)
+    return CoverageEntry(kind="exception", name=name, treatment="interpreted", count=1, reason=reason, code=CAUGHT)
 
 
 def notes_until(trace: Trace, anomaly: Anomaly) -> list[Note]:
