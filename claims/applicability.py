@@ -13,8 +13,8 @@ from typing import Final
 import msgspec
 
 from ..harness.campaigns.campaign import Campaign
-from ..harness.campaigns.requirements import find_shortfalls
 from ..harness.campaigns.notes import FOLLOWER_COMMITS
+from ..harness.campaigns.requirements import find_shortfalls
 from ..histories.text import counted
 from .claim import Claim
 from .conformance.suite import SuiteClaim, tier_of

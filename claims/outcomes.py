@@ -199,18 +199,13 @@ def result_of_replay(claim: Claim, plan: Plan, verdict: Verdict, digest: str) ->
     operations, faults = plan.size
     return replace(
         row,
-        verdict=_claim_verdict(claim, row.verdict),
+        verdict=claim_verdict(row.verdict, is_sometimes=claim.kind == "sometimes"),
         runs=1,
         seed=plan.seed,
         plan_operations=operations,
         plan_faults=faults,
         digest=digest,
     )
-
-
-def _claim_verdict(claim: Claim, verdict: str) -> str:
-    """Translate a checker's verdict into the claim's. The checker of a *sometimes* claim checks its negation."""
-    return claim_verdict(verdict, is_sometimes=claim.kind == "sometimes")
 
 
 def _verdict_of(result: ClaimResult) -> Verdict:

@@ -29,6 +29,7 @@ from upheld.harness.campaigns.executors import Inline, SeedResult
 from upheld.harness.campaigns.options import Options
 from upheld.harness.modules import import_origin
 from upheld.harness.system import Budget, System, Variant, Workload
+from upheld.harness.traits import SUITE_TRAITS
 from upheld.histories.evidence import Evidence
 from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp
@@ -155,14 +156,14 @@ Execute = Callable[..., Result]
 def determinism_check(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Replace the determinism check, which starts a process."""
     check = Mock(side_effect=pass_determinism_check)
-    monkeypatch.setattr("upheld.harness.campaigns.runner.check_digests", check)
+    monkeypatch.setattr("upheld.harness.campaigns.determinism_jobs.check_digests", check)
     return check
 
 
 @pytest.fixture(autouse=True)
 def quick_campaigns(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let a suite give up after few seeds, and skip the search for plug-ins, which costs more than the runs."""
-    monkeypatch.setattr("upheld.claims.verification.SUITE_FAULT_WAIT", 8)
+    monkeypatch.setattr("upheld.claims.conformance.loading.SUITE_TRAITS", replace(SUITE_TRAITS, fault_wait_min=8))
     monkeypatch.setattr("upheld.claims.registry.entry_points", lambda **_: ())
 
 
