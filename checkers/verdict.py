@@ -336,7 +336,7 @@ def verdict_name(verdict: Verdict) -> str:
 
 def truth_of(verdict: Verdict) -> bool:
     """Return the truth value of a result that holds `verdict`: True if it is upheld. Otherwise raise `TypeError`."""
-    return require_upheld(verdict_name(verdict), str(verdict))
+    return isinstance(verdict, Upheld) or require_upheld(verdict_name(verdict), str(verdict))
 
 
 def is_vacuous(verdict: Verdict) -> bool:

@@ -8,7 +8,6 @@ import msgspec
 
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.modules import program_of, split_origin
 from ..histories.node_error import NodeError
 from ..platforms import shell
 from ..usercode.ownership import display_path
@@ -16,6 +15,7 @@ from .claim import Trials
 from .conformance.exceptions import exception_claim
 from .registry import Registry
 from .results import ExceptionResult
+from .run_coverage import list_group_options
 
 
 def collect_exceptions(campaigns: Sequence[Campaign], registry: Registry) -> list[ExceptionResult]:
@@ -43,36 +43,12 @@ def collect_exceptions(campaigns: Sequence[Campaign], registry: Registry) -> lis
 
 
 def _explain_command(error: NodeError, seed: int, group: RunGroup, registry: Registry) -> str | None:
-    """Return a command that shrinks a run with this exception, or None if no claim of a suite forbids it."""
+    """Return a command that searches for this exception and shrinks its run, or None if there is none."""
     claim = exception_claim(registry.claims_of(group.system.name))
     if claim is None or (claim.forbids_only_mistakes and not error.is_mistake):
         return None
-    usual = claim.by
-    assert isinstance(usual, Trials)
-    if dict(group.settings) == dict(usual.settings):
-        words = ["run", display_path(group.origin), "--claim", claim.id]
-        if group.workload != usual.workload:
-            words += ["--workload", group.workload]
-    else:
-        # No option changes the settings, but `conform` also checks the claim in the runs of other claims.
-        words = ["conform", *_suite_arguments(group.origin), "--claim", claim.id, "--claim", group.claims[0]]
-    if group.profile != usual.faults:
-        words += ["--faults", group.profile]
-    if group.nodes and group.nodes != usual.nodes:
-        words += ["--nodes", str(group.nodes)]
-    if group.mutants:
-        words += ["--mutant", "+".join(group.mutants)]
-    if group.fences != "strict":
-        words += ["--determinism", group.fences]
-    if group.beyond_budget:
-        words.append("--beyond-budget")
-    return shell.join(["upheld", *words, "--seed", str(seed)])
-
-
-def _suite_arguments(origin: str) -> list[str]:
-    """Return the arguments of `upheld conform` that name the suite and the implementation."""
-    if program := program_of(origin):
-        return [program.suite, "--bin", shell.join(program.command)]
-    source, suffix = split_origin(origin)
-    name, _, suite = suffix.partition("@")
-    return [suite, display_path(source) + name]
+    assert isinstance(claim.by, Trials)
+    if dict(group.settings) != dict(claim.by.settings):  # No option changes the settings.
+        return None
+    start = ["upheld", "run", display_path(group.origin), "--claim", claim.id]
+    return shell.join([*start, *list_group_options(group, claim.by), "--seed", str(seed)])

@@ -214,7 +214,7 @@ class ExceptionResult(msgspec.Struct, frozen=True, kw_only=True):
         node: The node or client that raised the first one.
         runs: The number of runs that raised one, including calibration runs but not runs with a known failure.
         seed: The seed of the first such run.
-        command: The command that shrinks and explains such a run, or None if no claim of a suite forbids the exception.
+        command: The command that shrinks and explains such a run, or None if there is none.
     """
 
     system: str
@@ -242,7 +242,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
         states: Coverage of the specification's states, or None if there is no specification or it was not measured.
         code: Coverage of the user's code, or None for a built-in system or a service.
         not_applicable: The claims of a suite that do not apply. They are not among `claims`.
-        failures: The distinct failures in the order in which they were found, known ones last, if they were grouped.
+        failures: The distinct failures in the order in which they were found, optional and known ones last, if they were grouped.
         known_absent: The known failures that did not occur.
         exceptions: The exceptions in nodes and clients, whichever claims were tested.
     """

@@ -10,6 +10,7 @@ import msgspec
 
 from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, list_unfired, list_unserved
+from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
 from ..harness.modules import names_service
@@ -148,17 +149,7 @@ class RunAccount:
         group, by, seed = self.campaign.group, self.claim.by, run.seed
         assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
         first = self.campaign.seeds[0] if group.is_guided else seed
-        options = {
-            "--variant": "" if group.variant == "reference" else group.variant,
-            "--mutant": "+".join(group.mutants),
-            "--workload": "" if group.workload == by.workload else group.workload,
-            "--faults": "" if group.profile == by.faults else group.profile,
-            "--nodes": "" if group.nodes == by.nodes else str(group.nodes),
-            "--determinism": "" if group.fences == "strict" else group.fences,
-            "--guide": "spec" if group.is_guided else "",
-        }
-        words = [word for option, value in options.items() if value for word in (option, value)]
-        words += ["--beyond-budget"] if group.beyond_budget else []
+        words = list_group_options(group, by)
         seeds = ["--seed", str(first), "--runs", str(seed - first + 1)]
         origin, claim_origin = (
             self.registry.command_line_origin(by.system),
@@ -170,6 +161,22 @@ class RunAccount:
             start = ["run", display_path(origin) if origin else by.system]
             start += ["--claim", self.claim.id] if is_for_claim else []
         return shell.join(["upheld", *start, *words, *seeds])
+
+
+def list_group_options(group: RunGroup, by: Trials) -> list[str]:
+    """Return the options of `upheld run` with which a claim that is tested `by` these trials gets the runs of a group."""
+    options = {
+        "--variant": "" if group.variant == "reference" else group.variant,
+        "--mutant": "+".join(group.mutants),
+        "--workload": "" if group.workload == by.workload else group.workload,
+        "--faults": "" if group.profile == by.faults else group.profile,
+        "--nodes": "" if group.nodes in {None, by.nodes} else str(group.nodes),
+        "--determinism": "" if group.fences == "strict" else group.fences,
+        "--guide": "spec" if group.is_guided else "",
+    }
+    words = [word for option, value in options.items() if value for word in (option, value)]
+    words += ["--beyond-budget"] if group.beyond_budget else []
+    return words
 
 
 def error_entries(errors: Iterable[tuple[NodeError, int, int]]) -> Iterator[CoverageEntry]:

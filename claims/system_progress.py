@@ -46,11 +46,11 @@ class SystemProgress:
 
     def advance(self, runner: Runner, upcoming: Sequence[Campaign] = ()) -> None:
         """Between two rounds, report the systems that are done, and start those with `upcoming` campaigns or none."""
-        busy = {
-            each.group.system.name
-            for each in runner.campaigns
-            if not each.is_over or runner.checks.is_unfinished(each.group)
-        }
+        busy = set()
+        for campaign in runner.campaigns:
+            is_accepted = runner.checks.why_killed(campaign.group) and campaign.policy.accepts("killed")
+            if not campaign.is_over or (runner.checks.is_unfinished(campaign.group) and not is_accepted):
+                busy.add(campaign.group.system.name)
         for system in [each for each in self._started if each and each not in busy]:
             self._started.remove(system)
             self._on_done(system)

@@ -35,16 +35,16 @@ from .outcomes import Outcomes
 from .provenance import provenance
 from .registry import Registry, variant_to_run
 from .replay import replay as replay  # noqa: PLC0414  # it was defined here in earlier releases
-from .results import ClaimResult, SystemResult
+from .results import ClaimResults, SystemResult
 from .state_coverage import state_coverage, with_state_coverage
 from .system_progress import SystemProgress
 
 
 def verify(
     claims: Sequence[Claim], registry: Registry, options: Options, variants: Sequence[str] = ("reference",)
-) -> list[ClaimResult]:
+) -> ClaimResults:
     """Return the results of the claims alone; see `verify_claims`."""
-    return verify_claims(claims, registry, options, variants).claims
+    return ClaimResults(verify_claims(claims, registry, options, variants).claims)
 
 
 def verify_claims(

@@ -67,10 +67,10 @@ TRAITS: Final[Mapping[str, FaultTraits]] = {
     "forsake": FaultTraits(messages="delivered", node="down"),
     # Only real servers record the remaining kinds.
     "reset": FaultTraits(messages="lost", node="running"),
-    "power-loss": FaultTraits(messages="delivered", node="down"),
-    "truncate": FaultTraits(messages="delivered", node="down"),
-    "bit-flip": FaultTraits(messages="delivered", node="down"),
-    # Other tools record the end of a crash under this name, which must not excuse the node from then on.
+    # Other tools record these names without an end, which must not excuse the node from then on.
+    "power-loss": FaultTraits(messages="delivered", node="unknown"),
+    "truncate": FaultTraits(messages="delivered", node="unknown"),
+    "bit-flip": FaultTraits(messages="delivered", node="unknown"),
     "restart": FaultTraits(messages="delivered", node="unknown"),
 }
 

@@ -18,7 +18,7 @@ from ..harness.campaigns.runner import EXITED_FIRST
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_in_goroutines, unreached_in_program, unreached_lines
-from .diagnosis import render_diagnosis, without_exceptions
+from .diagnosis import render_diagnosis
 from .distinct import render_distinct
 from .findings import group_by_reason
 from .run_coverage import first_screen_lines
@@ -68,7 +68,7 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
         opening, *rest = reason.split("\n")
         parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
         parts += [indented(rest)] if rest and has_advice else []
-    parts += [Text(escape(line), style="yellow") for line in first_screen_lines(without_exceptions(result.claims))]
+    parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
     if result.verdict == "upheld":
         suite = suite_named(result.suite)
         if not result.is_program:

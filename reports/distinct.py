@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
 from rich.console import Group, RenderableType
 from rich.text import Text
 
 from ..claims.conformance.exceptions import NO_EXCEPTIONS
 from ..claims.results import DistinctResult, SystemResult
 from ..histories.text import counted, escape
-from .diagnosis import render_diagnosis, without_exceptions
+from .diagnosis import render_diagnosis
 from .run_coverage import first_screen_lines
-from .summaries import DETAILS_HINT, UNSAVED_HINT, format_names, render_failure, render_optional, render_run, show_hint
+from .summaries import DETAILS_HINT, SHOW_HINT, UNSAVED_HINT, format_names, render_failure, render_optional, render_run
 from .text import STYLES, Headed, indented, subject, tally, verdict_word
 
 if TYPE_CHECKING:
@@ -32,17 +31,13 @@ def render_distinct_run(result: SystemResult, *, has_details: bool = False) -> R
         return Group(render_run(result, has_details=has_details), *render_distinct(result))
     group = result.groups[0]
     head = Text.assemble(verdict_word("refuted"), "  ", (subject(group.system, group.variant, group.mutants), "bold"))
-    required = {row.id for row in result.claims if row.required}
-    failures = sorted(
-        result.failures, key=lambda each: (each.is_known, required.isdisjoint([each.claim, *each.consequences]))
-    )
-    hint = show_hint(failures[0].plan, result.claims) if failures[0].plan else UNSAVED_HINT
+    hint = SHOW_HINT if result.failures[0].plan else UNSAVED_HINT
     return Group(
         Headed(head, f"claims: {tally(row.verdict for row in result.claims)}"),
-        *render_distinct(replace(result, failures=failures)),
+        *render_distinct(result),
         *render_optional(result.claims),
         *render_diagnosis(result, has_details=has_details),
-        *(Text(escape(line), "yellow") for line in first_screen_lines(without_exceptions(result.claims))),
+        *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
         Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
     )
 

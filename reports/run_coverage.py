@@ -16,7 +16,7 @@ LINES_MAX: Final = 3
 
 
 def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
-    """Return what the verdicts do not say: accepted runs, faults and actions that never occurred, and exceptions."""
+    """Return what the verdicts do not say: accepted runs, faults and actions that never occurred, and errors."""
     upheld = [row for row in rows if row.verdict == "upheld"]
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
     return [
@@ -24,7 +24,6 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
-        *_abbreviate(list(exception_lines(rows, names_systems=False)), "exception", upheld),
         *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]

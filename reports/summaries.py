@@ -20,12 +20,12 @@ from ..histories.text import counted, escape
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .code_coverage import unreached_lines
-from .diagnosis import render_diagnosis, without_exceptions
+from .diagnosis import render_diagnosis
 from .findings import (
     failure_rank,
     group_by_reason,
 )
-from .run_coverage import first_screen_lines
+from .run_coverage import exception_lines, first_screen_lines
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
@@ -64,23 +64,15 @@ def render_optional(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
         yield from _reasons([row for row in required if row.verdict == "undecided"])
 
 
-def show_hint(plan: str | None, rows: Sequence[ClaimResult]) -> str:
-    """Return the hint for the leading failure. It names the run if `latest` could be that of an optional claim."""
-    has_both_kinds = len({row.required for row in rows if row.verdict == "refuted"}) > 1
-    if plan and has_both_kinds:
-        return escape(f"next: `upheld show {run_argument(Path(plan).parent)}` explains the run")
-    return SHOW_HINT
-
-
 def render_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
     """Render the result of `upheld run`. With `has_details`, the output of `--details` follows it."""
     undecided = [row for row in result.claims if row.verdict == "undecided"]
-    rows = without_exceptions(result.claims)
+    rows = result.claims
     remarks = [*render_optional(rows), *render_diagnosis(result, has_details=has_details)]
     if (first := leading_refutation(result.claims)) is not None:
         others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
         is_saved = any(row.plan or any(each.plan for each in row.failures) for row in result.claims)
-        hint = show_hint(first.plan, rows) if is_saved else UNSAVED_HINT
+        hint = SHOW_HINT if is_saved else UNSAVED_HINT
         return Group(
             _head(first, result),
             indented([quote_claim(first.statement)]),
@@ -127,6 +119,7 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
             parts.append(indented([format_exact_reason(row.reason, replayed.nearby)]))
         if is_lost:
             parts += render_nearby(replayed.nearby, plan)
+    parts += [indented([line], "yellow") for line in exception_lines(replayed.results, names_systems=False)]
     parts += _caveats(replayed.results)
     anomalies = [verdict.anomaly for verdict in replayed.verdicts.values() if isinstance(verdict, Refuted)]
     marked = {operation.invocation for anomaly in anomalies for operation in anomaly.operations}

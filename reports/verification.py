@@ -16,7 +16,7 @@ from ..claims.results import ClaimResult, SystemResult
 from ..harness.system import AS_STATED
 from ..histories.coverage import Coverage
 from ..histories.text import counted, escape
-from .diagnosis import render_diagnosis, without_exceptions
+from .diagnosis import render_diagnosis
 from .findings import (
     TOPICS,
     Finding,
@@ -60,7 +60,7 @@ def render_verify(
     has_several = len(table.rows) > 1
     is_brief = has_several and not has_details
     summary = list(_summary(results, table.own_code or "references"))
-    caveats = first_screen_lines([_without_details(row) for row in without_exceptions(results)])
+    caveats = first_screen_lines([_without_details(row) for row in results])
     problems = [*_render_failures(failures(results)), *_render_undecided(undecided_references(results))]
     if verified is not None:
         problems += render_diagnosis(_without_guide_exceptions(verified), has_details=has_details, names_systems=True)

@@ -64,12 +64,17 @@ class ExplorationResult:
     runs: int | None = None
     has_invariants: bool = True
 
+    @property
+    def is_vacuous(self) -> bool:
+        """Whether there was nothing to check, or no action was enabled."""
+        has_property = self.has_invariants or self.deadlock_mode == "refute"
+        return not (has_property and any(self.fired.values()))
+
     def __bool__(self) -> bool:
         if self.run is not None:
             return require_upheld("refuted", self.broken)
         is_complete = self.runs is None and not self.cut_short
-        has_property = self.has_invariants or self.deadlock_mode == "refute"
-        if is_complete and has_property and any(self.fired.values()):
+        if is_complete and not self.is_vacuous:
             return True
         return require_upheld("undecided", "invariant_verdict(rules, result) gives the reason")
 

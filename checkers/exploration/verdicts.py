@@ -94,13 +94,13 @@ def _method(explored: ExplorationResult) -> str:
 
 
 def _vacuous_reason(rules: Rules, explored: ExplorationResult) -> str:
+    if not explored.is_vacuous:
+        return ""
     if not rules.invariants and explored.deadlock_mode != "refute":
         if rules.omissions.empty_invariants:
             return "every invariant has an empty domain, so nothing was checked; raise --bounds"
         options = ["--deadlock", *["--liveness"] * bool(rules.goals), *["--refinement"] * bool(rules.abstraction)]
         return f"the protocol has no invariants; mark one with @invariant, or pass {' or '.join(options)}"
-    if any(explored.fired.values()):
-        return ""
     return f"no action is enabled in {'any' if rules.other_initial else 'the'} initial state"
 
 

@@ -45,5 +45,5 @@ def describe_unknown(violation: str, faults: Iterable[ActiveFault]) -> str:
     kinds = ", ".join(sorted({repr(fault.kind) for fault in faults}))
     return (
         f"a fault with unknown effects ({kinds}) may explain {violation}; "
-        "run without it, or declare its effects in upheld/histories/fault_traits.py"
+        "record its end as `undo-KIND` or `heal`, record it as a kind in `upheld list faults`, or run without it"
     )

@@ -238,6 +238,8 @@ class Campaign(CampaignState):
             if self._has_too_many_killed():
                 self.is_over = True
                 self.untried.clear()
+            elif self.totals.taken == len(self.seeds):
+                self.is_over = True  # This run has ended the wait for notes, for which a seed was added.
         return found
 
     def _take_seed(self, run: RunId, result: RunResult, lost: str) -> list[FailingRun]:

@@ -104,8 +104,8 @@ class FailureReporter:
         """Point `latest` at the first distinct failure, and name the failures that could be shrunk further."""
         store = self._options.store
         if store is not None and self._distinct:
-            # The summary leads with the first failure, so `show latest` must open that one.
-            first = self._distinct[0].shrunk
+            # The summary leads with the first required failure, so `show latest` must open that one.
+            first = min(self._distinct, key=lambda each: not each.prop.is_required).shrunk
             if first is not None and first.folder is not None:
                 with self._control.saving(store.root):
                     store.link_latest(first.folder)

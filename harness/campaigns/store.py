@@ -143,10 +143,8 @@ class Store:
             write_verdicts(folder, verdicts)
         for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
             write_atomically(folder / file, content)
-        if classify_run(folder) != "witness":
+        if classify_run(folder) != "witness" or classify_run(self._linked_run()) != "failure":
             self.link_latest(folder)
-        elif classify_run(self._linked_run()) != "failure":
-            self.link_latest(self._newest_failure() or folder)
         return folder
 
     def runs(self) -> list[StoredRun]:
@@ -169,7 +167,7 @@ class Store:
         matches = matches or [folder for folder in folders if wanted == short_run_name(folder)]
         latest = self._linked_run()
         if name == "latest" and latest.is_dir():
-            if classify_run(latest) == "witness":  # earlier releases linked every run
+            if classify_run(latest) == "witness":
                 latest = self._newest_failure() or latest
             matches = [latest.resolve()]
         if len(matches) != 1:

@@ -152,7 +152,7 @@ class RunTotals:
         first_digest: The digest of the first of those runs, or "" if it was killed.
         fired: How often each fault kind fired.
         sizes: The cluster sizes of the runs.
-        successes: The number of operations that completed ok, for each action that was invoked or is required.
+        successes: The number of operations that completed ok, for each action that was invoked or declared.
         refusable: The actions that were refused, and that a correct system may always refuse.
         findings: How often each exception was raised in a handler.
         errors: The first exception from each site, and the runs that raised one there.

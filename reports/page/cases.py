@@ -16,6 +16,7 @@ from ...checkers.verdict import most_severe_name
 from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ...harness.plan import write_plan
+from ...harness.witnesses import to_claim_verdict
 from ...histories.event import echoes_argument
 from ...histories.text import counted
 from ...histories.values import to_json
@@ -123,7 +124,7 @@ def _replay(item: ReportInput) -> str:
 
 def _case(name: str, item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]) -> Case:
     plan = item.plan
-    verdicts = [_verdict(described, item) for described in item.claim_verdicts]
+    verdicts = [_verdict(described, item, claims_by_id) for described in item.verdicts]
     explained = verdicts if len(verdicts) == 1 else [verdict for verdict in verdicts if verdict["has_anomaly"]]
     claims = [verdict["claim"] for verdict in explained if verdict["claim"]]
     title = f"A run of {plan.system}" if plan else Path(item.path).name
@@ -200,9 +201,14 @@ def _variants(item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
     return [{"name": plan.variant, "means": describe_variant(plan.variant, claims_by_id.values())}, *mutants]
 
 
-def _verdict(described: Mapping[str, Any], item: ReportInput) -> dict[str, Any]:
-    """Return the template fields of one of the item's `claim_verdicts`."""
-    claim = described.get("claim", "")
+def _verdict(
+    saved: Mapping[str, Any], item: ReportInput, claims_by_id: Mapping[str, Claim | ClaimResult]
+) -> dict[str, Any]:
+    """Return the template fields of a verdict, in which a witness is upheld."""
+    claim = saved.get("claim", "")
+    # The kind that was saved takes precedence, but a run from an earlier release may have none.
+    is_sometimes = claim in claims_by_id and claims_by_id[claim].kind == "sometimes"
+    described = to_claim_verdict({"is_sometimes": is_sometimes, **saved})
     anomaly = described["anomaly"] or {"story": [], "graph": []}
     is_isolation = described["anomaly"] and described["checker"] == "isolation"
     figure = isolation_figure(anomaly, item.history) if is_isolation else None

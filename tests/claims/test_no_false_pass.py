@@ -42,7 +42,7 @@ from upheld.harness.threads import stress
 from upheld.harness.workloads import Usage
 from upheld.histories.errors import NondeterministicRun, UpheldError, UsageError
 from upheld.histories.evidence import Evidence
-from upheld.reports.run_coverage import first_screen_lines
+from upheld.reports.run_coverage import exception_lines, first_screen_lines
 
 systems = import_origin(str(Path(__file__).with_name("systems.py")))
 
@@ -287,7 +287,7 @@ def test_a_deliberate_exception_in_a_node_is_a_crash_on_the_first_screen(
     }
     row = run(define(**fields[place]), runs=2)
     assert (row.verdict, "never worked" in row.reason) == ("undecided", True)  # every request raises the exception
-    (line,) = first_screen_lines([row])
+    (line,) = exception_lines([row], names_systems=False)
     assert line.startswith(f"exception: {type(error).__name__} at {HERE}:{throw.__code__.co_firstlineno + 1} in 2 runs")
 
 

@@ -225,3 +225,13 @@ def test_a_refutation_counts_only_if_the_first_runs_have_the_notes_of_its_claim(
     take(group, SeedResult("key", 29, None, "seed 29 hung"))
     assert (group.has_failed("a"), group.notes.absent) == (is_refuted, {} if is_refuted else {"a": ("rare",)})
     assert not group.notes.may_have_missed(are_all_known=False)
+
+
+def test_it_is_over_if_a_calibration_run_ends_the_wait_for_notes_after_the_last_seed():
+    prop = Property(claim="a", checker=lambda _: Upheld(), notes=(("rare",),))
+    group = campaign_of(replace(campaign().group, properties=(prop,)), needed=1, seeds=1, command="run")
+    group.untried.append(RunId.of_plan("calibration", group.group.plan(0)))
+    take(group, run(0))
+    assert not group.is_over
+    group.take(group.untried[0], RunResult(notes=("rare",)))
+    assert (group.is_over, group.totals.tallies["a"].runs) == (True, 1)

@@ -71,7 +71,8 @@ def test_a_decision_is_owed_only_without_losses(kind: str, with_decision: str, w
     ("evidence", "expected"),
     [
         pytest.param(run("delay"), "refuted", id="running node"),
-        pytest.param(run("power-loss"), "vacuous", id="halted node"),
+        pytest.param(run("pause"), "vacuous", id="halted node"),
+        pytest.param(run("power-loss"), "undecided", id="kind that other tools record without an end"),
         pytest.param(run("restart"), "undecided", id="ambiguous kind"),
         pytest.param(run("custom"), "undecided", id="unknown fault on the node"),
         pytest.param(run("custom", None), "undecided", id="without a target"),
