@@ -242,7 +242,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
         states: Coverage of the specification's states, or None if there is no specification or it was not measured.
         code: Coverage of the user's code, or None for a built-in system or a service.
         not_applicable: The claims of a suite that do not apply. They are not among `claims`.
-        failures: The distinct failures in the order in which they were found, optional and known ones last, if they were grouped.
+        failures: The distinct failures in the order in which they were found, known ones last, if they were grouped.
         known_absent: The known failures that did not occur.
         exceptions: The exceptions in nodes and clients, whichever claims were tested.
     """

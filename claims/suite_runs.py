@@ -41,7 +41,7 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
         is_log: Whether the implementation uses the log interface, so that upheld derives its notes.
         is_program: Whether the implementation is a program, given with `--bin`.
         has_goroutines: Whether that program is a Go node with goroutines.
-        failures: The distinct failures in the order in which they were found, optional and known ones last.
+        failures: The distinct failures in the order in which they were found, known ones last.
         known_absent: The known failures that did not occur.
         remarks: What the implementation or the suite adds to the verdict.
         is_lab: Whether the implementation is a solution of the Raft lab.

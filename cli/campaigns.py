@@ -15,7 +15,7 @@ from .status import Status
 
 if TYPE_CHECKING:
     from ..claims.code_coverage import CodeCoverage
-    from ..claims.results import GroupResult
+    from ..claims.results import ClaimResult, GroupResult
     from ..harness.campaigns.options import CampaignProgress, Options, Report
     from .progress import ProgressLine
 
@@ -125,6 +125,18 @@ def show_unreached_code(output: Output, code: CodeCoverage | None) -> None:
 
     if lines := unreached_details(code):
         output.show(lambda: Indented(["", *lines], by=0))
+
+
+def select_verdicts(output: Output, results: Sequence[ClaimResult], variant: str) -> list[str]:
+    """Return the verdicts that decide the exit status: those of the required claims about this variant.
+
+    Without any, the command is still undecided if it decided nothing, or stopped before it had decided everything.
+    """
+    verdicts = [row.verdict for row in results if row.variant == variant and row.required]
+    is_undecided = [row.verdict == "undecided" for row in results]
+    if not verdicts and any(is_undecided) and (all(is_undecided) or output.control.stopped_by):
+        return ["undecided"]
+    return verdicts
 
 
 def conclude(output: Output, verdicts: Iterable[str], result: Mapping[str, Any]) -> Status:

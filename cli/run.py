@@ -6,7 +6,15 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
-from .campaigns import CAMPAIGN_USES, CampaignOptions, KnownOption, conclude, show_extra_runs, show_unreached_code
+from .campaigns import (
+    CAMPAIGN_USES,
+    CampaignOptions,
+    KnownOption,
+    conclude,
+    select_verdicts,
+    show_extra_runs,
+    show_unreached_code,
+)
 from .conform import report_not_applicable, require_features
 from .listing import registry_of
 from .options import name_completer
@@ -135,7 +143,7 @@ def run(
     fields |= {"exceptions": result.exceptions, "not_run": not_run}
     fields |= {"states": result.states} if result.states else {}
     fields |= {"failures": result.failures, "known_absent": result.known_absent} if shared.keep_going else {}
-    return conclude(output, (row.verdict for row in result.claims if row.required), fields)
+    return conclude(output, select_verdicts(output, result.claims, variant), fields)
 
 
 def _claims_without_runs(system: str, variant: str, registry: Registry) -> list[str]:

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Final
 
-from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, show_extra_runs
+from .campaigns import CAMPAIGN_USES, CampaignOptions, conclude, select_verdicts, show_extra_runs
 from .conform import report_not_applicable, require_features
 from .listing import registry_of
 from .options import name_completer
@@ -95,10 +95,7 @@ def verify(
     path = _report(output, results, table, shared.store)
     if path:
         output.show(lambda: unwrapped(f"report: {path}"))
-    verdicts = [row.verdict for row in results if row.variant == "reference" and row.required]
-    is_undecided = [row.verdict == "undecided" for row in results]
-    if not verdicts and any(is_undecided) and (all(is_undecided) or output.control.stopped_by):
-        verdicts = ["undecided"]
+    verdicts = select_verdicts(output, results, "reference")
     fields = {"claims": results, "exceptions": verified.exceptions, "report": path and str(path.absolute())}
     return conclude(output, verdicts, fields)
 

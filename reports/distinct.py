@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
 from rich.console import Group, RenderableType
 from rich.text import Text
 
@@ -31,10 +32,12 @@ def render_distinct_run(result: SystemResult, *, has_details: bool = False) -> R
         return Group(render_run(result, has_details=has_details), *render_distinct(result))
     group = result.groups[0]
     head = Text.assemble(verdict_word("refuted"), "  ", (subject(group.system, group.variant, group.mutants), "bold"))
-    hint = SHOW_HINT if result.failures[0].plan else UNSAVED_HINT
+    required = {row.id for row in result.claims if row.required}
+    failures = sorted(result.failures, key=lambda each: (each.is_known, each.claim not in required))
+    hint = SHOW_HINT if failures[0].plan else UNSAVED_HINT
     return Group(
         Headed(head, f"claims: {tally(row.verdict for row in result.claims)}"),
-        *render_distinct(result),
+        *render_distinct(replace(result, failures=failures)),
         *render_optional(result.claims),
         *render_diagnosis(result, has_details=has_details),
         *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),

@@ -53,7 +53,7 @@ def leading_refutation(rows: Iterable[ClaimResult]) -> ClaimResult | None:
 def render_optional(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     """Name the optional claims that are not upheld, and say what decides the exit status instead."""
     optional = [row.id for row in rows if not row.required and row.verdict != "upheld"]
-    if not optional:
+    if not optional or all(not row.required and row.verdict == "undecided" for row in rows):
         return
     yield Text(escape(f"optional, with no effect on the exit status: {format_names(optional)}"), "yellow")
     required = [row for row in rows if row.required]

@@ -5,7 +5,7 @@ See docs/reference/check-consistency.md.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -15,7 +15,8 @@ from msgspec import structs
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.columnar.pairing import Pairing
-from ...histories.event import MISSING, Event, Kind, Missing, Process
+from ...histories.event import MISSING, PHASES, Event, Kind, Missing, Process
+from ...histories.fault_traits import traits_of
 from ...histories.history import History
 from ...histories.values import identity, to_json
 from ...specs.initial_state import with_initial_state
@@ -39,9 +40,8 @@ class _CrashBoundedHistory(History):
         )
 
 
-def _with_crash_events(history: History) -> History:
-    """Return the history with an `info` event for each pending operation at each recorded crash of the whole system."""
-    crashes = {each.index for each in history.nemesis() if each.action == "crash" and each.value in {None, MISSING}}
+def _with_crash_events(history: History, crashes: Collection[int]) -> History:
+    """Return the history with an `info` event for each pending operation at each of these crashes of the whole system."""
     if not crashes:
         return history
     pending = {each.invocation: each.completion for each in history.operations if each.is_pending}
@@ -65,7 +65,30 @@ def strict(checker: Linearizable, history: History) -> Verdict:
 
     Source: Aguilera and Frolund, 2003.
     """
-    history = _with_crash_events(history)
+    untargeted = [each for each in history.nemesis() if each.value is None or each.value is MISSING]
+    crashes = {each.index for each in untargeted if each.action == "crash"}
+    verdict = _check_strictly(checker, _with_crash_events(history, crashes))
+    possible = {each.index: each.action for each in untargeted if _may_be_crash(each)}
+    if not possible or not isinstance(verdict, Upheld):
+        return verdict
+    # A crash only removes linearizations, so a pass with all possible crashes holds for any of them.
+    if isinstance(_check_strictly(checker, _with_crash_events(history, {*crashes, *possible})), Upheld):
+        return verdict
+    kinds = ", ".join(map(repr, sorted(set(possible.values()))))
+    return undecided_on(
+        history,
+        f"the verdict depends on whether a fault ({kinds}) crashed the whole system; "
+        "if it did, record it as `crash`, and otherwise give its targets as its value",
+    )
+
+
+def _may_be_crash(event: Event) -> bool:
+    """Return whether a nemesis event starts a fault whose effect on the nodes is unknown."""
+    is_end = event.action == "heal" or event.action.startswith("undo-")
+    return event.process != PHASES and not is_end and traits_of(event.action).node == "unknown"
+
+
+def _check_strictly(checker: Linearizable, history: History) -> Verdict:
     verdict = checker.decide(history)
     if isinstance(verdict, Refuted) or not np.any(
         (history.pairing.ended == ABSENT) & (history.pairing.completion != ABSENT)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from upheld import Event, Evidence, History, Kind, Verdict
+from upheld import Event, Evidence, History, Kind, Linearizable, Register, Verdict, parse
 from upheld.checkers.consensus.paxos import ChosenByQuorum
 from upheld.checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVotes, OnSyncedNotes
 from upheld.checkers.consensus.under_faults import DecidesUnderDelays
 from upheld.checkers.consensus.votes import RemembersVotes
+from upheld.checkers.linearizability.conditions import check_condition
 from upheld.checkers.verdict import RunChecker, is_vacuous, verdict_name
 from upheld.claims.availability import Availability
 from upheld.claims.conformance.broadcast import losses
@@ -43,7 +44,7 @@ def outcome(verdict: Verdict) -> str:
 def test_the_table_has_the_kinds_of_every_world() -> None:
     recorded = {*FAULTS, "forsake", *servers.ACTIONS, *SUPPORTED, *NEMESES.values()}
     assert set(TRAITS) == recorded, "declare the effects of each kind in histories/fault_traits.py"
-    assert [kind for kind in TRAITS if "unknown" in TRAITS[kind]] == ["restart"]
+    assert [kind for kind in TRAITS if "unknown" in TRAITS[kind]] == ["power-loss", "truncate", "bit-flip", "restart"]
     assert {kind for kind in servers.ACTIONS if TRAITS[kind].halts} == servers.STOPPING - {"restart"}
 
 
@@ -109,3 +110,26 @@ def test_a_violation_that_a_pause_would_excuse_is_undecided(checker: RunChecker,
     verdict = checker(run("custom", notes=notes))
     assert outcome(verdict) == "undecided"
     assert "unknown effects ('custom')" in verdict.reason
+
+
+@pytest.mark.parametrize(
+    ("fault", "first_read", "expected"),
+    [
+        pytest.param("crash", "null", "refuted", id="crash"),
+        pytest.param("power-cut", "null", "undecided", id="unknown kind"),
+        pytest.param("power-cut", "1", "upheld", id="unknown kind that changes nothing"),
+        pytest.param("power-cut n1", "null", "upheld", id="unknown kind on one node"),
+        pytest.param("delay", "null", "upheld", id="harmless kind"),
+        pytest.param("undo-delay", "null", "upheld", id="end of a fault"),
+    ],
+)
+def test_an_unknown_fault_may_be_a_crash_of_the_whole_system(fault, first_read, expected):
+    history = parse(f"""
+        0 invoke write 1
+        nemesis info {fault}
+        1 invoke read
+        1 ok read {first_read}
+        1 invoke read
+        1 ok read 1
+    """)
+    assert outcome(check_condition("strict", Linearizable(Register()), history)) == expected
