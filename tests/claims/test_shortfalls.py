@@ -20,6 +20,7 @@ import pytest
 from upheld import KeyValue, Linearizable, parse
 from upheld.checkers.verdict import Anomaly, Refuted, RunChecker, Undecided, Upheld, Verdict
 from upheld.claims.claim import Feature, Trials
+from upheld.claims.conformance.exceptions import CAUGHT
 from upheld.claims.conformance.suite import Suite, SuiteClaim
 from upheld.claims.registry import Registry, load
 from upheld.claims.results import ClaimResult, SystemResult
@@ -30,7 +31,9 @@ from upheld.harness.campaigns.options import Options
 from upheld.harness.modules import import_origin
 from upheld.harness.system import Budget, System, Variant, Workload
 from upheld.harness.traits import SUITE_TRAITS
+from upheld.histories.coverage import Coverage, CoverageEntry
 from upheld.histories.evidence import Evidence
+from upheld.histories.node_error import MISTAKE
 from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp
 
@@ -68,6 +71,12 @@ def interrupt(*_: object) -> NoReturn:
 
 def fits(*policies: str) -> RunChecker:
     return lambda _: Upheld(evidence={"fitting_policies": policies})
+
+
+def catches(code: str) -> RunChecker:
+    """Return a checker that reports an exception that crashed no node, as those of the CRDT suites do."""
+    entry = CoverageEntry(kind="exception", name="KeyError in `merge`", treatment="interpreted", count=1, code=code)
+    return lambda _: Upheld(coverage=Coverage((entry,)))
 
 
 def at_seed(seed: int, checker: RunChecker, otherwise: RunChecker = uphold) -> RunChecker:
@@ -245,6 +254,11 @@ STOPPED = Scenario(
     default_runs=3,
 )
 STOPPED_VERIFYING = replace(STOPPED, runs=3)
+CATCHES = Scenario(claim(at_seed(1, catches(CAUGHT))))
+# As in the suite for a service, the claim about exceptions allows deliberate ones. It is not selected.
+FORBIDS_MISTAKES = Scenario(
+    others=(claim(name="no_exceptions", forbids_only_mistakes=True),), selection={"only": ["holds"]}
+)
 
 SHORTFALLS = {
     "runs: never at risk": Row(Scenario(claim(antecedent=only_in(()))), "the claim was never at risk"),
@@ -281,6 +295,13 @@ SHORTFALLS = {
     "exception: unchecked in a suite": Row(
         Scenario(nodes=tiny.Raises, selection={"only": ["holds"]}), "DeliberateError", "panic", (CONFORM,)
     ),
+    "exception: caught": Row(
+        replace(CATCHES, selection={"only": ["holds"]}), "KeyError in `merge`", "panic", (CONFORM,)
+    ),
+    "exception: mistake": Row(replace(FORBIDS_MISTAKES, nodes=tiny.MakesMistake), "NameError", "panic", (CONFORM,)),
+    "exception: caught mistake": Row(
+        replace(FORBIDS_MISTAKES, subject=claim(catches(MISTAKE))), "KeyError in `merge`", "panic", (CONFORM,)
+    ),
     "policy": Row(Scenario(claim(at_seed(1, fits("add-wins"), fits("remove-wins")))), "no policy fits all"),
     "share": Row(replace(SOMETIMES_BUSY, options={"share_min": 1.0}), "100% required"),
     "determinism: killed": Row(Scenario(check_digests=kill), "the determinism check did not finish", "killed"),
@@ -310,6 +331,8 @@ PASSES = {
     "a feature works once": Row(Scenario(needing_feature(only_in({1})))),
     "an extended run": Row(Scenario(claim(ask_for_extension))),
     "an exception as a crash": Row(Scenario(nodes=tiny.Raises, selection={"skip": ["no_exceptions"]})),
+    "a deliberate exception": Row(replace(FORBIDS_MISTAKES, nodes=tiny.Raises), commands=(CONFORM,)),
+    "a caught exception that is allowed": Row(replace(FORBIDS_MISTAKES, subject=CATCHES.subject), commands=(CONFORM,)),
     "a common policy": Row(Scenario(claim(at_seed(1, fits("add-wins"), fits("add-wins", "remove-wins"))))),
     "a sufficient share": Row(replace(SOMETIMES_BUSY, options={"share_min": 0.25})),
     "a time limit with seeds left": Row(replace(STOPPED, executor=TimesOut), "time limit", commands=(RUN, KEEP_GOING)),
@@ -376,6 +399,32 @@ def test_verify_counts_conclusive_runs(
     result = execute(command, Scenario(claim(antecedent=only_in(range(3, 3 + conclusive))), runs=5))
     assert_verdict(result, verdict, f"{conclusive} conclusive runs")
     assert result.groups[0].runs == seeds
+
+
+@pytest.mark.parametrize(
+    ("checker", "accept", "verdict", "treatments"),
+    [
+        pytest.param(kill, [], "undecided", {"corpus-killed": "unchecked"}, id="killed"),
+        pytest.param(kill, ["killed"], "upheld", {"corpus-killed": "accepted"}, id="killed and accepted"),
+        pytest.param(give_up, [], "upheld", {"corpus-undecided": "ignored"}, id="undecided"),
+        pytest.param(refute, ["all"], "refuted", {}, id="refuted"),
+    ],
+)
+def test_a_corpus_plan_prevents_a_pass_if_it_is_killed_or_refuted(
+    execute: Execute,
+    monkeypatch: pytest.MonkeyPatch,
+    checker: RunChecker,
+    accept: list[str],
+    verdict: str,
+    treatments: dict[str, str],
+) -> None:
+    monkeypatch.setattr(
+        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plan(99)] for each in groups]
+    )
+    result = execute(VERIFY, Scenario(claim(at_seed(99, checker))), accept=accept)
+    assert_verdict(result, verdict)
+    entries = subject_of(result).coverage.entries
+    assert {each.name: each.treatment for each in entries if each.name.startswith("corpus-")} == treatments
 
 
 def test_run_only_names_a_fault_that_never_fired(execute: Execute) -> None:

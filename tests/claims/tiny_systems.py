@@ -61,6 +61,10 @@ class Panics(Raises):
     error = PanicException
 
 
+class MakesMistake(Raises):
+    error = NameError
+
+
 class FailsWhenExtended(Node):
     def on_start(self, out: Outbox) -> None:
         out.set_timer("expiry", LATE_NS // 2)

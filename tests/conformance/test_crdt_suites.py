@@ -113,6 +113,12 @@ def test_every_mutant_of_a_reference_is_refuted(adapter: type[Any], mutant: str)
     assert any(isinstance(verdict, Refuted) for _, verdict in verdicts(adapter, 60, mutant))
 
 
+def test_a_caught_exception_is_in_the_coverage_of_another_claim() -> None:
+    converges = (verdict for name, verdict in verdicts(LIBRARIES.CounterThatRaisesAtThree, 10) if name == "converges")
+    entries = (entry for verdict in converges if not isinstance(verdict, Refuted) for entry in verdict.coverage)
+    assert any(entry.kind == "exception" and "OverflowError" in entry.name for entry in entries)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "status"), [([], 3), (["--skip=no_exceptions"], 0)])
 def test_an_exception_is_no_pass_of_another_claim(upheld, options: list[str], status: int) -> None:

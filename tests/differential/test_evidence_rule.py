@@ -10,7 +10,7 @@ from upheld.checkers import invariants
 from upheld.checkers.assess import assess
 from upheld.checkers.consistency import ConsistencyCheck
 from upheld.checkers.effects import REGISTER_EFFECTS
-from upheld.checkers.evidence import count_evidence
+from upheld.checkers.evidence import count_evidence, require_evidence, waive_evidence
 from upheld.checkers.following import Follower
 from upheld.checkers.isolation.decision import IsolationCheck
 from upheld.checkers.staleness.decision import NoStalerThan
@@ -208,6 +208,25 @@ def test_a_sample_confirms_a_pass_but_never_withholds_one():
     assert count_evidence(sequence(*["0 write 1", "1 read -> 1"] * 600), REGISTER_EFFECTS).updates < 100
     rare = count_evidence(sequence(*["0 write 1"] * 5, "1 read -> 1", *["0 write 2"] * 1195), REGISTER_EFFECTS)
     assert (rare.seen, rare.updates) == (5, 1200)
+
+
+def test_a_sample_without_updates_confirms_no_pass():
+    # The only write lies between the sampled blocks, and its key is never read.
+    read = "1 invoke get x:\n1 ok get x: null\n"
+    history = parse(read * 50 + "0 invoke put y: 1\n0 ok put y:\n" + read * 1150)
+    assert is_vacuous(require_evidence(Upheld(), history))
+
+
+@pytest.mark.parametrize(
+    ("history", "is_waived"),
+    [
+        pytest.param(reads_first(), True, id="unseen updates"),
+        pytest.param(parse("0 invoke read\n0 fail read"), False, id="nothing succeeded"),
+    ],
+)
+def test_only_unseen_updates_are_waived(history, is_waived):
+    verdict = waive_evidence(require_evidence(Upheld(), history))
+    assert isinstance(verdict, Upheld) == is_waived
 
 
 @pytest.mark.parametrize("has_real_time", [True, False])

@@ -11,15 +11,18 @@ import pytest
 from upheld.checkers.verdict import Upheld
 from upheld.harness.campaigns.batches import PlanBatch, SeedBatch
 from upheld.harness.campaigns.campaign import Campaign
+from upheld.harness.campaigns.distinct import DistinctFailures
 from upheld.harness.campaigns.executors import Inline, SeedResult
 from upheld.harness.campaigns.options import Options
-from upheld.harness.campaigns.policy import Quota, choose_run_policy, choose_verify_policy
+from upheld.harness.campaigns.policy import Quota, choose_quota, choose_run_policy, choose_verify_policy
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.requirements import Shortfall, find_shortfalls
 from upheld.harness.campaigns.run_group import RunGroup, RunResult, VerdictSummary
 from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.campaigns.runner import Runner
+from upheld.harness.campaigns.violations import Violation
 from upheld.harness.faults import without_passive
+from upheld.harness.traits import SystemTraits
 from upheld.histories.node_error import NodeError
 
 toys = import_module("toys")
@@ -165,6 +168,36 @@ def test_the_wait_for_faults_that_never_fire(variant: str, profile: str, seeds: 
     for seed in range(100):
         take(waiting, SeedResult("key", seed, run(0).result))
     assert waiting.totals.taken == seeds
+
+
+def test_the_wait_for_a_fault_ends_with_the_last_seed() -> None:
+    group = campaign(needed=1, seeds=1, profile="crash")
+    take(group, run(0))
+    assert group.is_over
+
+
+def test_a_fault_in_a_run_with_a_known_failure_is_still_untested() -> None:
+    plain = campaign(needed=1, profile="crash")
+    group = Campaign(plain.group, plain.policy, plain.quota, distinct=DistinctFailures(known=["old"]))
+    take(group, run(0))
+    known = RunResult(violations=(Violation("a", "x", failure="old"),), fired={"crash": 1})
+    group.take(RunId("seed", 1), known)
+    assert find_shortfalls(group.properties["a"], group) == [Shortfall("fault", "crash", needs_more_seeds=True)]
+    tally = group.totals.tallies["a"]
+    assert (tally.runs, tally.known, tally.reasons) == (1, 1, {"a known failure occurred": 1})
+
+
+@pytest.mark.parametrize(
+    ("runs", "declared", "seeds"),
+    [
+        pytest.param(7, 777, 7, id="option"),
+        pytest.param(None, 777, 777, id="traits"),
+        pytest.param(None, None, toys.COUNTERS.variant("reference").runs, id="variant"),
+    ],
+)
+def test_the_number_of_seeds_of_run(runs: int | None, declared: int | None, seeds: int) -> None:
+    group = replace(campaign().group, traits=SystemTraits(seeds=declared))
+    assert choose_quota(POLICIES["run"], Options(runs=runs), group).seeds == range(seeds)
 
 
 FAILING = [

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from upheld import History, parse
+from upheld import Header, History, KeyValue, Linearizable, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.verdict import verdict_name
 from upheld.histories.coverage import CoverageEntry
@@ -299,3 +299,17 @@ def test_a_saved_frame_of_operations_has_dates_in_milliseconds(tmp_path: Path, o
     text = json.dumps(frame(rows, orient)).replace('"op"', '"did"')
     history = read(tmp_path, text, columns={"action": "did"})
     assert (verdict(history), history[1].time, history.operations[2].result) == ("refuted", 1_000_000, 1)
+
+
+@pytest.mark.parametrize(
+    ("system", "path", "expected"),
+    [
+        pytest.param(None, None, "undecided", id="built in memory"),
+        pytest.param(None, "run.jsonl", "undecided", id="file"),
+        pytest.param("store", "run.jsonl", "undecided", id="file that names a system"),
+        pytest.param("store", None, "upheld", id="simulated"),
+    ],
+)
+def test_only_the_simulator_is_trusted_with_extra_fields(system: str | None, path: str | None, expected: str) -> None:
+    history = History(events({"ttl": 5}).columns, header=Header(system=system), path=path)
+    assert verdict_name(Linearizable(KeyValue()).check(history)) == expected
