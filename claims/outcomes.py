@@ -68,9 +68,7 @@ class Outcomes:
         distinct = next((each.distinct for each in self.campaigns if each.distinct), DistinctFailures())
         failures = [
             result_of_distinct(each, self.registry.command_line_origin(each.first.group.system.name))
-            for each in sorted(
-                distinct.by_id.values(), key=lambda each: (each.is_known, not each.first.prop.is_required)
-            )
+            for each in sorted(distinct.by_id.values(), key=lambda each: each.is_known)
         ]
         is_complete = all(each.totals.taken >= min(each.quota.runs, len(each.seeds)) for each in self.campaigns)
         return SystemResult(

@@ -366,6 +366,8 @@ class Campaign(CampaignState):
             tally = totals.tallies[claim]
             if counts_passes or summary.may_have_failed:
                 tally.add(run.id, summary, run.result, needs_requests=self.properties[claim].needs_requests)
+            else:
+                tally.add_entries(summary.caught)
             if summary.word == "refuted" and summary.kind not in tally.failures:
                 failing = FailingRun(self.group, run.id, claim, summary.kind, run.number)
                 tally.failures[summary.kind] = failing

@@ -113,9 +113,7 @@ class ClaimTally:
         self.steps.update(summary.steps)
         self.fields.update(summary.fields)
         self.features.update(summary.features)
-        for each in summary.entries:
-            first = self.entries.get(each.name)
-            self.entries[each.name] = msgspec.structs.replace(first, count=first.count + each.count) if first else each
+        self.add_entries(summary.entries)
 
         inconclusive = {"vacuous": self.vacuous, "undecided": self.undecided, KILLED: self.killed}
         if outcome in inconclusive:
@@ -130,6 +128,11 @@ class ClaimTally:
             self.took_ns[summary.took_ns] += 1
         if outcome == "refuted":
             self.refuted[summary.kind] += 1
+
+    def add_entries(self, entries: Iterable[CoverageEntry]) -> None:
+        for each in entries:
+            first = self.entries.get(each.name)
+            self.entries[each.name] = msgspec.structs.replace(first, count=first.count + each.count) if first else each
 
 
 def _classify(summary: VerdictSummary, lacking: str) -> tuple[str, str]:

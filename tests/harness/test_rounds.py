@@ -18,6 +18,7 @@ from upheld.harness.campaigns.failures import shrink_slice
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.policy import Quota, choose_run_policy
 from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.requirements import Shortfall, find_shortfalls
 from upheld.harness.campaigns.run_group import RunGroup, RunResult
 from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.campaigns.screening import with_both_endings, with_short_ending
@@ -29,7 +30,9 @@ from upheld.harness.styles import draw_plan, has_rounds
 from upheld.harness.styles.calibration import Calibration
 from upheld.harness.system import Budget, System
 from upheld.harness.workloads import GetsAndPuts
+from upheld.histories.coverage import Coverage, CoverageEntry
 from upheld.histories.errors import UsageError
+from upheld.histories.node_error import VANISHED
 from upheld.impl.conformance.store import KeyValueClient, Put, Redirect, Result
 from upheld.impl.node import MS, Message
 from upheld.specs.objects.kv import KeyValue
@@ -281,6 +284,14 @@ def test_only_the_failure_of_a_required_claim_skips_the_rounds(is_required):
     group = dataclasses.replace(group_of(LeasedStore), properties=(fails, hard))
     seed = next(seed for seed in range(400) if has_rounds(seed, IndependentGetsAndPuts()))
     assert bool(group.result(group.claims, seed).rounds) is not is_required
+
+
+def test_a_caught_assertion_in_rounds_withholds_the_pass(monkeypatch) -> None:
+    monkeypatch.setattr("upheld.harness.campaigns.run_group.has_independent_requests", lambda _: False)
+    entry = CoverageEntry(kind="caveat", name="an assertion failed", treatment="interpreted", count=1, code=VANISHED)
+    claim = Property(claim="holds", checker=lambda _: Upheld(coverage=Coverage((entry,))))
+    campaign = take_only_rounds(dataclasses.replace(group_of(LeasedStore), properties=(claim,)), seeds=1)
+    assert Shortfall("assertion", entry.name) in find_shortfalls(claim, campaign)
 
 
 def test_an_exception_in_rounds_is_reported() -> None:

@@ -45,7 +45,7 @@ def test_the_table_has_the_kinds_of_every_world() -> None:
     recorded = {*FAULTS, "forsake", *servers.ACTIONS, *SUPPORTED, *NEMESES.values()}
     assert set(TRAITS) == recorded, "declare the effects of each kind in histories/fault_traits.py"
     assert [kind for kind in TRAITS if "unknown" in TRAITS[kind]] == ["power-loss", "truncate", "bit-flip", "restart"]
-    assert {kind for kind in servers.ACTIONS if TRAITS[kind].halts} == servers.STOPPING - {"restart"}
+    assert {kind for kind in servers.ACTIONS if TRAITS[kind].node in {"down", "paused", "unknown"}} == servers.STOPPING
 
 
 def test_an_unknown_kind_must_fire_and_is_no_evidence_of_loss() -> None:
