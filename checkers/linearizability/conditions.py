@@ -65,10 +65,10 @@ def strict(checker: Linearizable, history: History) -> Verdict:
 
     Source: Aguilera and Frolund, 2003.
     """
-    untargeted = [each for each in history.nemesis() if each.value is None or each.value is MISSING]
-    crashes = {each.index for each in untargeted if each.action == "crash"}
+    faults = list(history.nemesis())
+    crashes = {each.index for each in faults if each.action == "crash" and each.value in {None, MISSING}}
     verdict = _check_strictly(checker, _with_crash_events(history, crashes))
-    possible = {each.index: each.action for each in untargeted if _may_be_crash(each)}
+    possible = {each.index: each.action for each in faults if _may_be_crash(each)}
     if not possible or not isinstance(verdict, Upheld):
         return verdict
     # A crash only removes linearizations, so a pass with all possible crashes holds for any of them.
@@ -78,12 +78,12 @@ def strict(checker: Linearizable, history: History) -> Verdict:
     return undecided_on(
         history,
         f"the verdict depends on whether a fault ({kinds}) crashed the whole system; "
-        "if it did, record it as `crash`, and otherwise give its targets as its value",
+        "if it did, record it as `crash` without a value, and otherwise remove it",
     )
 
 
 def _may_be_crash(event: Event) -> bool:
-    """Return whether a nemesis event starts a fault whose effect on the nodes is unknown."""
+    """Return whether a nemesis event starts a fault whose effect on the nodes is unknown, whatever its value."""
     is_end = event.action == "heal" or event.action.startswith("undo-")
     return event.process != PHASES and not is_end and traits_of(event.action).node == "unknown"
 

@@ -33,7 +33,7 @@ GROUP = {
     "faults", "spared", "findings", "extended_for", "sizes",
 }  # fmt: skip
 KEPT = {
-    "system", "run", "folder", "variant", "mutants", "seed", "operations", "faults", "verdicts", "anomalies", "is_running",
+    "system", "run", "folder", "variant", "mutants", "seed", "operations", "faults", "verdicts", "anomalies", "is_running", "sometimes",
 }  # fmt: skip
 
 COMMANDS: dict[str, tuple[list[object], set[str]]] = {
