@@ -15,7 +15,7 @@ from msgspec import structs
 
 from ...histories.columnar.columns import ABSENT
 from ...histories.columnar.pairing import Pairing
-from ...histories.event import MISSING, PHASES, Event, Kind, Missing, Process
+from ...histories.event import MISSING, Event, Kind, Missing, Process
 from ...histories.fault_traits import traits_of
 from ...histories.history import History
 from ...histories.values import identity, to_json
@@ -85,7 +85,7 @@ def strict(checker: Linearizable, history: History) -> Verdict:
 def _may_be_crash(event: Event) -> bool:
     """Return whether a nemesis event starts a fault whose effect on the nodes is unknown, whatever its value."""
     is_end = event.action == "heal" or event.action.startswith("undo-")
-    return event.process != PHASES and not is_end and traits_of(event.action).node == "unknown"
+    return event.process == "nemesis" and not is_end and traits_of(event.action).node == "unknown"
 
 
 def _check_strictly(checker: Linearizable, history: History) -> Verdict:

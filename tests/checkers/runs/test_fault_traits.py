@@ -134,3 +134,15 @@ def test_an_unknown_fault_may_be_a_crash_of_the_whole_system(fault, first_read, 
         1 ok read 1
     """)
     assert outcome(check_condition("strict", Linearizable(Register()), history)) == expected
+
+
+def test_a_retry_is_not_a_possible_crash():
+    history = parse("""
+        0 invoke write 1
+        retries info write
+        1 invoke read
+        1 ok read null
+        1 invoke read
+        1 ok read 1
+    """)
+    assert outcome(check_condition("strict", Linearizable(Register()), history)) == "upheld"
