@@ -46,7 +46,8 @@ class NodeRequest(NamedTuple):
         waited_ns: How long the client waited, until completion or at most the bound.
         cut: The index of the partition during which it was invoked, or None if there was none.
         side: The nodes reachable from `node`, including itself. All nodes if there was no partition.
-        possible_halts: The faults with unknown effects that were active on the node while the client waited.
+        possible_halts: For a request that counts against availability, the faults with unknown effects that were
+            active on the node while the client waited.
     """
 
     operation: Operation
@@ -165,9 +166,11 @@ def classify_requests(history: History, *, bound_ns: int, nodes: Sequence[str] =
             operation, bound_ns, timeline.ended_ns, timeline.halted[node], disconnected[link]
         )
         side = sides[partition_index].get(node, (node,)) if is_partitioned else all_nodes
-        active = tuple(
-            each for each in halts if each.target == node and each.time.overlaps(began + 1, began + waited_ns)
-        )
+        active: tuple[ActiveFault, ...] = ()
+        if outcome in UNAVAILABLE_OUTCOMES:  # A recorded history may have thousands of unknown faults.
+            active = tuple(
+                each for each in halts if each.target == node and each.time.overlaps(began + 1, began + waited_ns)
+            )
         requests.append(
             NodeRequest(operation, node, outcome, waited_ns, partition_index if is_partitioned else None, side, active)
         )

@@ -10,6 +10,7 @@ from upheld.checkers.consensus.paxos_notes import AcceptorsDurable, OnPossibleVo
 from upheld.checkers.consensus.under_faults import DecidesUnderDelays
 from upheld.checkers.consensus.votes import RemembersVotes
 from upheld.checkers.linearizability.conditions import check_condition
+from upheld.checkers.runs.requests import classify_requests
 from upheld.checkers.verdict import RunChecker, is_vacuous, verdict_name
 from upheld.claims.availability import Availability
 from upheld.claims.conformance.broadcast import losses
@@ -146,3 +147,9 @@ def test_a_retry_is_not_a_possible_crash():
         1 ok read 1
     """)
     assert outcome(check_condition("strict", Linearizable(Register()), history)) == "upheld"
+
+
+@pytest.mark.parametrize(("reply", "kinds"), [(Kind.FAIL, ["custom"]), (Kind.OK, [])], ids=["refused", "answered"])
+def test_only_a_failed_request_lists_its_possible_halts(reply: Kind, kinds: list[str]) -> None:
+    (request,) = classify_requests(run("custom", reply=reply).history, bound_ns=100 * MS).requests
+    assert [each.kind for each in request.possible_halts] == kinds
