@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from importlib.machinery import ModuleSpec
 from importlib.util import module_from_spec
 from pathlib import Path
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, NamedTuple, NoReturn, get_args
 from unittest.mock import Mock
 from uuid import uuid4
 
@@ -28,12 +28,13 @@ from upheld.claims.suite_runs import SuiteResult, run_suite
 from upheld.claims.verification import run_system, verify_claims
 from upheld.harness.campaigns.executors import Inline, SeedResult
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.requirements import ShortfallKind
 from upheld.harness.modules import import_origin
 from upheld.harness.system import Budget, System, Variant, Workload
 from upheld.harness.traits import SUITE_TRAITS
 from upheld.histories.coverage import Coverage, CoverageEntry
 from upheld.histories.evidence import Evidence
-from upheld.histories.node_error import MISTAKE
+from upheld.histories.node_error import MISTAKE, VANISHED
 from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp
 
@@ -77,6 +78,11 @@ def catches(code: str) -> RunChecker:
     """Return a checker that reports an exception that crashed no node, as those of the CRDT suites do."""
     entry = CoverageEntry(kind="exception", name="KeyError in `merge`", treatment="interpreted", count=1, code=code)
     return lambda _: Upheld(coverage=Coverage((entry,)))
+
+
+def report_caught_assertion(_: Evidence) -> Verdict:
+    entry = CoverageEntry(kind="caveat", name="an assertion failed", treatment="interpreted", count=1, code=VANISHED)
+    return Upheld(coverage=Coverage((entry,)))
 
 
 def at_seed(seed: int, checker: RunChecker, otherwise: RunChecker = uphold) -> RunChecker:
@@ -141,7 +147,8 @@ class Scenario:
         faults: The fault budget.
         runs: The value of `--runs`.
         default_runs: The system's own number of runs.
-        selection: The keywords of `run_suite`.
+        selection: The keywords of `run_suite`. With `only`, the other commands also load the system as a suite, and
+            test only the subject.
     """
 
     subject: SuiteClaim = field(default_factory=claim)
@@ -198,14 +205,19 @@ def execute(monkeypatch: pytest.MonkeyPatch, determinism_check: Mock) -> Execute
             control=RunControl(),
             **{**scenario.options, **more},
         )
-        if command == CONFORM:
+        selected: tuple[SuiteClaim, ...] = ()
+        if "only" in scenario.selection:
+            selected = (scenario.subject,)
+        if command == CONFORM or selected:
             suite = Suite(name="tiny", summary="", page="", reference="", build=lambda *_: (system, claims))
             monkeypatch.setattr("upheld.claims.conformance.catalog.all_suites", lambda: {"tiny": suite})
-            return run_suite(f"{origin}:Node@tiny", options, **scenario.selection)
+            origin += ":Node@tiny"
+        if command == CONFORM:
+            return run_suite(origin, options, **scenario.selection)
         registry = Registry((load(origin),))
         if command == VERIFY:
-            return verify_claims(claims, registry, options)
-        return run_system("tiny", registry, options)
+            return verify_claims(selected or claims, registry, options)
+        return run_system("tiny", registry, options, selected)
 
     return execute
 
@@ -224,6 +236,8 @@ def assert_verdict(result: Result, verdict: str, reason: str = "") -> None:
         subject = subject_of(result)
         assert subject.verdict == verdict, subject.reason
         assert reason in subject.reason
+        has_rate_bound = verdict == "upheld" and subject.kind == "always"
+        assert (subject.failure_rate_below is not None) == has_rate_bound
     if isinstance(result, SuiteResult):
         assert result.verdict == verdict
 
@@ -291,17 +305,19 @@ SHORTFALLS = {
         (CONFORM,),  # the other commands end with a usage error
     ),
     "killed": Row(Scenario(claim(at_seed(1, kill))), "1 run was killed", "killed"),
-    "exception: panic": Row(Scenario(nodes=tiny.Panics), "native code panicked", "panic", OUTSIDE_SUITES),
+    "panic": Row(Scenario(nodes=tiny.Panics), "native code panicked", "panic", OUTSIDE_SUITES),
+    "exception: panic in a suite": Row(
+        Scenario(nodes=tiny.Panics, selection={"only": ["holds"]}), "PanicException", "panic", (CONFORM,)
+    ),
     "exception: unchecked in a suite": Row(
-        Scenario(nodes=tiny.Raises, selection={"only": ["holds"]}), "DeliberateError", "panic", (CONFORM,)
+        Scenario(nodes=tiny.Raises, selection={"only": ["holds"]}), "DeliberateError", "panic"
     ),
-    "exception: caught": Row(
-        replace(CATCHES, selection={"only": ["holds"]}), "KeyError in `merge`", "panic", (CONFORM,)
-    ),
-    "exception: mistake": Row(replace(FORBIDS_MISTAKES, nodes=tiny.MakesMistake), "NameError", "panic", (CONFORM,)),
+    "exception: caught": Row(replace(CATCHES, selection={"only": ["holds"]}), "KeyError in `merge`", "panic"),
+    "exception: mistake": Row(replace(FORBIDS_MISTAKES, nodes=tiny.MakesMistake), "NameError", "panic"),
     "exception: caught mistake": Row(
-        replace(FORBIDS_MISTAKES, subject=claim(catches(MISTAKE))), "KeyError in `merge`", "panic", (CONFORM,)
+        replace(FORBIDS_MISTAKES, subject=claim(catches(MISTAKE))), "KeyError in `merge`", "panic"
     ),
+    "assertion": Row(Scenario(claim(at_seed(1, report_caught_assertion))), "an assertion failed", "assertions"),
     "policy": Row(Scenario(claim(at_seed(1, fits("add-wins"), fits("remove-wins")))), "no policy fits all"),
     "share": Row(replace(SOMETIMES_BUSY, options={"share_min": 1.0}), "100% required"),
     "determinism: killed": Row(Scenario(check_digests=kill), "the determinism check did not finish", "killed"),
@@ -331,8 +347,8 @@ PASSES = {
     "a feature works once": Row(Scenario(needing_feature(only_in({1})))),
     "an extended run": Row(Scenario(claim(ask_for_extension))),
     "an exception as a crash": Row(Scenario(nodes=tiny.Raises, selection={"skip": ["no_exceptions"]})),
-    "a deliberate exception": Row(replace(FORBIDS_MISTAKES, nodes=tiny.Raises), commands=(CONFORM,)),
-    "a caught exception that is allowed": Row(replace(FORBIDS_MISTAKES, subject=CATCHES.subject), commands=(CONFORM,)),
+    "a deliberate exception": Row(replace(FORBIDS_MISTAKES, nodes=tiny.Raises)),
+    "a caught exception that is allowed": Row(replace(FORBIDS_MISTAKES, subject=CATCHES.subject)),
     "a common policy": Row(Scenario(claim(at_seed(1, fits("add-wins"), fits("add-wins", "remove-wins"))))),
     "a sufficient share": Row(replace(SOMETIMES_BUSY, options={"share_min": 0.25})),
     "a time limit with seeds left": Row(replace(STOPPED, executor=TimesOut), "time limit", commands=(RUN, KEEP_GOING)),
@@ -340,6 +356,13 @@ PASSES = {
         replace(STOPPED_VERIFYING, executor=TimesOut), "time limit", commands=(VERIFY, CONFORM)
     ),
 }
+
+
+def test_the_table_has_each_kind_under_each_command() -> None:
+    tested = {(name.partition(":")[0], command) for name, row in SHORTFALLS.items() for command in row.commands}
+    possible = {(kind, command) for kind in get_args(ShortfallKind) for command in COMMANDS}
+    # `run` only names a fault that never fired, and a suite treats a panic like any other exception.
+    assert possible - tested == {("fault", RUN), ("panic", CONFORM)}
 
 
 @pytest.mark.parametrize(("command", "row"), by_command(SHORTFALLS))
@@ -425,6 +448,17 @@ def test_a_corpus_plan_prevents_a_pass_if_it_is_killed_or_refuted(
     assert_verdict(result, verdict)
     entries = subject_of(result).coverage.entries
     assert {each.name: each.treatment for each in entries if each.name.startswith("corpus-")} == treatments
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_only_verify_takes_a_witness_from_the_corpus(
+    execute: Execute, monkeypatch: pytest.MonkeyPatch, command: str
+) -> None:
+    monkeypatch.setattr(
+        "upheld.claims.verification.find_corpus_plans", lambda groups: [[each.plan(99)] for each in groups]
+    )
+    result = execute(command, Scenario(claim(at_seed(99, refute), kind="sometimes")))
+    assert_verdict(result, "upheld" if command == VERIFY else "undecided")
 
 
 def test_run_only_names_a_fault_that_never_fired(execute: Execute) -> None:

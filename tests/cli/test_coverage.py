@@ -44,6 +44,12 @@ def test_unchecked_input_decides_whether_a_verdict_stands(result, column, accept
     assert isinstance(Linearizable(KeyValue(), accept=accept).check(history), expected)
 
 
+@pytest.mark.parametrize(("result", "expected"), [(1, Upheld), ("", Undecided)])
+def test_a_constant_consistency_level_hides_no_violation_but_may_explain_one(result, expected):
+    history = read_history(table(result, "consistency", ("ONE", "ONE")))
+    assert isinstance(check_linearizability(history, "kv"), expected)
+
+
 def test_the_first_screen_names_what_was_not_checked_and_details_list_everything(upheld):
     brief, accepted = upheld("check", table()), upheld("check", table(), "--accept", "ttl")
     details = upheld("check", table(), "--details")

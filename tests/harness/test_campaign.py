@@ -125,6 +125,13 @@ def test_it_is_over_when_a_claim_is_at_risk_so_rarely_that_all_seeds_would_not_d
     assert not frequent.is_over
 
 
+def test_it_goes_on_if_all_seeds_would_give_exactly_half_of_the_runs() -> None:
+    group = campaign(needed=8, seeds=32)
+    for seed in range(8):
+        take(group, run(seed, at_risk=seed == 0))
+    assert not group.is_over
+
+
 @pytest.mark.parametrize(
     ("run", "counted"),
     [
@@ -167,6 +174,15 @@ def test_the_wait_for_faults_that_never_fire(variant: str, profile: str, seeds: 
     waiting = campaign_of(group, needed=10, seeds=100)
     for seed in range(100):
         take(waiting, SeedResult("key", seed, run(0).result))
+    assert waiting.totals.taken == seeds
+
+
+@pytest.mark.parametrize(("unfired", "seeds"), [(3, 8), (4, 4)])
+def test_the_wait_is_halved_if_more_than_three_kinds_have_not_fired(unfired: int, seeds: int) -> None:
+    kinds = ("loss", "delay", "pause", "partition")[:unfired]
+    waiting = Campaign(campaign().group, POLICIES["verify"], Quota(seeds=range(10), runs=2, fault_kinds=kinds))
+    for seed in range(10):
+        take(waiting, run(seed))
     assert waiting.totals.taken == seeds
 
 
