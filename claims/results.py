@@ -260,7 +260,7 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
         required = [row for row in self.claims if row.required]
         # Other variants are expected to fail when they are tested beside the reference.
         references = [row for row in required if row.variant == "reference"]
-        verdicts = [row.verdict for row in references or required]
+        verdicts = [row.verdict for row in references or required or self.claims]
         if any(each.is_undecided for each in self.not_applicable):
             verdicts.append("undecided")
         return require_upheld(most_severe_name(verdicts))

@@ -130,6 +130,8 @@ def test_only_an_upheld_result_is_true(result_types: list[type], verdict: Verdic
         pytest.param([row("upheld")], "upheld", "upheld", id="upheld"),
         pytest.param([row("undecided"), row("refuted")], "refuted", "refuted", id="most severe"),
         pytest.param([row("upheld"), row("refuted", required=False)], "upheld", "refuted", id="optional claim"),
+        pytest.param([row("upheld", required=False)], "upheld", "upheld", id="only an upheld optional claim"),
+        pytest.param([row("refuted", required=False)], "refuted", "refuted", id="only a refuted optional claim"),
         pytest.param([row("upheld"), row("refuted", variant="as-written")], "upheld", "refuted", id="two variants"),
         pytest.param([row("refuted", variant="as-written")], "refuted", "refuted", id="no reference"),
     ],
