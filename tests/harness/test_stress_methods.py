@@ -392,3 +392,13 @@ def test_async_objects(factory):
 def test_usage_errors(factory, options, message):
     with pytest.raises(UsageError, match=message):
         discover(factory, probe, **options)
+
+
+def test_a_method_that_cannot_be_called_is_shown_with_the_line_that_raised():
+    class Misspelled:
+        def size(self):
+            return self.missing
+
+    line = Misspelled.size.__code__.co_firstlineno + 1
+    with pytest.raises(UsageError, match=rf"AttributeError.* at \S*test_stress_methods\.py:{line}"):
+        discover(Misspelled, probe)

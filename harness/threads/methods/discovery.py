@@ -11,6 +11,8 @@ from typing import Any, Final, NamedTuple
 
 from ....histories.coverage import CoverageEntry, Treatment
 from ....histories.errors import UsageError, no_such
+from ....usercode.blame import locate
+from ....usercode.ownership import display_path
 from ..caller import CREATE, Attempt, Probe
 from .calling import MethodCaller, NotCalled
 from .domains import Pools
@@ -210,7 +212,7 @@ class _Discovery:
             options = self._signatures.suggest_options(name, self.members[name].function)
             method.remedy = f"pass {options or 'a factory for an object on which it works,'} or --exclude {name}"
             if name not in usable or any(each not in usable for each in method.setup):
-                problem = f"it raised {attempt.error!r}" if attempt.error else "no arguments can be drawn"
+                problem = _describe_error(attempt.error) if attempt.error else "no arguments can be drawn"
                 self._note(name, "unchecked", f"cannot be called: {problem}", method.remedy)
                 continue
             methods[name] = method
@@ -279,3 +281,11 @@ class _Discovery:
         if guesses := [each for each in signature if each.is_guess]:
             remedy = f"pass --argument {name}.{guesses[0].name}=VALUES to choose the values"
             self._note(name, "interpreted", f"guessed {', '.join(map(str, guesses))}", remedy)
+
+
+def _describe_error(error: BaseException) -> str:
+    """Return what a trial call raised, with the line of the user's code if the call got that far."""
+    location = locate(error)
+    if location is None:
+        return f"it raised {error!r}"
+    return f"it raised {error!r} at {display_path(location.file)}:{location.line}"
