@@ -177,7 +177,10 @@ def run_marker(arguments: MarkerArguments, *, seed: int, store: Path) -> SystemR
     inapplicable = {name for name in requested if name in registry.claims} - {row.id for row in results}
     if inapplicable or not results:
         problem = f"{min(inapplicable)} does not apply" if inapplicable else "no claim applies"
-        raise UsageError(add_diagnosis(f"{problem} to {arguments.system} {arguments.variant}", result))
+        problem += f" to {arguments.system} {arguments.variant}"
+        if rows and not requested:
+            problem = f"all claims of {arguments.system} are optional; name those to test with claims=[...]"
+        raise UsageError(add_diagnosis(problem, result))
     return msgspec.structs.replace(result, claims=results)
 
 
