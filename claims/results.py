@@ -13,7 +13,6 @@ from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.distinct import DistinctFailure
 from ..harness.campaigns.failures import FailingRun
 from ..harness.campaigns.requirements import Shortfall
-from ..harness.faults import kinds_of
 from ..histories.coverage import NO_COVERAGE, Coverage
 from ..histories.truth import require_upheld
 from ..platforms import shell
@@ -285,11 +284,7 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         completed=totals.completed,
         unproven=dict(sorted(totals.unproven.items())),
         faults=dict(sorted({**dict.fromkeys(group.kinds, 0), **totals.fired}.items())),
-        spared=tuple(
-            kind
-            for kind in (group.system.variant(group.variant).fault_kinds or kinds_of)(group.profile)
-            if kind not in group.kinds
-        ),
+        spared=group.spared,
         findings=dict(sorted(totals.findings.items())),
     )
 

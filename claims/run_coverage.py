@@ -82,12 +82,15 @@ class RunAccount:
         """Yield an entry for each action of the workload that never succeeded, and for each feature of the claim."""
         if self.claim.kind == "sometimes" or not needs_requests(self.claim):
             return
+        unserved = "no such operation completed ok"
+        if self.totals.unproven[KNOWN_FAILURE]:
+            unserved += " in a run without a known failure"
         for action in list_unserved(self.totals, self.ending):
             yield CoverageEntry(
                 kind="operation",
                 name=action,
                 treatment=self._treatment("action", action),
-                reason="no such operation completed ok",
+                reason=unserved,
                 remedy="make the nodes serve it, or raise --runs",
             )
         uses = self.tally.features

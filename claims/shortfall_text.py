@@ -99,8 +99,14 @@ def _describe_unresolved_runs(account: RunAccount) -> str:
 
 
 def _describe_unfired_faults(account: RunAccount) -> str:
+    group = account.campaign.group
     kinds = ", ".join(each.name for each in account.blocking if each.kind == "fault")
-    field = "faults" if names_service(account.campaign.group.origin) else "budget"
+    field = "faults" if names_service(group.origin) else "budget"
+    if not group.kinds:
+        return (
+            f"no fault was injected, because the system allows none of the claim's faults ({group.profile})\n"
+            f"Add them to its `{field}`, or pass --beyond-budget. To decide without them, pass --faults calm"
+        )
     return (
         f"these faults never had an effect: {kinds}{_cut_short_note(account)}\n"
         f"Raise --runs. If they cannot affect the system, remove them from its `{field}`, "

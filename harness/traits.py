@@ -21,6 +21,8 @@ class SystemTraits:
     Attributes:
         has_exception_claim: Whether a claim reports exceptions, so that a programming error only crashes its node.
         declares_actions: Whether the `actions` of a workload are those that the nodes declare. Each must then succeed.
+        follows_budget: Whether the claims were chosen for the fault budget. Otherwise a claim lacks its faults if the
+            budget allows none of them.
         checks_timers: Whether the nodes' election timeouts are compared with the settings before the first run.
         checks_calibration: Whether the claims are checked on calibration runs.
         always_calibrates: Whether plans of the default style need calibration runs too.
@@ -32,6 +34,7 @@ class SystemTraits:
 
     has_exception_claim: bool = False
     declares_actions: bool = False
+    follows_budget: bool = False
     checks_timers: bool = False
     checks_calibration: bool = True
     always_calibrates: bool = False
@@ -47,6 +50,7 @@ SERVICE_TRAITS: Final = SystemTraits(always_calibrates=True, seeds=None)
 SUITE_TRAITS: Final = SystemTraits(
     has_exception_claim=True,
     declares_actions=True,
+    follows_budget=True,
     checks_timers=True,
     fault_wait_min=100,
     killed_max=2,  # No claim can be upheld then, and each hang takes minutes.

@@ -91,7 +91,7 @@ def unreached_details(code: CodeCoverage | None) -> list[str]:
 
 def _never_executed(code: CodeCoverage) -> str:
     if code.runs_unmeasured:
-        return f"not executed in {counted(code.runs, 'run')} ({code.runs_unmeasured:,} resumed or killed, not measured)"
+        return f"not executed in {counted(code.runs, 'run')} ({code.runs_unmeasured:,} more not measured)"
     return "never executed"
 
 

@@ -327,7 +327,7 @@ class Campaign(CampaignState):
         if not run.id.rules.counts_toward_pass:
             return
         if run.is_known:
-            self.totals.unproven[KNOWN_FAILURE] += 1
+            self.totals.add_known_run(run.result)
             return
         self.totals.add_coverage(run.result)
         if run.result.course:

@@ -171,7 +171,14 @@ def choose_quota(policy: Policy, options: Options, group: RunGroup, *, is_broken
     return Quota(
         seeds=range(options.seed, options.seed + seeds),
         runs=runs,
-        fault_kinds=without_passive(group.kinds),
+        fault_kinds=without_passive(_list_expected_faults(group)),
         fault_wait_min=fault_wait_min,
         killed_max=killed_max,
     )
+
+
+def _list_expected_faults(group: RunGroup) -> tuple[str, ...]:
+    # `storm` asks for whatever the budget allows. Any other profile names faults, so runs without any do not test it.
+    if group.kinds or group.profile == "storm" or group.traits.follows_budget:
+        return group.kinds
+    return group.spared

@@ -191,7 +191,7 @@ class RunTotals:
     @property
     def serves_nothing(self) -> bool:
         """Whether clients have sent requests in several runs, and none has succeeded."""
-        return self.taken >= SUCCESS_WAIT and bool(self.successes) and not self.successes.total()
+        return self.without_known_failure >= SUCCESS_WAIT and bool(self.successes) and not self.successes.total()
 
     @property
     def refutations(self) -> list[FailingRun]:
@@ -208,6 +208,11 @@ class RunTotals:
         for error in result.errors:
             _, count = self.errors.setdefault(error.site, (error, RunCount()))
             count.add(run)
+
+    def add_known_run(self, result: RunResult) -> None:
+        """Count a seed with a known failure. It tests nothing, so its actions must still succeed in other runs."""
+        self.unproven[KNOWN_FAILURE] += 1
+        self.successes.update(dict.fromkeys(result.successes, 0))
 
     def add_coverage(self, result: RunResult) -> None:
         """Add the faults, actions and lines that a run has tested."""

@@ -124,8 +124,8 @@ class TimesOut(Inline):
             raise TimeUp from None
 
 
-def claim(checker: RunChecker = uphold, *, name: str = "holds", **fields: Any) -> SuiteClaim:
-    trials = Trials(checker, system="tiny", workload="calls", faults="storm")
+def claim(checker: RunChecker = uphold, *, name: str = "holds", faults: str = "storm", **fields: Any) -> SuiteClaim:
+    trials = Trials(checker, system="tiny", workload="calls", faults=faults)
     return SuiteClaim(id=f"tiny.{name}", statement="It holds.", by=trials, **fields)
 
 
@@ -292,6 +292,9 @@ SHORTFALLS = {
         "its notes may be missing",
     ),
     "fault": Row(UNFIRED, "never had an effect: clock-offset", "clock-offset", (KEEP_GOING, VERIFY, CONFORM)),
+    "fault: outside the budget": Row(
+        Scenario(claim(faults="crash"), faults=("delay",)), "no fault was injected", "crash", (KEEP_GOING, VERIFY)
+    ),
     "action: never answered": Row(
         Scenario(workload=tiny.Calls(("ignored",))), "the action ignored never worked", "action:ignored"
     ),
@@ -479,6 +482,18 @@ def test_a_campaign_goes_on_until_a_feature_works(execute: Execute, command: str
 def test_an_optional_failure_does_not_hide_a_required_one(execute: Execute, command: str) -> None:
     optional = claim(at_seed(3, refute), name="optional", required=False)
     assert_verdict(execute(command, Scenario(claim(at_seed(10, refute)), others=(optional,), runs=11)), "refuted")
+
+
+@pytest.mark.parametrize("command", [KEEP_GOING, VERIFY, CONFORM])
+def test_an_action_that_always_meets_a_known_failure_is_not_tested(execute: Execute, command: str) -> None:
+    def refute_rare(evidence: Evidence) -> Verdict:
+        has_rare = any(each.action == "rare" for each in evidence.history.operations)
+        return refute(evidence) if has_rare else Upheld()
+
+    others = (claim(refute_rare, name="other"),)
+    scenario = Scenario(others=others, workload=tiny.RandomCalls(("rare",)), runs=12, options={"known": ["other:*"]})
+    assert_verdict(execute(command, scenario), "undecided", "completed ok in a run without a known failure")
+    assert_verdict(execute(command, scenario, accept=["action:rare"]), "upheld")
 
 
 def test_exits_first_does_not_pass_at_an_optional_failure(execute: Execute) -> None:

@@ -131,7 +131,7 @@ def test_resumed_runs_are_not_measured_and_the_output_says_so(upheld):
     whole = Path("results.jsonl").read_bytes()
     assert "executed code was not measured" in upheld(*command).out
     Path("results.jsonl").write_bytes(b"".join(whole.splitlines(keepends=True)[:-1]))
-    assert "not executed in 1 run (3 resumed or killed, not measured): Node.compact" in upheld(*command).out
+    assert "not executed in 1 run (3 more not measured): Node.compact" in upheld(*command).out
     assert Path("results.jsonl").read_bytes() == whole
 
 
