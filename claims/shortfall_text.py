@@ -104,8 +104,8 @@ def _describe_unfired_faults(account: RunAccount) -> str:
     field = "faults" if names_service(group.origin) else "budget"
     if not group.kinds:
         return (
-            f"no fault was injected, because the system allows none of the claim's faults ({group.profile})\n"
-            f"Add them to its `{field}`, or pass --beyond-budget. To decide without them, pass --faults calm"
+            f"no fault was injected, because the system rules out those of the claim: {kinds}\n"
+            f"Allow them in its `{field}`, or pass --beyond-budget. To decide without them, pass --faults calm"
         )
     return (
         f"these faults never had an effect: {kinds}{_cut_short_note(account)}\n"

@@ -178,7 +178,9 @@ def choose_quota(policy: Policy, options: Options, group: RunGroup, *, is_broken
 
 
 def _list_expected_faults(group: RunGroup) -> tuple[str, ...]:
-    # `storm` asks for whatever the budget allows. Any other profile names faults, so runs without any do not test it.
-    if group.kinds or group.profile == "storm" or group.traits.follows_budget:
+    """Return the kinds that plans may contain. If there are none, return those that the user asked for in vain."""
+    if group.kinds or group.traits.follows_budget:
         return group.kinds
+    if group.profile == "storm":  # It asks for what the budget lists, which its limits may rule out.
+        return tuple(kind for kind in group.spared if kind in group.system.budget.faults)
     return group.spared

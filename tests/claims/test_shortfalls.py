@@ -295,6 +295,7 @@ SHORTFALLS = {
     "fault: outside the budget": Row(
         Scenario(claim(faults="crash"), faults=("delay",)), "no fault was injected", "crash", (KEEP_GOING, VERIFY)
     ),
+    "fault: ruled out": Row(Scenario(faults=("leave",)), "no fault was injected", "leave", (KEEP_GOING, VERIFY)),
     "action: never answered": Row(
         Scenario(workload=tiny.Calls(("ignored",))), "the action ignored never worked", "action:ignored"
     ),
