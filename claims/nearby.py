@@ -13,7 +13,6 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import Refuted, Undecided, Upheld, Verdict
 from ..harness.campaigns.checking import count_at_risk, depends_on_heal
-from ..harness.campaigns.failures import Reproduction
 from ..harness.campaigns.handler_errors import find_fatal_error
 from ..harness.campaigns.nearby import (
     NOT_AT_RISK,
@@ -27,6 +26,7 @@ from ..harness.campaigns.nearby import (
     variations,
 )
 from ..harness.campaigns.options import Options
+from ..harness.campaigns.reproduction import Reproduction
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT

@@ -22,7 +22,7 @@ SHRINK_REPLAYS = 2
 @pytest.fixture
 def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[str], Path]]:
     """Write the example with a statement that each node runs when it starts, and return its file."""
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", SHRINK_REPLAYS)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", SHRINK_REPLAYS)
 
     def write(statement: str) -> Path:
         (path := tmp_path / "checks" / "ending_cell.py").parent.mkdir()

@@ -21,7 +21,7 @@ CLAIMS += (replace(CLAIMS[0], id="cell.other", by=replace(CLAIMS[0].by, settings
 @pytest.fixture
 def system(upheld, monkeypatch):
     """Write the example with two run groups, whose node reads the clock if the file `clock` exists."""
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 2)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 2)
     source = CELL.read_text().replace("**more)", "runs=1, settings={'other': 0}, **more)")
     source = source.replace('"""Do nothing until a request arrives."""', "os.path.exists('clock') and time.time()")
     Path("two_groups.py").write_text(f"{source}import os, time\n{SECOND_GROUP}")

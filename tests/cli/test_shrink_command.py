@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from upheld.harness.campaigns.failures import Reproduction
+from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.plan import read_plan
 from upheld.harness.world import SavedRun
 
@@ -83,7 +83,7 @@ def test_the_time_limit_and_the_budget_name_the_command(upheld, unshrunk, monkey
     result = upheld("shrink", unshrunk, "--max-time", "1ms", "--json")
     assert (result.status, json.loads(result.out)["stopped_by"]) == (1, "time-limit")
     assert suggested(result.err)[0] == "shrink"
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 1)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 1)
     assert suggested(upheld("run", SUBJECTS, "--runs", 5).err)[0] == "shrink"
 
 

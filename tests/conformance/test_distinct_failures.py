@@ -60,7 +60,7 @@ def conform(upheld, monkeypatch):
         )
         return json.loads(done.out or pytest.fail(done.err))
 
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 30)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 30)
     yield run
     sys.modules.pop("kv", None)
 
@@ -213,7 +213,7 @@ def test_the_failures_do_not_depend_on_the_number_of_workers(tmp_path):
 
 @pytest.fixture
 def raft(upheld, monkeypatch):
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 10)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
     monkeypatch.setattr("upheld.harness.shrinking.shrink.REDUCTION_REPLAYS_MAX", 0)
     return lambda name, *options: upheld("conform", "raft", f"{RAFT}:{name}", "--nodes", 3, *options)
 

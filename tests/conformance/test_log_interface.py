@@ -285,7 +285,7 @@ def test_claims_without_their_fields_do_not_apply(upheld):
 
 @pytest.mark.slow
 def test_the_fixture_takes_a_core_and_its_mutants(tmp_path, monkeypatch):
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 10)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
     fixture, quick = Conform(log_cores, tmp_path, 0, 3), {"nodes": 3, "faults": "crash", "claims": "remembers_votes"}
     assert fixture("raft", log_cores.SavesTermLate, **quick).verdict == "upheld"
     with pytest.raises(pytest.fail.Exception, match="restarts without its vote"):
@@ -294,7 +294,7 @@ def test_the_fixture_takes_a_core_and_its_mutants(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 def test_the_debugger_shows_the_faulty_step(conform, upheld, monkeypatch):
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 10)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
     assert conform(PROGRAM.replace("first_index=", "term=0, first_index="), "--claim", "term_grows").status == 1
     assert "reported['term']: 1 -> 0" in upheld("show", "latest", "--all").out
 

@@ -46,7 +46,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 
 @pytest.fixture
 def few_replays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 10)
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
 
 
 def faulty(mistake: str) -> str:

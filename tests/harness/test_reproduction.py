@@ -12,8 +12,8 @@ from upheld.checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from upheld.claims import nearby
 from upheld.claims.groups import CORPUS
 from upheld.claims.registry import open_registry
-from upheld.harness.campaigns.failures import Reproduction
 from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Delivery, Fault, Plan, PlannedOperation, read_plan
 from upheld.harness.shrinking.shrink import ShrinkResult, ShrinkSearch, count_events, shrink, weight

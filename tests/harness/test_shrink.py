@@ -13,8 +13,8 @@ from msgspec.structs import replace
 
 from upheld.checkers.minimal import ddmin
 from upheld.checkers.verdict import Anomaly, Refuted, Verdict
-from upheld.harness.campaigns.failures import Reproduction
 from upheld.harness.campaigns.properties import Property
+from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import ClockSkew, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
 from upheld.harness.shrinking.failure import Failure

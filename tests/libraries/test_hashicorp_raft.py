@@ -25,7 +25,7 @@ def test_the_default_number_of_trailing_entries_is_upheld(tmp_path: Path) -> Non
 def test_a_follower_keeps_entries_that_conflict_with_a_snapshot(
     upheld: Callable[..., Any], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.failures.REPLAYS_MAX", 5)  # the endless snapshots make runs slow
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 5)  # the endless snapshots make runs slow
     copy_example(ADAPTER, tmp_path)
     result = upheld("conform", "raft", "--bin", f"{ADAPTER} -trailing-logs 1", "--claim", "log_matching")
     assert result.status == 1

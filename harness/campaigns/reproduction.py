@@ -1,0 +1,162 @@
+"""Decides whether a plan fails in the same way as a failing run, and searches for the smallest plan that does."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import partial
+from itertools import chain
+from typing import NamedTuple
+
+from ...checkers.verdict import Refuted
+from ...histories.errors import NondeterministicRun
+from ..plan import Discovery, Expectation, Plan
+from ..shrinking.failure import (
+    NO_PRECONDITIONS,
+    Failure,
+    Preconditions,
+    allowed_sizes,
+    anomaly_time_ns,
+    keeps_majority,
+    kept_crash_limits,
+    reads_all,
+    recovery_ns,
+)
+from ..shrinking.links import message_outcomes
+from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
+from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
+from ..simulator.run import Run
+from .checking import apply_checker, depends_on_heal
+from .determinism import check_program
+from .properties import Property
+from .run_group import RunGroup
+from .violations import Refutation, in_causal_order
+
+
+class ShrinkStep(NamedTuple):
+    """The smallest result after a candidate, the number of replays that it took to find, and whether it is the last."""
+
+    result: ShrinkResult
+    found_after: int
+    is_final: bool = False
+    is_complete: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class Reproduction:
+    """The predicate for shrinking: runs a plan and returns the failure if it has the same claim and anomaly kind.
+
+    Attributes:
+        group: The run group.
+        prop: The property that must be refuted.
+        kind: The anomaly kind.
+        preconditions: The conditions that a smaller plan must preserve.
+        compared: The claims whose first violation identifies a distinct failure.
+        failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
+        found: The record to save with a distinct failure, or None.
+    """
+
+    group: RunGroup
+    prop: Property
+    kind: str
+    preconditions: Preconditions = NO_PRECONDITIONS
+    compared: tuple[str, ...] = ()
+    failure_id: str = ""
+    found: Discovery | None = None
+
+    def __call__(self, plan: Plan) -> Failure | None:
+        """Run a plan and return its failure, or None if it does not fail in the same way."""
+        run = self.group.run(plan)
+        verdict = self.group.check_without_baseline(self.prop, run)
+        if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
+            return None
+        if isinstance(self.group.check_baseline(self.prop, plan), Refuted):
+            return None
+        if self.preconditions.heals_links and self.overrides_outlast_heal(plan):
+            return None
+        if not self.preconditions.crash_limits <= kept_crash_limits(run, self.group.system):
+            return None
+        if self.failure_id and self.identify(run) != self.failure_id:
+            return None
+        retrace = partial(self.group.run, plan, trace="full")
+        return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.preconditions)
+
+    def identify(self, run: Run) -> str:
+        """Return the id of a run's failure among the compared claims, or "" if none is refuted."""
+        properties = (each for each in self.group.properties if each.claim in self.compared)
+        verdicts = ((each, apply_checker(each.claim, each.checker, run.evidence)) for each in properties)
+        refuted = [Refutation(each, run, verdict) for each, verdict in verdicts if isinstance(verdict, Refuted)]
+        return in_causal_order(refuted)[0].identify(self.group.system) if refuted else ""
+
+    def overrides_outlast_heal(self, plan: Plan) -> bool:
+        """Return whether an override drops or delays a message after the heal, which liveness bounds do not allow for."""
+        if not plan.deliveries:
+            return False
+        outcomes = message_outcomes(self.group.run(plan, trace="full").evidence.trace)
+        return any(
+            each.sent_ns + (plan.deliveries[each.name].delay_ns or 0) > plan.phases.heal_ns
+            for each in outcomes
+            if each.name in plan.deliveries
+        )
+
+    def expected(self, run: Run) -> Expectation:
+        """Return the expectation to store in a shrunk plan."""
+        return Expectation(digest=run.digest, anomaly={self.prop.claim: self.kind})
+
+    def is_expected(self, failure: Failure) -> bool:
+        """Return whether the failure has the digest and anomaly that its plan expects."""
+        stored = failure.plan.expect
+        return Expectation(digest=stored.digest, anomaly=stored.anomaly) == self.expected(failure.run)
+
+    def reproduce_original(self, plan: Plan) -> Failure:
+        """Reproduce the original failure of a plan, extending the run if necessary.
+
+        Raises:
+            NondeterministicRun: The plan does not fail again.
+        """
+        failure = self(plan) or self(self.group.decide(self.prop, self.group.run(plan))[0].plan)
+        if failure is None:
+            check_program(plan, self.group.system, self.group.origin)
+            message = f"seed {plan.seed} refuted {self.prop.claim} once, but not when rerun"
+            raise NondeterministicRun(plan.system, message)
+        return failure
+
+    def minimize(self, plan: Plan, *, reduces_events: bool = False) -> Iterator[ShrinkStep]:
+        """Shrink a plan one candidate at a time. An already shrunk plan is left unchanged.
+
+        With `reduces_events`, the run of the smallest plan is then shortened, unless it is a service's.
+
+        Raises:
+            NondeterministicRun: The plan does not fail again.
+        """
+        smallest, found_after = self.reproduce_original(plan), 0
+        if smallest.plan == plan and self.is_expected(smallest):
+            yield ShrinkStep(ShrinkResult(plan, smallest.run, 1), 0, is_final=True, is_complete=True)
+            return
+        smallest, reproduce = self.prepare_shrinking(smallest, plan)
+        search = ShrinkSearch(smallest, reproduce, SERVICE_REPLAYS_MAX if plan.python else REPLAYS_MAX)
+        failures = search.steps(SERVICE_STRATEGIES if plan.python else STRATEGIES)
+        for failure in chain(failures, search.reduce_events() if reduces_events and not plan.python else ()):
+            if failure is not smallest:
+                smallest, found_after = failure, search.replays
+            yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
+        yield ShrinkStep(search.confirm(), found_after, is_final=True, is_complete=search.is_complete)
+
+    def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
+        """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.
+
+        Args:
+            failure: The failure to start from.
+            original: The generated plan. The failing plan may be an extended version of it.
+        """
+        plan, needs_heal = failure.plan, depends_on_heal(self.prop, failure.run.evidence)
+        preconditions = Preconditions(
+            sizes=frozenset({plan.nodes}) if self.prop.nodes else allowed_sizes(self.group.system.sizes, plan),
+            recovery_ns=recovery_ns(original) if needs_heal else (0, 0),
+            reads_all=needs_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
+            keeps_majority=keeps_majority(plan),
+            crash_limits=kept_crash_limits(failure.run, self.group.system),
+            heals_links=needs_heal and not self.overrides_outlast_heal(plan),
+        )
+        reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run))
+        return replace(failure, preconditions=preconditions), reproduce
