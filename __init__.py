@@ -26,14 +26,14 @@ if TYPE_CHECKING:
     from .checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, on_history, on_trace
     from .claims.claim import Claim, Derived, Examination, Trials
     from .claims.exhaustive.scope import Scope
+    from .claims.running import generate_plan, run_plan
     from .harness.plan import Fault, Plan
     from .harness.servers.clients import Answer
     from .harness.servers.cluster import ServerCluster
     from .harness.servers.node import Server
     from .harness.servers.starting import cluster
     from .harness.services.definition import Service
-    from .harness.simulator.run import Run, run_plan
-    from .harness.swarm import generate_plan
+    from .harness.simulator.run import Run
     from .harness.system import Budget, Experiment, System, Variant
     from .harness.threads import Stressed, StressResult, exercise, stress
     from .harness.workloads import AddsAndReads, GetsAndPuts, Transactions
@@ -153,9 +153,9 @@ _MODULES = {
     "harness.servers.starting": ("cluster",),
     "claims.exhaustive.scope": ("Scope",),
     "harness.threads": ("StressResult", "Stressed", "exercise", "stress"),
-    "harness.swarm": ("generate_plan",),
+    "claims.running": ("generate_plan", "run_plan"),
     "harness.system": ("Budget", "Experiment", "System", "Variant"),
-    "harness.simulator.run": ("Run", "run_plan"),
+    "harness.simulator.run": ("Run",),
     "harness.workloads": ("AddsAndReads", "GetsAndPuts", "Transactions"),
     "histories.coverage": ("Coverage", "CoverageEntry"),
     "histories.errors": ("MalformedHistory", "NondeterministicRun", "UpheldError", "UsageError"),
