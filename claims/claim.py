@@ -5,18 +5,23 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from fnmatch import fnmatchcase
-from typing import Any, Literal, TypeAlias
+from typing import Any, Final, Literal, TypeAlias
 
 from ..aliases import renamed_fields
 from ..checkers.verdict import RunChecker, Verdict
 from ..harness.campaigns.features import Feature
 from ..harness.campaigns.hints import ProposeHints
+from ..harness.system import System
 from ..histories.evidence import Evidence
 
 __all__ = ["Antecedent", "Claim", "Derived", "Examination", "Feature", "Trials"]
 
 Antecedent: TypeAlias = Callable[[Evidence], int]
 """A function that counts how often a claim was at risk in a run. A run with a count of 0 is vacuous."""
+
+
+DEFAULT_VARIANTS: Final = ("reference", "as-written")
+"""The variants of a claim that names none. The claim is tested on those that exist."""
 
 
 @renamed_fields(judge="checker")
@@ -27,7 +32,7 @@ class Trials:
     Attributes:
         checker: Returns the verdict on the evidence of one run. For a *sometimes* claim it checks the negation, so one
             refuted run is the witness. Also accepted as `judge`.
-        system: The name of the system.
+        system: The name of the system. A `System` stands for its name.
         workload: One of the variant's workloads, or `experiment` for a write and a read on opposite sides of a partition.
         faults: A profile from `harness.faults.PROFILES`; `partition` for the experiment.
         blames: For a *sometimes* claim, the fault kinds that cause the witness. A run counts only if the same plan
@@ -46,6 +51,11 @@ class Trials:
     settings: Mapping[str, Any] = field(default_factory=dict)
     nodes: int | None = None
     hints: ProposeHints | None = None
+
+    def __post_init__(self) -> None:
+        system: object = self.system
+        if isinstance(system, System):
+            object.__setattr__(self, "system", system.name)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -104,7 +114,7 @@ class Claim:
     antecedent: Antecedent | None = None
     features: tuple[Feature, ...] = ()
     bound: str = ""
-    variants: tuple[str, ...] = ("reference", "as-written")
+    variants: tuple[str, ...] = DEFAULT_VARIANTS
     required: bool = True
     must_kill: tuple[str, ...] = ()
     is_composite: bool = False

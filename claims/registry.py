@@ -29,7 +29,7 @@ from ..harness.traits import BUILT_IN_TRAITS, TRAITS_ATTRIBUTE, USER_TRAITS, Sys
 from ..histories.errors import NoClaims, UsageError, no_such
 from ..usercode.ownership import display_path
 from .cap.classes import cap_claims
-from .claim import Claim, Derived, Trials
+from .claim import DEFAULT_VARIANTS, Claim, Derived, Trials
 from .services.finding import default_service, service_origins
 
 GROUP: Final = "upheld.systems"
@@ -159,7 +159,15 @@ class Registry:
         """Return whether the claim applies to this variant and its system has the variant."""
         if variant not in claim.variants:
             return False
-        return not isinstance(claim.by, Trials) or variant_to_run(variant) in self.system(claim.by.system).variants
+        if isinstance(claim.by, Trials):
+            return variant_to_run(variant) in self.system(claim.by.system).variants
+        if variant == "reference" or claim.variants is not DEFAULT_VARIANTS:
+            return True
+        # The claim does not name this variant itself, so something else must show that it exists.
+        if isinstance(claim.by, Derived):
+            return any(self.is_about(premise, variant) for premise in self.premises_of(claim))
+        system = self.system_of(claim)
+        return bool(system) and variant in self.system(system).variants
 
     def premises_of(self, claim: Claim) -> tuple[Claim, ...]:
         """Return the premises of a derived claim, or () for any other claim.
@@ -223,7 +231,7 @@ class Registry:
             return self._origins[origin].claims
         if services := self._services_in(name):
             return [claim for each in services for claim in self._origins[each].claims]
-        names = [*self.claims, *self.systems, *self.chapters, *self._origins]
+        names = [*self.chapters, *self.systems, *self.claims, *self._origins]
         raise no_such("claim, system, chapter or module", name, names)
 
 

@@ -11,9 +11,11 @@ import pytest
 from rich.console import Group
 
 from ..aliases import renamed_parameters
+from ..claims.naming import find_system
 from ..claims.registry import Registry, load, open_registry
 from ..claims.results import ClaimResult, ClaimResults, SystemResult
 from ..claims.verification import verify_claims
+from ..harness.modules import origin_of_file
 from ..harness.plan import Fences
 from ..histories.errors import UsageError
 from ..histories.text import as_names
@@ -49,7 +51,8 @@ class MarkerArguments(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     """The arguments of `@pytest.mark.upheld(...)`.
 
     Attributes:
-        system: The system's name, module or file. A file is relative to the test's directory. Default: the test file.
+        system: A name such as `raft-kv`, a file, `file.py:Name`, `file.py@SUITE`, or the object. A file is relative to
+            the test's directory. Default: the test file.
         claims: The ids of the claims to check. Default: all claims required of the reference variant.
         variant: The variant of the system to run.
         mutant: The name of a mutant to apply, or several joined by `+`.
@@ -99,6 +102,10 @@ def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) ->
     usage = f"@pytest.mark.upheld takes only keyword arguments: {', '.join(MarkerArguments.__struct_fields__)}"
     if any(mark.args for mark in marks):
         raise UsageError(usage)
+    if not isinstance(merged.get("system", ""), str):
+        found = find_system(merged["system"], file.parent)
+        found.require_origin()
+        merged["system"] = found.module or found.system.name
     try:
         arguments = msgspec.convert({**merged, **({"runs": runs} if runs else {})}, MarkerArguments)
     except msgspec.ValidationError as error:
@@ -107,8 +114,8 @@ def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) ->
 
 
 def resolve_system(system: str, file: Path) -> str:
-    """Resolve a `.py` path relative to the test file's directory, and "" to the test file. Return other names unchanged."""
-    return str((file.parent / (system or file.name)).resolve()) if system.endswith(".py") or not system else system
+    """Resolve a file relative to the test file's directory, and "" to the test file. Return other names unchanged."""
+    return origin_of_file(system or file.name, file.parent) or system
 
 
 def registry_of(system: str) -> Registry:
@@ -153,7 +160,10 @@ def run_campaign(arguments: MarkerArguments, *, seed: int, store: Path) -> Claim
 
 def run_marker(arguments: MarkerArguments, *, seed: int, store: Path) -> SystemResult:
     """Run the campaign as `run_campaign` does, and return the whole result."""
-    registry = registry_of(arguments.system)
+    found = find_system(arguments.system)
+    registry = found.registry
+    # A name selects the claims of all modules about the system, and a module selects its own claims.
+    selector = arguments.system if arguments.system in registry.systems else found.require_origin()
     requested = [arguments.claims] if isinstance(arguments.claims, str) else arguments.claims
     shared = keywords_of(arguments, seed=seed, store=store)
     with shared.control() as control:
@@ -166,10 +176,8 @@ def run_marker(arguments: MarkerArguments, *, seed: int, store: Path) -> SystemR
             fences=arguments.fences,
             known=as_names(arguments.known),
         )
-        registry.system(arguments.system).variant(arguments.variant, options.mutants)
-        result = verify_claims(
-            registry.select(requested or [arguments.system]), registry, options, (arguments.variant,)
-        )
+        found.system.variant(arguments.variant, options.mutants)
+        result = verify_claims(registry.select(requested or [selector]), registry, options, (arguments.variant,))
         rows = result.claims
         warn_of_absent(result.known_absent)
         conclude(control, "", lambda: Group(*map(claim_row, rows)))

@@ -24,15 +24,15 @@ from ..checkers.consistency import LINEARIZABLE
 from ..checkers.coverage import account_for_input
 from ..checkers.invariants import Invariant
 from ..checkers.verdict import Checker, Upheld, Verdict, describe, verdict_name
+from ..claims.naming import FoundSystem, SystemLike, find_system
+from ..claims.running import generate_plan, run_plan
 from ..harness.campaigns.store import Store
 from ..harness.fault_names import split_faults
 from ..harness.faults import FAULTS
 from ..harness.plan import Expectation, Plan, read_plan
 from ..harness.simulator.node_errors import first_programming_error
-from ..harness.simulator.run import Run, run_plan
+from ..harness.simulator.run import Run
 from ..harness.steps.simulated import record_steps
-from ..harness.swarm import generate_plan
-from ..harness.system import System
 from ..harness.threads import StressResult, stress
 from ..harness.transactions import asking_for_levels, is_about_isolation, with_levels
 from ..histories.errors import UpheldError, UsageError
@@ -44,7 +44,7 @@ from ..reports.stress import render_stress_result
 from ..reports.verdicts import render_verdict
 from ..specs.model import Model, model_name
 from ..specs.objects import MODELS
-from .campaign import registry_of, render_text, resolve_system
+from .campaign import render_text
 from .keywords import NO_TIMED_SEARCH, CampaignFixture, take_keywords
 from .saved_failures import SavedFailures
 
@@ -63,11 +63,11 @@ class Simulate:
 
     def __init__(self, file: Path, seed: int) -> None:
         self._file, self._seed = file, seed
-        self._last: tuple[Run, System, str] | None = None
+        self._last: tuple[Run, FoundSystem] | None = None
 
     def __call__(
         self,
-        system: str = "",
+        system: SystemLike = "",
         *,
         variant: str = "reference",
         mutants: Sequence[str] = (),
@@ -81,7 +81,8 @@ class Simulate:
         """Run a system with injected faults. The same arguments give the same run on every machine.
 
         Args:
-            system: The system's name, module or file. Default: the test file.
+            system: A name such as `raft-kv`, a file, `file.py:Name`, `file.py@SUITE`, or the object. A file is relative
+                to the test's directory. Default: the test file.
             variant: The variant of the system to run.
             mutants: The names of the mutants to apply.
             workload: The client workload. Default: the variant's first workload.
@@ -95,36 +96,36 @@ class Simulate:
             The run. Its `evidence` holds the history and the trace.
         """
         try:
-            name = resolve_system(system, self._file)
-            registry = registry_of(name)
-            resolved = registry.system(name)
+            found = find_system(self._file if system == "" else system, self._file.parent)
             if plan is None:
                 plan = generate_plan(
-                    resolved,
+                    found.system,
                     variant=variant,
                     mutants=mutants,
-                    workload=workload or next(iter(resolved.variant(variant).workloads), ""),
+                    workload=workload,
                     profile=",".join(split_faults(faults, FAULTS)),
                     seed=self._seed if seed is None else seed,
                     nodes=nodes,
                     settings=settings,
                 )
-            run = run_plan(plan if isinstance(plan, Plan) else read_plan(Path(plan)), resolved)
+            run = run_plan(read_plan(Path(plan)) if isinstance(plan, str | Path) else plan, found.system)
         except UpheldError as error:
             raise pytest.fail.Exception(f"upheld: {error}") from None
-        self._last = run, resolved, registry.command_line_origin(resolved.name)
+        self._last = run, found
         return run
 
     def save(self, store: Store) -> str:
         """Save the last run and return the command that replays it, or "" if there was no run."""
         if self._last is None:
             return ""
-        run, system, module = self._last
+        run, found = self._last
         plan = msgspec.structs.replace(run.plan, expect=Expectation(digest=run.digest))
         name = f"{'+'.join((plan.variant, *plan.mutants))}-{plan.seed}"
-        saved = dataclasses.replace(run, plan=store.with_source(plan, name, module))
-        folder = store.save(name, saved, [], steps=record_steps(run, system, {}))
-        return shell.join(["upheld", "replay", str(folder / "plan.json"), *filter(None, [module])])
+        saved = dataclasses.replace(run, plan=store.with_source(plan, name, found.module))
+        folder = store.save(name, saved, [], steps=record_steps(run, found.system, {}))
+        if not found.origin:  # a replay could not load the system
+            return shell.join(["upheld", "show", str(folder)])
+        return shell.join(["upheld", "replay", str(folder / "plan.json"), *filter(None, [found.module])])
 
     keep = save
     """Alias of `save`."""

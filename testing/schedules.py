@@ -1,9 +1,9 @@
 """Hypothesis strategies for plans and fault schedules.
 
 Example:
-    @given(plans(SYSTEM))
+    @given(plans("raft-kv"))
     def test_no_node_raises(plan):
-        assert not run_plan(plan, SYSTEM).findings
+        assert not run_plan(plan, "raft-kv").findings
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from typing import TypeVar
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from ..claims.naming import SystemLike, resolve_system
 from ..harness.faults import FAULTS, kinds_of
 from ..harness.faults.generator import Bounds, FaultGenerator
 from ..harness.plan import Fault, Plan
 from ..harness.randomness import SeededRng
 from ..harness.styles import draw_plan
-from ..harness.system import System
 from ..impl.node import MS, SECOND
 
 __all__ = ["fault_schedules", "plans"]
@@ -56,7 +56,7 @@ def fault_schedules(
 @st.composite
 def plans(
     draw: st.DrawFn,
-    system: System,
+    system: SystemLike,
     *,
     variant: str = "reference",
     workload: str = "",
@@ -68,17 +68,19 @@ def plans(
 
     Args:
         draw: Supplied by Hypothesis.
-        system: The system under test. Its fault budget limits the faults.
+        system: A name such as `raft-kv`, a file, `file.py:Name`, `file.py@SUITE`, or the object. Its fault budget
+            limits the faults.
         variant: The variant of the system.
         workload: The client workload. Default: the variant's first workload.
         faults: A fault profile, or comma-separated fault kinds.
         nodes: The cluster size. Default: chosen by the seed.
         seeds: The number of distinct seeds to draw plans from.
     """
+    resolved = resolve_system(system)
     plan = draw_plan(
-        system,
+        resolved,
         variant=variant,
-        workload=workload or next(iter(system.variant(variant).workloads), ""),
+        workload=workload or next(iter(resolved.variant(variant).workloads), ""),
         profile=faults,
         seed=draw(st.integers(0, seeds - 1)),
         nodes=nodes,

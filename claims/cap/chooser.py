@@ -67,6 +67,7 @@ CLAIMS: Final = (
         statement="The chooser returns the guide's result for each of its eight inputs.",
         source=f"{GUIDE}, `ChooseSystem`",
         by=Examination(examine=lambda _variant, _mutants: check_table(CAPSystemChooser)),
+        variants=("reference", "as-written"),
         must_kill=("swapped-answer",),
     ),
     _claim(

@@ -8,6 +8,7 @@ from typing import Any, Final
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ...claims.naming import SystemLike, resolve_system
 from ...harness.simulator.messages import require_immutable
 from ...histories.errors import UsageError
 from ...histories.trace import FACTS
@@ -23,7 +24,7 @@ NO_REQUESTS: Final[st.SearchStrategy[Message]] = st.nothing()
 
 
 def check_node(
-    factory: Callable[[Context], Node],
+    factory: Callable[[Context], Node] | SystemLike,
     *,
     nodes: int = 3,
     settings: Mapping[str, Any] | None = None,
@@ -44,7 +45,7 @@ def check_node(
         check_node(MyNode, requests=built(Write, st.integers(1, 3), st.sampled_from("xy")))
 
     Args:
-        factory: Creates a node from its context.
+        factory: Creates a node from its context. Or a system or its name, for the nodes and settings of its reference.
         nodes: The cluster size.
         settings: The system's parameters.
         requests: A strategy for client requests. Each request is sent to every node.
@@ -53,6 +54,10 @@ def check_node(
         AssertionError: The node violates the contract.
     """
     node_settings = dict(settings or {})
+    if not callable(factory):
+        reference = resolve_system(factory).variant("reference")
+        factory = reference.node_factory
+        node_settings = {**reference.settings, **node_settings}
     batches = st.just(()) if requests.is_empty else st.lists(requests, max_size=3).map(tuple)
 
     @given(batches, st.lists(st.integers(0, 1000), max_size=20), st.integers(0, 12))

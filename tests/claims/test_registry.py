@@ -10,9 +10,10 @@ from typing import Any
 
 import pytest
 
-from upheld import Claim, Derived, Trials
+from upheld import Claim, Derived, Examination, Trials
 from upheld.claims import registry
 from upheld.claims.registry import BUILT_IN, Registry, load, open_registry
+from upheld.harness.traits import USER_TRAITS
 from upheld.histories.errors import UsageError
 
 COUNTER = Path(__file__).parent / "systems.py"
@@ -169,3 +170,19 @@ def test_the_old_names_of_the_fields_of_a_claim_still_work() -> None:
     derived: Any = Derived(**premises)
     assert claim.must_kill == claim.killers == ("stops-counting",)
     assert claim.by.checker is claim.by.judge is derived.checker is derived.judge is len
+
+
+@pytest.mark.parametrize(
+    ("more", "expected"),
+    [
+        pytest.param({}, False, id="default variants"),
+        pytest.param({"variants": ("reference", "as-written")}, True, id="named by the claim"),
+    ],
+)
+def test_a_claim_without_a_system_has_only_the_variants_that_it_names(more: dict[str, Any], *, expected: bool) -> None:
+    examined = Claim(id="a.examined", statement="", by=Examination(examine=print), **more)
+    derived = Claim(id="a.derived", statement="", by=Derived(claims=("a.examined",), checker=print))
+    module = registry.Module(origin="a", system=None, claims=(examined, derived), traits=USER_TRAITS)
+    for claim in module.claims:
+        assert Registry((module,)).is_about(claim, "reference")
+        assert Registry((module,)).is_about(claim, "as-written") == expected
