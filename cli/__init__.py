@@ -194,18 +194,6 @@ def _names_file(word: str) -> bool:
     return word.endswith(".py") or ".py:" in word
 
 
-def _suggest_consistency(error: click.ClickException) -> click.ClickException:
-    """Return the error, with `--consistency` as the suggestion for an unknown `--isolation` or `--level`."""
-    if (
-        isinstance(error, click.NoSuchOption)
-        and error.option_name.startswith(("--isolation", "--level"))
-        and error.ctx is not None
-        and any("--consistency" in each.opts for each in error.ctx.command.params)
-    ):
-        return click.UsageError(f"{error.message} To choose an isolation level, pass --consistency.", error.ctx)
-    return error
-
-
 def _invoke() -> int:
     if (request := os.environ.get("_UPHELD_COMPLETE", "")).startswith("complete_"):
         from .completion import complete
@@ -219,8 +207,10 @@ def _invoke() -> int:
             app.main([shell.expand_home(word) for word in sys.argv[1:]], prog_name="upheld", standalone_mode=False)
         )
     except click.ClickException as error:
+        from .unknown_words import with_choices
+
         usage = io.StringIO()
-        _suggest_consistency(error).show(usage)
+        with_choices(error).show(usage)
         click.echo(hide_passwords(usage.getvalue().removesuffix("\n"), sys.argv[1:]), err=True)
         _suggest_suite(error)
         return Status.USAGE_ERROR

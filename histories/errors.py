@@ -18,6 +18,8 @@ from typing import Final
 SUGGESTED_MAX: Final = 5
 """The maximum number of similar names suggested in an error."""
 
+SIMILARITY_MIN: Final = 0.7
+"""The share of their letters that two names must have in common, in order, for one to be suggested for the other."""
 
 LISTED_MAX: Final = 40
 """The maximum number of names listed in an error; a longer list is abbreviated."""
@@ -69,7 +71,7 @@ def occasion_of(error: BaseException) -> str:
 
 
 def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> UsageError:
-    """Return the error for an unknown name. It suggests similar names, or else lists the known ones.
+    """Return the error for an unknown name, with the advice of `advise`.
 
     Args:
         kind: The kind of thing being named, such as `claim`.
@@ -77,15 +79,39 @@ def no_such(kind: str, name: str, known: Iterable[str], *, of: str = "") -> Usag
         known: The valid names.
         of: The owner of the names, such as the system that a mutant belongs to.
     """
+    if of:
+        return UsageError(f"{of} has no {kind} {name!r}; {advise(name, known, prefix='it has')}")
+    return UsageError(f"there is no {kind} {name!r}; {advise(name, known)}")
+
+
+def advise(name: str, known: Iterable[str], *, prefix: str = "there are") -> str:
+    """Return the advice for an unknown or missing name: those that are close to it, if any, and then the choices.
+
+    Choices that are too many to list are left out after a suggestion, and are otherwise abbreviated.
+    """
+    names = list(known)
+    similar = similar_names(name, names)
+    is_long = len(names) > LISTED_MAX
+    listed = [*names[:SUGGESTED_MAX], f"and {len(names) - SUGGESTED_MAX} more"] if is_long else names
+    choices = ", ".join(listed) or "none"
+    if not similar:
+        return f"{prefix} {choices}"
+    suggestion = f"did you mean {', '.join(similar)}?"
+    if is_long or len(similar) == len(names):
+        return suggestion
+    return f"{suggestion} {prefix.capitalize()} {choices}"
+
+
+def similar_names(name: str, known: Iterable[str]) -> list[str]:
+    """Return the names of which `name` is a part between dots, or else the one that it probably misspells."""
     from difflib import get_close_matches  # noqa: PLC0415  # rarely needed
 
-    names = list(known)
-    similar = [each for each in names if name in each.split(".")] or get_close_matches(name, names)
-    similar = similar[:SUGGESTED_MAX]
-    head, list_prefix = (f"{of} has no", "it has") if of else ("there is no", "there are")
-    listed = names if len(names) <= LISTED_MAX else [*names[:SUGGESTED_MAX], f"and {len(names) - SUGGESTED_MAX} more"]
-    advice = f"did you mean {', '.join(similar)}?" if similar else f"{list_prefix} {', '.join(listed) or 'none'}"
-    return UsageError(f"{head} {kind} {name!r}; {advice}")
+    # The dashes that all options share would make any two of them look alike.
+    by_word = {each.lstrip("-"): each for each in known}
+    word = name.lstrip("-")
+    similar = [each for each in by_word if word in each.split(".")]
+    similar = similar or get_close_matches(word, by_word, n=1, cutoff=SIMILARITY_MIN)
+    return [by_word[each] for each in similar[:SUGGESTED_MAX]]
 
 
 class MalformedHistory(UpheldError):
