@@ -1,18 +1,33 @@
-"""`upheld explain`: describes a consistency model, an anomaly, or any name that `upheld list` shows."""
+"""`upheld explain`: describes a consistency model, an anomaly, a term of the guide, or any name that `upheld list` shows."""
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Final
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
-from ..histories.errors import no_such
-from .listing import LABELS, LISTS, format_cell
+from ..histories.errors import UsageError, similar_names
+from .listing import LABELS, LISTS, format_cell, registry_of
 from .options import name_completer
 from .output import Output
 from .parameters import Argument
 from .status import Status
 
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from ..claims.claim import Claim
+    from ..claims.guide import Section
+    from ..claims.registry import Registry
+
 LISTED_KINDS: Final = ("claims", "mutants", "systems", "suites", "models", "faults", "profiles")
 """The lists whose entries are described by their row in `upheld list`."""
+
+
+def _complete_name(incomplete: str) -> list[str]:
+    from ..claims.guide import SECTIONS
+
+    listed = name_completer("consistency", "claims", "mutants", "systems", "suites", "models", "faults")(incomplete)
+    terms = [section.terms[0] for section in SECTIONS if section.terms[0].startswith(incomplete)]
+    return list(dict.fromkeys([*listed, *terms]))
 
 
 def explain(
@@ -20,8 +35,9 @@ def explain(
     name: Annotated[
         str,
         Argument(
-            autocompletion=name_completer("consistency", "claims", "mutants", "systems", "suites", "models", "faults"),
-            help="A consistency model, an anomaly such as G-single, or any name from `upheld list`.",
+            autocompletion=_complete_name,
+            help="A consistency model, an anomaly such as G-single, a term of the guide such as vector-clocks, "
+            "or any name from `upheld list`.",
         ),
     ],
 ) -> Status:
@@ -48,10 +64,9 @@ def explain(
         output.emit_json(description)
         return Status.UPHELD
     if not listed:
-        names = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
-        raise no_such("consistency model, anomaly, claim or system", name, (*MODELS, *ANOMALIES, *dict.fromkeys(names)))
+        raise _unknown_name(name, (*MODELS, *ANOMALIES))
     facts = [
-        facts_table({LABELS.get(key, key): [format_cell(value)] for key, value in row.items() if value})
+        facts_table({LABELS.get(key, key): _row_lines(value) for key, value in row.items() if value})
         for rows in listed.values()
         for row in rows
     ]
@@ -60,10 +75,82 @@ def explain(
     return Status.UPHELD
 
 
+def _unknown_name(name: str, formal_names: Iterable[str]) -> UsageError:
+    """Return the error for an unknown name. There are too many to list, so it lists the guide's terms and the lists."""
+    from ..claims.guide import SECTIONS
+
+    listed = (row[what.removesuffix("s")] for what in LISTED_KINDS for row in LISTS[what]([]))
+    terms = (term for section in SECTIONS for term in section.terms)
+    similar = similar_names(name, (*formal_names, *listed, *terms))
+    suggestion = f"; did you mean {', '.join(similar)}?" if similar else "."
+    return UsageError(
+        f"there is no consistency model, anomaly, claim, system or term {name!r}{suggestion} "
+        f"The guide's terms are {', '.join(section.terms[0] for section in SECTIONS)}. "
+        f"For other names, see `upheld list` with consistency, {', '.join(LISTED_KINDS)}"
+    )
+
+
 def _find_rows(name: str) -> dict[str, Any]:
-    """Return the rows with this name, grouped by list."""
+    """Return the rows with this name, grouped by list, with what the guide has to do with them."""
+    from ..claims.guide import section_named
+
     by_list = {kind: [row for row in LISTS[kind]([]) if row[kind.removesuffix("s")] == name] for kind in LISTED_KINDS}
+    registry = registry_of(())
+    for row in by_list["claims"]:
+        row.update(_claim_in_guide(registry.claim(name), registry))
+    for row in by_list["systems"]:
+        row.update(_system_in_guide(name, registry))
+    if not by_list["systems"] and (section := section_named(name)):
+        by_list["terms"] = [_section(section, registry)]
     return {kind: rows for kind, rows in by_list.items() if rows}
+
+
+def _claim_in_guide(claim: Claim, registry: Registry) -> dict[str, Any]:
+    from ..claims.guide import FINDINGS, section_of_system
+
+    system = registry.system_of(claim)
+    section = section_of_system(system)
+    # A source in the guide is more exact than the place of the system.
+    place = section.place if section and not claim.source.startswith("guide") else ""
+    return {"system": system, "source": claim.source, "in the guide": place, "finding": FINDINGS.get(claim.id, "")}
+
+
+def _system_in_guide(system: str, registry: Registry) -> dict[str, Any]:
+    from ..claims.guide import section_of_system
+
+    section = section_of_system(system)
+    if section is None:
+        return {}
+    return {"in the guide": section.place, "means": section.summary, "findings": _findings(registry.claims_of(system))}
+
+
+def _section(section: Section, registry: Registry) -> dict[str, Any]:
+    from ..claims.guide import SECTIONS
+
+    chapter = [each for each in SECTIONS if each.chapter == section.chapter]
+    parts = chapter if section is chapter[0] else [section]
+    return {
+        "term": section.terms[0],
+        "in the guide": section.place,
+        "means": section.summary,
+        "systems": [name for each in parts for name in each.selects if name in registry.systems],
+        "findings": _findings(registry.select(section.selects)),
+        "see also": [each.terms[0] for each in chapter if each is not section],
+        "to test it": f"upheld verify {' '.join(section.selects)}",
+    }
+
+
+def _findings(claims: Iterable[Claim]) -> dict[str, str]:
+    """Return the sentence of each claim that the guide breaks, by id."""
+    from ..claims.guide import FINDINGS
+
+    return {claim.id: FINDINGS[claim.id] for claim in claims if claim.id in FINDINGS}
+
+
+def _row_lines(value: Any) -> list[str]:
+    if isinstance(value, dict):
+        return [f"{sentence} ({claim})" for claim, sentence in value.items()]
+    return [format_cell(value)]
 
 
 def _model(name: str) -> dict[str, Any]:

@@ -13,6 +13,7 @@ from typing import Final
 
 from ..claims.cap.classes import CLAIM_PREFIX
 from ..claims.claim import Claim
+from ..claims.guide import FINDINGS
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 from .text import subject
@@ -38,14 +39,12 @@ class Topic:
     """A subject of the guide that gets one finding.
 
     Attributes:
-        title: Its label in the output.
         chapter: The chapter of its claims.
         preferred: The claims whose counterexamples are the most instructive, best first. Any other refuted claim of the
             topic is the fallback.
         system: The only system of the chapter that belongs to the topic, or "" if all do.
     """
 
-    title: str
     chapter: str
     preferred: tuple[str, ...]
     system: str = ""
@@ -55,38 +54,20 @@ class Topic:
 
 
 TOPICS: Final = (
-    Topic("CAP", "cap", ("feed.available", "bank.total", "feed.converges", "bank.linearizable")),
-    Topic("Raft", "consensus", ("raft.election_safety", "raft.leader_completeness", "raft.linearizable"), "raft-kv"),
-    Topic("Replication", "replication", ("profiles.converges", "catalog.prefix", "catalog.converges")),
-    Topic("Sharding", "sharding", ("cache.even", "cache.rebalance_cost", "orders.durable")),
-    Topic("Causality", "convergence", ("chat.causal_order", "chat.clock_condition"), "chat"),
+    Topic("cap", ("feed.available", "bank.total", "feed.converges", "bank.linearizable")),
+    Topic("consensus", ("raft.election_safety", "raft.leader_completeness", "raft.linearizable"), "raft-kv"),
+    Topic("replication", ("profiles.converges", "catalog.prefix", "catalog.converges")),
+    Topic("sharding", ("cache.even", "cache.rebalance_cost", "orders.durable")),
+    Topic("convergence", ("chat.causal_order", "chat.clock_condition"), "chat"),
 )
 
 
-@dataclass(frozen=True)
-class Finding:
-    """The leading result of a topic or of a system.
-
-    Attributes:
-        topic: The title of the topic, or "" for a system that belongs to none.
-        row: The refuted claim.
-    """
-
-    topic: str
-    row: ClaimResult
-
-    @property
-    def headline(self) -> str:
-        """For example, `Raft: raft-kv as-written violates raft.election_safety`."""
-        return f"{self.topic}: {violation(self.row)}" if self.topic else violation(self.row)
-
-
-def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
+def leading_findings(results: Sequence[ClaimResult]) -> list[ClaimResult]:
     """Return a finding for each topic with a refuted claim, then for each other system. `failures` are not findings."""
     errors = failures(results)
     rows = [row for row in results if row not in errors]
     findings = [
-        Finding(topic.title, best)
+        best
         for topic in TOPICS
         if (best := _best_refutation(filter(topic.includes, rows), topic.preferred)) is not None
     ]
@@ -94,16 +75,29 @@ def leading_findings(results: Sequence[ClaimResult]) -> list[Finding]:
     if findings:  # a claim about several systems would repeat one of its premises
         others = [row for row in others if row.system]
     by_system = ([row for row in others if row.system == name] for name in dict.fromkeys(row.system for row in others))
-    other_findings = [Finding("", best) for each in by_system if (best := _best_refutation(each)) is not None]
+    other_findings = [best for each in by_system if (best := _best_refutation(each)) is not None]
     return findings + other_findings[:OTHER_SYSTEMS_MAX]
 
 
 def findings_heading(results: Sequence[ClaimResult]) -> str:
-    """Return the heading of the findings, which says why they are not errors."""
-    are_expected = all(each.topic and each.row.variant != "reference" for each in leading_findings(results))
-    if are_expected and cites_guide(results):
-        return "Expected findings in the guide, a primer (as-written is a port of its Go code)"
-    return "Findings that do not affect the exit status"
+    """Return the heading of the findings, which says whose they are."""
+    findings = leading_findings(results)
+    if not all(map(guide_finding, findings)):
+        return "Findings that do not affect the exit status"
+    statements = sum(row.variant == AS_STATED for row in findings)
+    if statements == len(findings):
+        return "Statements of the guide that do not hold as written"
+    return "Errors in the guide's Go code and in its statements" if statements else "Bugs in the guide's Go code"
+
+
+def guide_finding(row: ClaimResult) -> str:
+    """Return the sentence for a result that refutes the guide's code or wording, or "" for any other result."""
+    if row.verdict != "refuted" or row.variant == "reference" or row.id not in FINDINGS:
+        return ""
+    sentence = FINDINGS[row.id]
+    if row.variant == "as-meant":
+        return f"Even with its Go mistakes fixed, {sentence[0].lower()}{sentence[1:]}"
+    return sentence
 
 
 def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ()) -> ClaimResult | None:
@@ -117,7 +111,9 @@ def _best_refutation(rows: Iterable[ClaimResult], preferred: Sequence[str] = ())
 
 
 def violation(row: ClaimResult) -> str:
-    """Return a sentence that names the system, the variant and the claim that it violates."""
+    """Return a sentence about a refuted claim: the guide's finding, or else who violates which claim."""
+    if sentence := guide_finding(row):
+        return sentence
     if row.variant == AS_STATED:
         return f"{row.id} is too strong as stated ({row.system or 'a'} reference violates it)"
     return f"{subject(row.system or 'the code', row.variant, ())} violates {row.id}"

@@ -11,6 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from ..claims.results import ClaimResult
+from .findings import guide_finding
 from .run_coverage import exception_lines, untaken_action_lines
 from .stored import kills_notes, stored_search_lines
 from .summaries import replay_command
@@ -120,7 +121,12 @@ def _format_operations_and_faults(row: ClaimResult) -> str:
 
 def _reason(row: ClaimResult) -> Iterator[RenderableType]:
     """Yield the reason why a claim is not upheld, and its replay command."""
-    reason = row.reason if row.verdict == "undecided" else row.anomaly or row.reason
+    if row.verdict == "refuted":
+        reason = guide_finding(row) or row.anomaly or row.reason
+    elif row.variant == "reference":
+        reason = row.reason
+    else:  # the other lines advise how to get a verdict, which this variant does not need
+        reason = row.reason.partition("\n")[0]
     yield Text.assemble((SIGNS[row.verdict], STYLES[row.verdict]), f" {row.id} {row.variant}: {reason}")
     if row.replay:
         yield command_line(replay_command(row) or row.replay)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from statistics import mode
 from typing import Final
 
@@ -16,10 +16,8 @@ from ..claims.results import ClaimResult, GroupResult
 from ..harness.modules import names_built_in
 from ..harness.system import AS_STATED
 from ..specs.protocols.registry import protocol_name
-from .findings import other_variants_label
+from .findings import cites_guide
 from .text import SIGNS
-
-HEADINGS: Final = ("chapter", "system", "claims", "runs", "faults", "bugs", "specification")
 
 GENERAL: Final = "(general)"
 """The name of the row for claims about several systems or none."""
@@ -41,8 +39,25 @@ class Cell:
 
 
 @dataclass(frozen=True)
+class Column:
+    """A column after the system's name.
+
+    Attributes:
+        heading: Its heading in a terminal, where it may take two lines.
+        title: Its heading in the report.
+        meaning: The explanation of `heading` below the table, or "" if it needs none.
+        is_figure: Whether it is aligned to the right.
+    """
+
+    heading: str
+    title: str
+    meaning: str = ""
+    is_figure: bool = False
+
+
+@dataclass(frozen=True)
 class SystemRow:
-    """A system with all its results, and a cell for each of the `HEADINGS` after its name."""
+    """A system with all its results, and a cell for each of the table's columns."""
 
     chapter: str
     name: str
@@ -55,14 +70,17 @@ class SystemTable:
     """The rows by chapter. `own_code` names what was tested if none of it is built in, and is otherwise ""."""
 
     rows: Sequence[SystemRow]
-    legend: str
+    columns: Sequence[Column]
     own_code: str
 
 
 def build_table(
     results: Sequence[ClaimResult], groups: Sequence[GroupResult] = (), registry: Registry | None = None
 ) -> SystemTable:
-    """Return the table. The runs and faults come from `groups`, and the specifications from `registry`."""
+    """Return the table. The runs and faults come from `groups`, and the specifications from `registry`.
+
+    A column without any content is left out.
+    """
     systems = list(dict.fromkeys(row.system for row in results))
     rows = [_build_row([row for row in results if row.system == name], groups, registry) for name in systems]
     chapters = [*(_title(row.chapter) for row in results), ""]
@@ -70,11 +88,24 @@ def build_table(
     own_code = ""
     if registry and not any(names_built_in(registry.origin_of_claim(row.id)) for row in results):
         own_code = systems[0] if len(systems) == 1 and systems[0] else "your code"
-    legend = (
-        "faults: kinds that had an effect. specification: what runs were checked against.\n"
-        f"bugs: claims refuted for {other_variants_label(results)}; one mistake can refute several."
+    columns = _columns(results)
+    used = [at for at in range(len(columns)) if any(row.cells[at].rows for row in rows)]
+    rows = [replace(row, cells=tuple(row.cells[at] for at in used)) for row in rows]
+    return SystemTable(rows, [columns[at] for at in used], own_code)
+
+
+def _columns(results: Sequence[ClaimResult]) -> tuple[Column, ...]:
+    if cites_guide(results):
+        heading, title = "guide's\nbugs", "Claims that the guide's code breaks"
+    else:
+        heading, title = "variants'\nbugs", "Claims that other variants break"
+    return (
+        Column("claims", "Claims"),
+        Column("runs", "Runs", is_figure=True),
+        Column("faults", "Faults", "kinds that had an effect.", is_figure=True),
+        Column(heading, title, f"{title.lower()}; one bug can break several.", is_figure=True),
+        Column("specification", "Specification", "what runs were checked against."),
     )
-    return SystemTable(rows, legend, own_code)
 
 
 def _build_row(results: Sequence[ClaimResult], groups: Sequence[GroupResult], registry: Registry | None) -> SystemRow:

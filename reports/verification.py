@@ -19,9 +19,10 @@ from ..histories.text import counted, escape
 from .diagnosis import render_diagnosis
 from .findings import (
     TOPICS,
-    Finding,
+    cites_guide,
     failures,
     findings_heading,
+    guide_finding,
     leading_findings,
     other_variants_label,
     reproduce_command,
@@ -33,7 +34,7 @@ from .partitions import CAPTION, NOTE, partition_rows
 from .run_coverage import first_screen_lines
 from .stored import stored_searches
 from .summaries import failure_kinds, format_names, render_failure, replay_command
-from .systems import HEADINGS, SystemTable, build_table
+from .systems import SystemTable, build_table
 from .text import SIGNS, STYLES, WORD_WIDTH, cell_text, command_line, indented, quote_claim, tally, verdict_word
 
 REASONS_MAX: Final = 4
@@ -53,8 +54,8 @@ def render_verify(
 ) -> RenderableType:
     """Render the result of `upheld verify`. For several systems, it is brief unless `has_details` is set.
 
-    Errors come last and a long output repeats its verdict, because a short terminal shows only the end. `verified`
-    supplies what belongs to no claim, such as exceptions.
+    Errors come last, followed by the verdict if the output is long, because a short terminal shows only the end.
+    `verified` supplies what belongs to no claim, such as exceptions.
     """
     table = table or build_table(results)
     has_several = len(table.rows) > 1
@@ -65,15 +66,15 @@ def render_verify(
     if verified is not None:
         problems += render_diagnosis(_without_guide_exceptions(verified), has_details=has_details, names_systems=True)
     return Group(
-        *summary,
-        *_system_table(table),
+        *([] if has_several else summary),
+        *_system_table(table, is_first=has_several),
         *_partition_table(results, is_brief=is_brief),
         *_findings(results, is_brief=is_brief),
         *stored_searches([row for row in results if not is_brief or _has_stored_error(row)]),
         *([Text()] if caveats or problems or has_several else []),
         *([indented(caveats, "yellow")] if caveats else []),
         *problems,
-        *(summary[:1] if has_several else []),
+        *(summary if has_several else []),
     )
 
 
@@ -113,13 +114,14 @@ def _summary(results: Sequence[ClaimResult], name: str) -> Iterator[Text]:
     references = [row.verdict for row in results if row.variant == "reference"]
     if references:
         yield verdict_word(most_severe_name(references)).append(f"  {escape(name)}: {tally(references)}", "default")
+    statements = "the guide's statements as written" if cites_guide(results) else "literal readings (as-stated)"
     indent = " " * (WORD_WIDTH + 2) if references else ""
     for title, verdicts in (
         (
             other_variants_label(results),
             [row.verdict for row in results if row.variant not in {"reference", AS_STATED}],
         ),
-        ("literal readings (as-stated)", [row.verdict for row in results if row.variant == AS_STATED]),
+        (statements, [row.verdict for row in results if row.variant == AS_STATED]),
     ):
         if verdicts:
             yield Text(f"{indent}{title}: {tally(verdicts)}")
@@ -145,27 +147,33 @@ def _render_undecided(reasons: Sequence[tuple[str, Sequence[ClaimResult]]]) -> I
         yield Text(f"  {counted(omitted, 'more claim')} undecided for other reasons; --details lists them", style="dim")
 
 
-def _system_table(table: SystemTable) -> Iterator[RenderableType]:
+def _system_table(table: SystemTable, *, is_first: bool) -> Iterator[RenderableType]:
     if not any(row.results[0].system for row in table.rows):
         return
     grid = Table(box=None, pad_edge=False, padding=(0, 2, 0, 0), header_style="bold")
-    for heading in HEADINGS:
-        is_figure = heading in {"runs", "faults", "bugs"}
-        grid.add_column(heading, justify="right" if is_figure else "left", overflow="fold")
+    grid.add_column("chapter", overflow="fold")
+    grid.add_column("system", overflow="fold")
+    for column in table.columns:
+        grid.add_column(column.heading, justify="right" if column.is_figure else "left", overflow="fold")
     for chapter, rows in groupby(table.rows, key=lambda row: row.chapter):
         for position, row in enumerate(rows):
             cells = (Text(cell_text(cell.text), TONES[cell.tone]) for cell in row.cells)
             grid.add_row(Text("" if position else cell_text(chapter)), Text(cell_text(row.name)), *cells)
-    yield from (Text(), grid, Text(table.legend, "dim"))
+    if not is_first:
+        yield Text()
+    yield grid
+    for column in table.columns:
+        if column.meaning:
+            yield Text(f"{' '.join(column.heading.split())}: {column.meaning}", "dim")
 
 
 def _findings(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[RenderableType]:
     if findings := leading_findings(results):
         yield from (Text(), Text(f"{findings_heading(results)}:", "bold"))
-    for finding in findings:
-        yield Text.assemble(("- ", TONES["finding"]), escape(finding.headline))
+    for row in findings:
+        yield Text.assemble(("- ", TONES["finding"]), escape(violation(row)))
         if not is_brief:
-            yield from _explain(finding)
+            yield from _explain(row)
     refuted = sum(row.verdict == "refuted" for row in results) - len(failures(results))
     if findings and (is_brief or len(findings) < refuted):
         yield Text(
@@ -173,10 +181,11 @@ def _findings(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[Ren
         )
 
 
-def _explain(finding: Finding) -> Iterator[RenderableType]:
-    yield indented([quote_claim(finding.row.statement)], "dim")
-    yield indented(short_counterexample(finding.row))
-    if command := replay_command(finding.row) or reproduce_command(finding.row):
+def _explain(row: ClaimResult) -> Iterator[RenderableType]:
+    name = f" ({row.id})" if guide_finding(row) else ""  # any other headline has the id
+    yield indented([quote_claim(row.statement) + name], "dim")
+    yield indented(short_counterexample(row))
+    if command := replay_command(row) or reproduce_command(row):
         yield command_line(command)
 
 

@@ -9,12 +9,15 @@ from typing import Any, Final
 from ...claims.failure_rate import RATE_SCOPE
 from ...claims.results import ClaimResult
 from ...histories.text import counted
+from ..findings import guide_finding
 from ..stored import kills_label, kills_note, stored_search_lines
 from ..systems import Cell, SystemTable
 from ..text import format_counts, whole_ms
 
 BAR_WIDTH: Final = 3
 BAR_HEIGHT_MAX: Final = 18
+
+RATE_NOTE: Final = f"No failure in n runs means a failure rate below about 3/n, with 95% confidence, {RATE_SCOPE}."
 
 
 def systems_of(table: SystemTable, cases: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -61,6 +64,7 @@ def _row(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
         "case": cases.get(row.history or ""),
         "anomaly": row.anomaly or "the run",
         "size": _size(row),
+        "finding": guide_finding(row),
         "summary": summary,
         "more": _detail_lines(row, summary),
         "runs": counted(row.runs, "run").split() if row.runs else None,
@@ -78,10 +82,13 @@ def _size(row: ClaimResult) -> str:
 def _main_evidence(row: ClaimResult) -> str:
     """Return the main evidence for a row that has no run to link to."""
     if row.verdict == "upheld" and row.failure_rate_below is not None:
-        return f"failure rate below {100 * row.failure_rate_below:.2g}% {RATE_SCOPE}"
+        undecided = f", and {row.runs_undecided:,} undecided" if row.runs_undecided else ""
+        known = f", besides {row.runs_known:,} with a known failure" if row.runs_known else ""
+        return f"no failure in {counted(row.runs, 'run')}{undecided}{known}"
     if row.verdict == "upheld" and (recovery_ns := row.evidence.get("took_ns")):
         return f"recovery: median {whole_ms(recovery_ns['p50'])}, max {whole_ms(recovery_ns['max'])}"
-    return row.reason or (row.anomaly or "").replace("-", " ") or _operations_checked(row)
+    reason = row.reason.partition("\n")[0]  # the other lines are advice
+    return reason or (row.anomaly or "").replace("-", " ") or _operations_checked(row)
 
 
 def _operations_checked(row: ClaimResult) -> str:
@@ -89,7 +96,11 @@ def _operations_checked(row: ClaimResult) -> str:
 
 
 def _detail_lines(row: ClaimResult, summary: str) -> list[str]:
-    lines = [] if row.history else [line for line in row.story if line and line != summary]
+    lines = [] if row.history else [line for line in row.story if line and (line != summary or guide_finding(row))]
+    if row.verdict == "undecided":
+        lines += row.reason.split("\n")[1:]
+    if row.verdict == "upheld" and row.failure_rate_below is not None:
+        lines.append(f"failure rate below {100 * row.failure_rate_below:.2g}%")
     lines += stored_search_lines(row)
     lines += [counted(row.operations, "operation")] if row.operations and summary != _operations_checked(row) else []
     lines += [f"faults that fired: {format_counts(row.faults)}"] if row.faults else []

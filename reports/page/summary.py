@@ -10,7 +10,6 @@ from ...claims.results import ClaimResult
 from ...histories.text import counted
 from ..findings import (
     VARIANTS,
-    Finding,
     describe_variant,
     failures,
     findings_heading,
@@ -19,6 +18,7 @@ from ..findings import (
     reproduce_command,
     short_counterexample,
     undecided_references,
+    violation,
 )
 from ..summaries import short_replay
 from ..text import tally
@@ -67,17 +67,17 @@ def finding_sections(results: Sequence[ClaimResult], cases: Mapping[str, str]) -
         cases: The anchors of the runs in the page, by history path.
     """
     return {
-        "violations": [_finding(Finding("", row), cases) for row in failures(results)],
+        "violations": [_finding(row, cases) for row in failures(results)],
         "findings": [_finding(each, cases) for each in leading_findings(results)],
         "findings_heading": findings_heading(results),
     }
 
 
-def _finding(finding: Finding, cases: Mapping[str, str]) -> dict[str, Any]:
-    row = finding.row
+def _finding(row: ClaimResult, cases: Mapping[str, str]) -> dict[str, Any]:
     case = cases.get(row.history or "")
     return {
-        "headline": finding.headline,
+        "headline": violation(row),
+        "id": row.id,
         "statement": row.statement,
         "lines": [{"text": line.strip(), "quoted": line.startswith(" ")} for line in short_counterexample(row)],
         "command": short_replay(Path(row.plan).parent) if row.plan else reproduce_command(row),
@@ -89,4 +89,8 @@ def _finding(finding: Finding, cases: Mapping[str, str]) -> dict[str, Any]:
 
 def undecided_section(results: Sequence[ClaimResult]) -> list[dict[str, Any]]:
     """Return each reason why claims about references are undecided, with the ids of those claims."""
-    return [{"reason": reason, "claims": [row.id for row in rows]} for reason, rows in undecided_references(results)]
+    sections = []
+    for text, rows in undecided_references(results):
+        reason, *advice = text.split("\n")
+        sections.append({"reason": reason, "advice": advice, "claims": [row.id for row in rows]})
+    return sections

@@ -15,10 +15,10 @@ from ...claims.claim import Claim
 from ...claims.results import ClaimResult
 from ..inputs import ReportInput
 from ..partitions import CAPTION, NOTE, partition_rows
-from ..systems import HEADINGS, SystemTable, build_table
+from ..systems import SystemTable, build_table
 from ..text import SIGNS, tally
 from .cases import Case, cases_of
-from .claims import systems_of
+from .claims import RATE_NOTE, systems_of
 from .escaping import exact, finalize_value
 from .summary import finding_sections, headline, undecided_section, variant_legend
 
@@ -88,7 +88,7 @@ def _page(title: str, cases: Sequence[Case], results: Sequence[ClaimResult], tab
         partition_note=NOTE,
         partitions=partition_rows(results),
         table=table,
-        headings=HEADINGS,
+        rate_note=RATE_NOTE if any(row.failure_rate_below for row in results) else "",
         systems=systems_of(table, anchors),
         variants=variant_legend(results),
         signs=SIGNS,

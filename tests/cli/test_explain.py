@@ -6,6 +6,8 @@ import json
 from collections.abc import Callable
 from typing import Any
 
+import pytest
+
 from upheld.specs.consistency.models import MODELS
 
 
@@ -45,3 +47,20 @@ def test_who_decides_a_model_and_at_which_cost_is_told_by_explain_and_list(uphel
         assert told["cost"] == model.cost
         assert len(told["demands"]) == len(model.axioms)
     assert {"linearizability", "isolation.decision"} <= {row["decided by"] for row in listed}
+
+
+@pytest.mark.parametrize(
+    ("name", "place"),
+    [
+        ("vector-clocks", "chapter 5, Vector Clocks"),
+        ("CAP theorem", "chapter 1, CAP Theorem"),
+        ("master-slave", "upheld verify catalog"),
+        ("range-based", "chapter 4, Range-Based Sharding"),
+        ("profiles", "chapter 3, Master-Master Replication"),
+        ("raft.election_safety", "chapter 2, Raft Algorithm"),
+        ("raft.election_safety", "The guide's Raft can elect two leaders in one term."),
+        ("cache.no_hot_spots", "guide, chapter 4, Hash-Based Sharding"),
+    ],
+)
+def test_it_gives_the_place_in_the_guide(upheld, name: str, place: str) -> None:
+    assert place in " ".join(upheld("explain", name).out.split())

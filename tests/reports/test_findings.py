@@ -10,7 +10,7 @@ import pytest
 from upheld.claims.registry import open_registry
 from upheld.claims.results import ClaimResult, GroupResult
 from upheld.histories.coverage import Coverage, CoverageEntry
-from upheld.reports.findings import TOPICS, leading_findings, short_counterexample
+from upheld.reports.findings import TOPICS, findings_heading, leading_findings, short_counterexample, violation
 from upheld.reports.overview import Overview
 from upheld.reports.page.write import report_on_claims
 from upheld.reports.partitions import partition_rows
@@ -28,7 +28,7 @@ def row(name: str, variant: str, verdict: str, **more: Any) -> ClaimResult:
 
 
 def headlines(*rows: ClaimResult) -> list[str]:
-    return [finding.headline for finding in leading_findings(rows)]
+    return [violation(finding) for finding in leading_findings(rows)]
 
 
 def test_the_preferred_claims_exist_and_belong_to_their_topics() -> None:
@@ -46,8 +46,8 @@ def test_each_topic_leads_with_its_best_actual_refutation() -> None:
         row("raft.election_safety", "as-written", "upheld"),
         row("cache.lru", "reference", "upheld"),
     ) == [
-        "CAP: bank as-written violates bank.recovers",
-        "Raft: raft-kv as-written violates raft.linearizable",
+        "The guide's bank can stop serving for good, although the faults have ended.",
+        "The guide's Raft can miss an acknowledged write in a later read.",
     ]
 
 
@@ -129,7 +129,7 @@ def test_the_row_of_a_system_counts_shared_runs_and_claims_once(verdict: str, cl
 
 def test_an_undecided_variant_is_not_shown_as_free_of_bugs() -> None:
     (bank,) = build_table([row("bank.total", "as-written", "undecided")]).rows
-    assert [cell.text for cell in bank.cells] == ["-", "-", "-", "?", "-"]
+    assert [cell.text for cell in bank.cells] == ["?"]
 
 
 @pytest.mark.slow
@@ -143,7 +143,9 @@ def test_all_systems_fit_one_page_that_ends_with_what_needs_attention(drawn: Cal
     lines = text.splitlines()
     assert len(lines) <= 45
     assert "✗" not in text
-    assert lines[-2:] == ["? bank.total: too few runs", lines[0]]
+    assert lines[-3] == "? bank.total: too few runs"
+    assert lines[-2].startswith("? undecided  references:")
+    assert text.count("references:") == 1
 
 
 def test_the_cap_picture_does_not_rule_out_a_class_while_a_system_is_undecided() -> None:
@@ -154,3 +156,50 @@ def test_the_cap_picture_does_not_rule_out_a_class_while_a_system_is_undecided()
 def test_the_name_of_a_refuted_system_is_escaped() -> None:
     result = row("bank.total", "reference", "refuted", system="a\x1b[2J")
     assert "\x1b" not in render_text([render_verify([result])])
+
+
+@pytest.mark.parametrize(
+    ("refuted", "heading"),
+    [
+        pytest.param({"bank.total": "as-meant"}, "Bugs in the guide's Go code", id="code"),
+        pytest.param({"cache.no_hot_spots": "as-stated"}, "Statements of the guide that do not hold", id="statement"),
+        pytest.param({"bank.total": "as-written", "cache.no_hot_spots": "as-stated"}, "code and in its", id="both"),
+    ],
+)
+def test_the_heading_says_what_the_findings_are_about(refuted: dict[str, str], heading: str) -> None:
+    assert heading in findings_heading([row(name, variant, "refuted") for name, variant in refuted.items()])
+
+
+def test_a_sentence_about_the_guide_fits_the_variant() -> None:
+    assert violation(row("bank.nonnegative", "as-meant", "refuted")) == (
+        "Even with its Go mistakes fixed, the guide's bank can overdraw an account."
+    )
+    assert violation(row("bank.nonnegative", "reference", "refuted")) == "bank violates bank.nonnegative"
+
+
+def test_a_column_of_bugs_says_whose_they_are_and_is_left_out_if_empty(drawn: Callable[..., str]) -> None:
+    results = [row("bank.total", "reference", "upheld"), row("feed.available", "reference", "upheld")]
+    text = drawn(render_verify(results))
+    assert "bugs" not in text
+    assert text.count("references: 2 upheld") == 1
+    results.append(row("bank.total", "as-written", "refuted"))
+    assert "guide's bugs: claims that the guide's code breaks" in drawn(render_verify(results))
+    assert ">Claims that the guide&#39;s code breaks</th>" in report_on_claims(results, []).decode()
+
+
+def test_the_report_gives_a_short_plain_line_for_each_result() -> None:
+    results = [
+        row("bank.total", "reference", "upheld", runs=130, failure_rate_below=0.023),
+        row("bank.nonnegative", "reference", "upheld", runs=130, runs_undecided=2, failure_rate_below=0.047),
+        row("bank.nonnegative", "as-written", "refuted"),
+        row("bank.recovers", "as-written", "undecided", reason="too few runs\nRaise --runs"),
+        row("bank.linearizable", "reference", "undecided", reason="no faults\nPass --faults"),
+    ]
+    page = report_on_claims(results, []).decode().partition("<main>")[2].partition("</main>")[0]
+    assert "no failure in 130 runs<details>" in page
+    assert "no failure in 130 runs, and 2 undecided<details>" in page
+    assert page.count("not in production") == 1
+    assert page.count("bank can overdraw an account.") == 2
+    assert "too few runs<details>" in page
+    assert "<li>Raise --runs</li>" in page
+    assert "\\n" not in page

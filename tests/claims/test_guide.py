@@ -1,0 +1,63 @@
+"""The words about the guide match the claims, the systems and the stored failures."""
+
+from __future__ import annotations
+
+import pytest
+
+from upheld import Examination, Refuted, Trials
+from upheld.claims.cap.classes import CLAIM_PREFIX
+from upheld.claims.groups import CORPUS
+from upheld.claims.guide import FINDINGS, OVERSTATEMENTS, SECTIONS, section_named, section_of_system
+from upheld.claims.registry import open_registry
+from upheld.harness.plan import read_plan
+from upheld.specs.consistency.models import MODELS
+from upheld.specs.consistency.vocabulary import ANOMALIES
+
+REGISTRY = open_registry()
+AS_STATED = {name for name, claim in REGISTRY.claims.items() if "as-stated" in claim.variants}
+EXAMINED = [
+    name
+    for name, claim in REGISTRY.claims.items()
+    if isinstance(claim.by, Examination)
+    and REGISTRY.is_about(claim, "as-written")
+    and not name.startswith(CLAIM_PREFIX)
+]
+
+
+@pytest.mark.slow
+def test_exactly_the_stored_failures_of_the_guide_have_a_sentence() -> None:
+    plans = [read_plan(path) for path in CORPUS.glob("*/refuted/*.plan.json")]
+    stored = {name for plan in plans if plan.variant != "reference" for name in plan.claims}
+    simulated = {name for name in FINDINGS if isinstance(REGISTRY.claim(name).by, Trials)}
+    assert stored - AS_STATED == simulated - AS_STATED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", EXAMINED)
+def test_an_examination_has_a_sentence_exactly_if_it_refutes_the_guide(name: str) -> None:
+    verdict = REGISTRY.claim(name).by.examine("as-written", ())
+    assert isinstance(verdict, Refuted) == (name in FINDINGS)
+
+
+def test_each_overstatement_has_its_quotation_and_a_sentence() -> None:
+    assert set(OVERSTATEMENTS) == AS_STATED
+    assert set(FINDINGS) >= AS_STATED
+    for name, words in OVERSTATEMENTS.items():
+        assert words in REGISTRY.claim(name).source
+
+
+def test_a_sentence_about_code_says_whose_it_is() -> None:
+    for name in set(FINDINGS) - AS_STATED:
+        assert REGISTRY.is_about(REGISTRY.claim(name), "as-written")
+        assert FINDINGS[name].startswith("The guide's ")
+
+
+def test_each_term_leads_to_its_own_section_and_to_claims() -> None:
+    for section in SECTIONS:
+        assert REGISTRY.select(section.selects)
+        assert all(section_named(term) is section for term in (*section.terms, section.title))
+        assert not set(section.terms) & {*MODELS, *ANOMALIES}
+
+
+def test_every_system_but_the_quorum_store_has_a_place_in_the_guide() -> None:
+    assert [name for name in REGISTRY.systems if section_of_system(name) is None] == ["quorum"]
