@@ -6,7 +6,7 @@ The functions of the harness that they call take only a `System`, because the re
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from numbers import Integral
 from typing import Any, Literal
 
@@ -31,6 +31,7 @@ def generate_plan(
     mutants: str | Sequence[str] = (),
     workload: str = "",
     profile: str | Sequence[str] = "storm",
+    faults: str | Sequence[str] | None = None,
     seed: int = 0,
     nodes: int | None = None,
     beyond_budget: bool = False,
@@ -47,6 +48,7 @@ def generate_plan(
         mutants: The names of the mutants to apply to the variant.
         workload: The name of one of the variant's workloads. Default: the first.
         profile: A fault profile, or fault kinds such as "crash,partition".
+        faults: Takes the place of `profile`, under the name that `plans` and `simulate` use.
         seed: The seed for generating the plan and for all randomness during its run.
         nodes: The number of nodes. If None, one of the system's cluster sizes is drawn.
         beyond_budget: Whether to allow faults outside the fault budget.
@@ -63,16 +65,21 @@ def generate_plan(
         raise UsageError(f"seed must be an integer, got {describe_argument(seed)}")
     if nodes is not None and not isinstance(nodes, Integral):
         raise UsageError(f"nodes must be the number of nodes, got {describe_argument(nodes)}")
+    kinds = profile if faults is None else faults
+    if not isinstance(kinds, Iterable):
+        raise UsageError(
+            f'expected faults such as "crash,partition", or "calm" for none, got {describe_argument(kinds)}'
+        )
     return swarm.generate_plan(
         resolved,
         variant=variant,
-        mutants=as_names(mutants),
+        mutants=as_names(mutants or ()),
         workload=workload or next(iter(resolved.variant(variant).workloads), ""),
-        profile=profile if isinstance(profile, str) else ",".join(profile),
+        profile=kinds if isinstance(kinds, str) else ",".join(kinds),
         seed=seed,
         nodes=nodes,
         beyond_budget=beyond_budget,
-        claims=as_names(claims),
+        claims=as_names(claims or ()),
         settings=settings,
         faults_of=faults_of,
         outline=outline,

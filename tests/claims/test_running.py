@@ -23,6 +23,10 @@ def test_a_name_gives_the_plan_of_the_object_with_the_first_workload() -> None:
     assert generate_plan("feed") == swarm.generate_plan(feed.SYSTEM, workload=workload, seed=0)
 
 
+def test_the_faults_may_be_named_as_for_the_strategy() -> None:
+    assert generate_plan("feed", faults=["crash", "loss"]) == generate_plan("feed", profile="crash,loss")
+
+
 def test_the_system_of_a_run_may_be_a_name_an_object_or_that_of_the_plan() -> None:
     plan = generate_plan("feed", nodes=1, profile="calm")
     assert run_plan(plan, "feed").digest == run_plan(plan, feed.SYSTEM).digest == run_plan(plan).digest
@@ -56,6 +60,7 @@ def test_trials_take_the_system_for_its_name() -> None:
         pytest.param(lambda: generate_plan(dict), "expected a system, got the class dict", id="class"),
         pytest.param(lambda: generate_plan("feed", workload="x"), "no workload 'x'; it has", id="workload"),
         pytest.param(lambda: generate_plan("feed", mutants="absent"), "no mutant 'absent'", id="one mutant"),
+        pytest.param(lambda: generate_plan("feed", profile=None), '"calm" for none, got None', id="faults"),
         pytest.param(lambda: generate_plan("feed", seed="1"), "seed must be an integer", id="seed"),
         pytest.param(lambda: generate_plan("feed", nodes=["n1"]), "the number of nodes", id="nodes"),
     ],
