@@ -34,7 +34,7 @@ def replay(
     replays_all: Annotated[bool, Option("--all", help="Replay every saved failure of the store.")] = False,
     exact: Annotated[bool, Option("--exact", help="Make only the saved run; do not search nearby plans.")] = False,
     as_test: Annotated[bool, Option("--as-test", help="Print the failure as a pytest test; run nothing.")] = False,
-    debug: Annotated[bool, Option("--debug", help="Stop in pdb at the suspected cause.")] = False,
+    debug: Annotated[bool, Option("--debug", help="Stop in pdb at the step that `show` opens at.")] = False,
     debug_at: Annotated[
         str | None, Option(metavar="STEP", help="Stop in pdb at this step; in a service, at an event such as n1@1.25s.")
     ] = None,

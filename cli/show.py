@@ -77,11 +77,11 @@ def show(
 ) -> Status:
     """Show the steps of a failure, or a history as a timeline.
 
-    For a failure of simulated nodes, the default is the violation and the source of its suspected cause. In a timeline,
-    time runs down, with one column per process. Faults span all columns, the operations of the counterexample have bold
-    lines, and pending operations have an open end. A transaction shows its micro-operations at its invocation, and its
-    reads at its completion. A run of `stress` also shows its source lines, and a run of a service its traffic and
-    output.
+    For a failure of simulated nodes, the default is the violation and the source of its suspected cause, or else of
+    the step where it showed. In a timeline, time runs down, with one column per process. Faults span all columns, the
+    operations of the counterexample have bold lines, and pending operations have an open end. A transaction shows its
+    micro-operations at its invocation, and its reads at its completion. A run of `stress` also shows its source lines,
+    and a run of a service its traffic and output.
     """
     start_quickly()
     from ..checkers.assessment import Question

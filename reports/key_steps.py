@@ -17,7 +17,7 @@ from .final_activity import final_activity, is_liveness_failure
 from .inputs import ReportInput
 from .step_rows import INDENT, Row, StepRows, change_row, effect_row, exception_row, heading_row, loss_rows, place_of
 from .summaries import explanation_lines, format_names, short_replay
-from .suspect import format_suspect, source_rows
+from .suspect import format_suspect, has_evidence, source_rows
 from .text import TEXT_MIN, Indented, Passage, Prose, subject, tally, unwrapped
 from .verdicts import render_verdict
 
@@ -55,7 +55,8 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     notes = [f"also refuted: {format_names(each['claim'] for each in others)}"] if others else []
     notes += [f"note: {record.limitation}"] if record.limitation else []
     if not has_details and (suspect := record.suspect_of(selection)):
-        violation = "" if suspect.step == selection.violation else f" (violation: {selection.violation})"
+        is_elsewhere = has_evidence(suspect) and suspect.step != selection.violation
+        violation = f" (violation: {selection.violation})" if is_elsewhere else ""
         notes.append(f"next: `upheld show {run} --step {suspect.step}`{violation}, --details or --all")
         return _render_suspect(record, selection, suspect, verdict, about=about, notes=notes)
     ending = [Row(""), *_activity_rows(record)] if is_liveness_failure(verdict) else []

@@ -19,12 +19,18 @@ SUSPICIONS: Final = {
     "sent": "sends the value on which step {related} acts",
     "repeated": "acts again on the message of step {related}",
     "stopped": "leaves its node without a timer",
-    "acted": "may have a wrong or missing check",
 }
 
 
+def has_evidence(suspect: Suspect) -> bool:
+    """Return whether a rule found a cause in the step. Otherwise it is only the place where the violation showed."""
+    return suspect.kind in SUSPICIONS
+
+
 def format_suspect(suspect: Suspect) -> str:
-    """Return the sentence that names the suspected step and the reason."""
+    """Return the sentence that names the suspected step and the reason, or else where the violation showed."""
+    if not has_evidence(suspect):
+        return f"The violation showed in step {suspect.step}. No specific cause was found."
     suspicion = SUSPICIONS[suspect.kind].format(subject=suspect.subject, related=suspect.related)
     return f"Suspected cause: step {suspect.step} {suspicion}."
 

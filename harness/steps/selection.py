@@ -4,7 +4,7 @@ The selection starts at the calls that emitted what the counterexample cites, an
 weights along a path are multiplied. It also starts at the calls that received a cited value. If something failed to
 happen, it adds the calls where the consequences of the cited ones ended, and the last calls of each node. A call counts
 less if it ran no line that the calls selected before it did not run, so that ten calls are not ten heartbeats.
-The first call is the suspected cause; see `suspects.py`.
+The first call is the suspected cause, or else the place where the violation showed; see `suspects.py`.
 """
 
 from __future__ import annotations

@@ -2,7 +2,8 @@
 
 The *symptom* is the most relevant call of the slice, usually the latest that the counterexample cites. The cases of
 `SuspectSearch.find` look behind it for a write. They rely on shrinking: a crash or a duplicate that is still in the run
-is probably needed for the failure. Values are recorded as text, so they are matched by their words.
+is probably needed for the failure. Values are recorded as text, so they are matched by their words. A result of the
+kind `acted` has no such evidence, so the reports call it the place where the violation showed, and not a cause.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 
 const DRAWN_STEPS_MAX = 300;
 const UNFOLDED_MAX = 50;
-const KEYS = [["← →", "step"], ["Shift ← →", "same node"], ["p n", "key step"], ["c", "suspected cause"], ["v", "violation"], ["b", "back from a link"]];
+const KEYS = [["← →", "step"], ["Shift ← →", "same node"], ["p n", "key step"], ["c", "cause or symptom"], ["v", "violation"], ["b", "back from a link"]];
 
 class Debugger extends Picture {
   constructor(model, place, record) {
@@ -30,10 +30,11 @@ class Debugger extends Picture {
     const panel = (name, label) => html("div", { class: `panel ${name}`, tabindex: 0, role: "region", "aria-label": label });
     this.panels = { list: panel("step-list", "Steps"), step: panel("call", "Current step"), source: panel("source", "Source"), nodes: html("div", { class: "states" }) };
     const button = (text, title, onclick) => html("button", { type: "button", title, "aria-label": title, hidden: !this.record.violation, onclick }, text);
+    const { suspect } = this.record;
     this.onward.replaceWith(
       button("‹ key step", "Previous key step", () => this.move(-1, (step) => this.matters(step))),
       button("key step ›", "Next key step", () => this.move(1, (step) => this.matters(step))),
-      ...(this.record.suspect ? [button("cause", "Go to the suspected cause", () => this.jump(this.record.suspect.step))] : []),
+      ...(suspect ? [button(suspect.button, `Go to the ${suspect.label}`, () => this.jump(suspect.step))] : []),
       button("violation", "Go to the violation", () => this.jump(this.record.violation)));
     const keys = html("p", { class: "keys" }, ...KEYS.map(([key, meaning]) => html("span", {}, html("kbd", {}, key), ` ${meaning}`)));
     this.range = html("p", { class: "keys" });
@@ -218,7 +219,7 @@ class Debugger extends Picture {
     const isViolation = number === this.record.violation;
     const attributes = { type: "button", "aria-current": step === this.current && "step", "data-key": `row ${number}`, onclick: () => this.jump(number) };
     const labels = [...reasons.map((reason) => html("small", {}, reason)), ...(isViolation ? [html("small", { class: "violation" }, "violation")] : [])];
-    if (number === this.record.suspect?.step) labels.push(html("small", { class: "suspicion" }, "suspected cause"));
+    if (number === this.record.suspect?.step) labels.push(html("small", { class: "suspicion" }, this.record.suspect.label));
     return html("li", { class: this.matters(step) ? "matters" : step.isCall ? null : "world" },
       html("button", attributes, html("b", {}, `${number}`), html("span", {}, text, ...labels)));
   }

@@ -10,13 +10,13 @@ from typing import Any
 
 import msgspec
 
-from ...histories.steps import Effect, SentMessage, Step, StepRecord
+from ...histories.steps import Effect, SentMessage, Step, StepRecord, Suspect
 from ...histories.values import to_json
 from ..idle_steps import find_idle_steps
 from ..inputs import ReportInput
 from ..key_steps import latest_faults
 from ..step_text import format_change, format_effect, format_fate, format_outcome, format_reason, format_step
-from ..suspect import format_suspect
+from ..suspect import format_suspect, has_evidence
 from .escaping import is_all_visible, visible
 from .steps import Lanes
 
@@ -37,7 +37,7 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
     data = {
         "isTimed": record.is_timed,
         "violation": selection.violation if selection else None,
-        "suspect": {"step": suspect.step, "line": suspect.line, "text": format_suspect(suspect)} if suspect else None,
+        "suspect": _describe_suspect(suspect) if suspect else None,
         "keySteps": [[key.step, format_reason(key)] for key in selection.steps] if selection else [],
         "faults": [step.number for step in latest_faults(record, selection)] if selection else [],
         "steps": [
@@ -54,6 +54,18 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
     }
     plain = msgspec.to_builtins(data)
     return plain if is_all_visible(to_json(plain)) else _make_visible(plain)
+
+
+def _describe_suspect(suspect: Suspect) -> dict[str, Any]:
+    """Return the step at which the debugger opens, with its label and the text of its button."""
+    is_cause = has_evidence(suspect)
+    return {
+        "step": suspect.step,
+        "line": suspect.line,
+        "text": format_suspect(suspect),
+        "label": "suspected cause" if is_cause else "place where the violation showed",
+        "button": "cause" if is_cause else "symptom",
+    }
 
 
 def _describe_step(record: StepRecord, step: Step) -> dict[str, Any]:

@@ -73,7 +73,7 @@ function sourcePanel(view, step) {
   for (const { line, isGuess, path = ["self"] } of changes) mark(line, `${isGuess ? "may change" : "changes"} ${path[0].replace(/^\./, "")}`);
   for (const { line, kind } of step.effects ?? []) mark(line, kind.replace("_", " "));
   const suspected = step.number === record.suspect?.step ? record.suspect.line : null;
-  mark(suspected, "suspected cause");
+  mark(suspected, record.suspect?.label);
   const lines = record.lineLists[step.ran] ?? [];
   const ran = new Set(lines.map(String));
   if (!lines.length) return [html("p", { class: "outcome" }, step.isCall ? "No source lines were recorded for this call." : "This step is not a handler call.")];
