@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 def replay(
     output: Output,
     plan: Annotated[
-        Path | None, Argument(metavar="PLAN | RUN", help="A run's name, directory or plan file, or `latest`.")
+        Path | None, Argument(metavar="[PLAN | RUN]", help="A run's name, directory or plan file. Default: `latest`.")
     ] = None,
     modules: Annotated[
         list[str] | None,
@@ -54,9 +54,7 @@ def replay(
         if plan or as_test or debug or debug_at is not None:
             raise UsageError("--all takes no run, --as-test or --debug; choose the store with --store")
         return _replay_all(output, store, exact=exact)
-    if plan is None:
-        raise UsageError("name a run, such as `latest`, or pass --all; `upheld runs` lists the saved runs")
-    plan = Path(resolve_run(str(plan), store))
+    plan = Path(resolve_run(str(plan or "latest"), store))
     saved = find_plan(plan)
     is_service = saved.world == "services"
     is_debugged = debug or debug_at is not None

@@ -24,9 +24,11 @@ from .status import Status
 def report(
     out: Output,
     subjects: Annotated[
-        list[str],
-        FilesArgument(metavar="RUN-or-HISTORY", help="History files, run directories, run names, or `latest`."),
-    ],
+        list[str] | None,
+        FilesArgument(
+            metavar="[RUN-or-HISTORY]", help="History files, run directories or run names. Default: `latest`."
+        ),
+    ] = None,
     *,
     output: Annotated[
         Path | None,
@@ -64,7 +66,7 @@ def report(
     )
     with out.progress("writing the report") as line, report_model_errors(question.model):
         inputs = []
-        for subject in subjects:
+        for subject in subjects or ["latest"]:
             line.text = f"reading {subject}"
             inputs.append(load_subject(subject, store, reading, question))
         folder = Path(inputs[0].path).parent if len(inputs) == 1 and inputs[0].plan else Path()

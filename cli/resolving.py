@@ -61,6 +61,10 @@ def _find_in_store(name: str, store: Path) -> Path:
     try:
         return Store(store).find(name)
     except UsageError as error:
+        if name == "latest":
+            raise UsageError(
+                f"{store} holds no run 'latest'; name a run or a file, or choose another runs folder with --store"
+            ) from error
         raise input_error(name, f"no such file, and {error}") from error
 
 

@@ -41,8 +41,11 @@ if TYPE_CHECKING:
 def show(
     output: Output,
     subject: Annotated[
-        str, Argument(metavar="RUN-or-HISTORY", help="A history file, a saved run's directory or name, or `latest`.")
-    ],
+        str,
+        Argument(
+            metavar="[RUN-or-HISTORY]", help="A history file, or a saved run's directory or name. Default: `latest`."
+        ),
+    ] = "latest",
     *,
     process: Annotated[list[str] | None, Option(help="Only this process or session. Repeatable.")] = None,
     key: Annotated[str | None, Option(help="Only operations on this key.")] = None,
