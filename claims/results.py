@@ -175,6 +175,7 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
         asked: The number of runs requested.
         sizes: The cluster sizes of the runs, in ascending order.
         extended_for: What was still missing after the required number of runs, so that more were made.
+        extended_to: The main purpose of these runs, such as `try every kind of fault`, or "".
         cut_short: Why the campaign stopped early, or "" if it did not.
         completed: The number of runs that completed the workload's minimum number of operations during faults.
         unproven: The number of other runs, by reason. A seed whose worker died or hung has its own entry.
@@ -193,6 +194,7 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
     asked: int = 0
     sizes: tuple[int, ...] = ()
     extended_for: tuple[str, ...] = ()
+    extended_to: str = ""
     cut_short: str = ""
     completed: int
     unproven: dict[str, int] = {}
@@ -280,6 +282,7 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         asked=campaign.planned if campaign.policy.is_timed else len(campaign.seeds),
         sizes=tuple(sorted(totals.sizes)),
         extended_for=_describe_awaited(campaign.extended_for),
+        extended_to=_describe_purpose(campaign.extended_for[0]) if campaign.extended_for else "",
         cut_short=cut_short,
         completed=totals.completed,
         unproven=dict(sorted(totals.unproven.items())),
@@ -293,6 +296,16 @@ def _describe_awaited(shortfalls: Sequence[Shortfall]) -> tuple[str, ...]:
     """Return a phrase, such as `the fault crash`, for each shortfall for which a campaign made extra runs."""
     phrases = {"witness": "a witness", "runs": "conclusive runs", "notes": "the notes"}
     return tuple(phrases.get(each.kind, f"the {each.kind} {each.name}") for each in shortfalls)
+
+
+def _describe_purpose(shortfall: Shortfall) -> str:
+    purposes = {
+        "fault": "try every kind of fault",
+        "witness": "look for a witness",
+        "runs": "get enough conclusive runs",
+        "notes": "see which notes the nodes record",
+    }
+    return purposes.get(shortfall.kind, f"try the {shortfall.kind} {shortfall.name}")
 
 
 def failures_of(claim: str, campaign: Campaign, module: str) -> tuple[FailureResult, ...]:

@@ -118,8 +118,9 @@ def conform(
             tries_saved=output.seed is None,
         )
         result = run_suite(origin, settings, only=claim or (), skip=skip or (), tier=tier)
-    output.show(lambda: render_suite(result, has_hints=not options.details))
-    show_extra_runs(output, result.groups, shared)
+    output.show(lambda: render_suite(result, has_details=options.details))
+    if options.details or result.verdict != "refuted":
+        show_extra_runs(output, result.groups, shared)
     if options.details:
         rows = without_exceptions(result.claims)
         first = next((row for row in rows if row.verdict == "refuted"), None)

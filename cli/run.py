@@ -98,7 +98,7 @@ def run(
     from ..reports.diagnosis import without_exceptions
     from ..reports.distinct import render_distinct_run
     from ..reports.reached import render_coverage
-    from ..reports.summaries import leading_refutation, render_not_run
+    from ..reports.summaries import has_failed, leading_refutation, render_not_run
     from ..reports.tables import claims_table, groups_table
 
     if not shared.keep_going and (known or results or require_share or not shrink):
@@ -129,9 +129,10 @@ def run(
         result = verification.run_system(system, registry, settings, claims)
     report_not_applicable(result, claim or ())
     output.show(lambda: render_distinct_run(result, has_details=options.details))
-    if not_run:
-        output.show(lambda: render_not_run(not_run, system))
-    show_extra_runs(output, result.groups, shared)
+    if options.details or not has_failed(result.claims):
+        if not_run:
+            output.show(lambda: render_not_run(not_run, system))
+        show_extra_runs(output, result.groups, shared)
     if options.details:
         rows = with_kills_provenance(without_exceptions(result.claims), registry)
         output.show(lambda: claims_table(rows, mutants, explained=leading_refutation(rows)))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
 from rich.console import Group, RenderableType
 from rich.text import Text
@@ -21,13 +20,15 @@ from .code_coverage import unreached_in_goroutines, unreached_in_program, unreac
 from .diagnosis import render_diagnosis
 from .distinct import render_distinct
 from .findings import group_by_reason
-from .run_coverage import first_screen_lines
-from .summaries import format_names, run_argument
+from .summaries import format_names, render_next, render_remarks
 from .text import SIGNS, STYLES, Headed, Indented, indented, tally, verdict_word
 
 
-def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableType:
-    """Render the result of a suite. `has_hints` adds a line with the commands that show more."""
+def render_suite(result: SuiteResult, *, has_details: bool = False, in_test: bool = False) -> RenderableType:
+    """Render the result of `upheld conform`, or of a pytest test.
+
+    After a failure, the tiers and the remarks on what was not tested appear only with `has_details`.
+    """
     first = next((each for each in result.failures if not each.is_known), None)
     has_exited = any(group.cut_short == EXITED_FIRST for group in result.groups)
     counts = tally(row.verdict for row in result.claims) if result.claims else "no claim tested"
@@ -40,20 +41,30 @@ def render_suite(result: SuiteResult, *, has_hints: bool = True) -> RenderableTy
     internal = (*result.notes, "raft.snapshots") if result.is_lab else tuple(result.notes)
     parts: list[RenderableType] = [
         Headed(head, f"suite {result.suite}: {'stopped at the first failure' if has_exited else counts}"),
-        *render_distinct(result, internal, states_harm=result.is_lab),
-        *render_diagnosis(result, has_details=not has_hints),
+        *render_distinct(result, internal, states_harm=result.is_lab, has_details=has_details),
+        *render_diagnosis(result, has_details=has_details, in_test=in_test),
     ]
-    if caution := _describe_reliance_on_notes(result):
+    if caution := _describe_reliance_on_notes(result, has_details=has_details):
         parts.append(Text(escape(caution), style="yellow"))
-    if not has_exited:
-        parts += _render_claims(result, has_advice=first is None)  # it would distract from a failure
-    parts += [Text(escape(remark), style="yellow") for remark in result.remarks]
-    if has_hints:
-        show = (
-            f"`upheld show {run_argument(Path(first.plan).parent)}` explains the run; " if first and first.plan else ""
-        )
-        parts.append(Text(escape(f"next: {show}--details shows the evidence for each claim"), style="dim"))
+    if first is not None and result.verdict == "refuted" and not has_details:
+        parts += _render_unlisted(result)
+        parts += render_remarks(result.claims, has_details=False)
+    else:
+        if not has_exited:
+            parts += _render_claims(result, has_advice=first is None)  # it would distract from a failure
+        parts += [Text(escape(remark), style="yellow") for remark in result.remarks]
+    if first is not None:
+        parts.append(render_next(first.plan, has_details=has_details, in_test=in_test))
+    elif not (has_details or in_test):
+        parts.append(Text("next: --details shows the evidence for each claim", style="dim"))
     return Group(*parts)
+
+
+def _render_unlisted(result: SuiteResult) -> Iterator[RenderableType]:
+    """Name the refuted claims that no failure lists, such as one that was refuted without runs."""
+    listed = {claim for each in result.failures if not each.is_known for claim in (each.claim, *each.consequences)}
+    if others := [row.id for row in result.claims if row.verdict == "refuted" and row.id not in listed]:
+        yield Text(escape(f"also refuted: {format_names(others)}"))
 
 
 def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableType]:
@@ -68,7 +79,7 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
         opening, *rest = reason.split("\n")
         parts.append(_line("undecided", f"{format_names(row.id for row in rows)}: {opening}"))
         parts += [indented(rest)] if rest and has_advice else []
-    parts += [Text(escape(line), style="yellow") for line in first_screen_lines(result.claims)]
+    parts += render_remarks(result.claims, has_details=True)
     if result.verdict == "upheld":
         suite = suite_named(result.suite)
         if not result.is_program:
@@ -87,13 +98,16 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
     return parts
 
 
-def _describe_reliance_on_notes(result: SuiteResult) -> str:
+def _describe_reliance_on_notes(result: SuiteResult, *, has_details: bool) -> str:
     """Return a line that names the notes behind the verdict if only white-box claims are refuted, or else ""."""
     refuted = [row.id for row in result.claims if row.verdict == "refuted"]
     if result.is_lab or not refuted or not all(name in result.notes for name in refuted):
         return ""
     kinds = dict.fromkeys(f"`{kind}`" for name in refuted for kind in result.notes[name])
     has_black_box = any(row.id not in result.notes and row.runs for row in result.claims)
+    # The user should look at the notes first only if they are written by hand, and the clients saw nothing wrong.
+    if not has_details and (result.is_log or not has_black_box):
+        return ""
     opening = "Clients saw nothing wrong in these runs, so the" if has_black_box else "The"
     if result.is_log:
         return (

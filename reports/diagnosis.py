@@ -21,12 +21,16 @@ if TYPE_CHECKING:
 
 
 def render_diagnosis(
-    result: SystemResult | SuiteResult, *, has_details: bool = False, names_systems: bool = False
+    result: SystemResult | SuiteResult, *, has_details: bool = False, in_test: bool = False, names_systems: bool = False
 ) -> Iterator[RenderableType]:
-    """Yield the exceptions that no distinct failure shows, and what never happened if that explains the verdict."""
+    """Yield the exceptions that no distinct failure shows, and what never happened if that explains the verdict.
+
+    A test has no `--details`, so with `in_test` the list of exceptions is never shortened.
+    """
     shown = {each.id for each in result.failures if not each.is_known}
     exceptions = [each for each in result.exceptions if f"{NO_EXCEPTIONS}:{each.type}:{each.location}" not in shown]
-    yield from map(_render_line, _exception_lines(exceptions, is_whole=has_details, names_systems=names_systems))
+    lines = _exception_lines(exceptions, is_whole=has_details or in_test, names_systems=names_systems)
+    yield from map(_render_line, lines)
     is_explained = any(row.id.endswith(f".{NO_EXCEPTIONS}") and row.replay for row in result.claims)
     if not is_explained:
         yield from (unwrapped(line) for line in _command_lines(exceptions))

@@ -13,9 +13,16 @@ from ..claims.conformance.exceptions import NO_EXCEPTIONS
 from ..claims.results import DistinctResult, SystemResult
 from ..histories.text import counted, escape
 from .diagnosis import render_diagnosis
-from .run_coverage import first_screen_lines
-from .summaries import DETAILS_HINT, SHOW_HINT, UNSAVED_HINT, format_names, render_failure, render_optional, render_run
-from .text import STYLES, Headed, indented, subject, tally, verdict_word
+from .summaries import (
+    format_names,
+    refuted_word,
+    render_failure,
+    render_next,
+    render_optional,
+    render_remarks,
+    render_run,
+)
+from .text import STYLES, Headed, indented, subject, tally
 
 if TYPE_CHECKING:
     from ..claims.suite_runs import SuiteResult
@@ -26,27 +33,31 @@ GROUPING_NOTE: Final = (
 )
 
 
-def render_distinct_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
+def render_distinct_run(result: SystemResult, *, has_details: bool = False, in_test: bool = False) -> RenderableType:
     """Render the result of `upheld run`, as a list of distinct failures if it has any that are not known."""
     if all(each.is_known for each in result.failures):
-        return Group(render_run(result, has_details=has_details), *render_distinct(result))
+        return Group(render_run(result, has_details=has_details, in_test=in_test), *render_distinct(result))
     group = result.groups[0]
-    head = Text.assemble(verdict_word("refuted"), "  ", (subject(group.system, group.variant, group.mutants), "bold"))
+    name = subject(group.system, group.variant, group.mutants)
+    head = Text.assemble(refuted_word(result.claims), "  ", (name, "bold"))
     required = {row.id for row in result.claims if row.required}
     failures = sorted(result.failures, key=lambda each: (each.is_known, each.claim not in required))
-    hint = SHOW_HINT if failures[0].plan else UNSAVED_HINT
     return Group(
         Headed(head, f"claims: {tally(row.verdict for row in result.claims)}"),
-        *render_distinct(replace(result, failures=failures)),
+        *render_distinct(replace(result, failures=failures), has_details=has_details),
         *render_optional(result.claims),
-        *render_diagnosis(result, has_details=has_details),
-        *(Text(escape(line), "yellow") for line in first_screen_lines(result.claims)),
-        Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
+        *render_diagnosis(result, has_details=has_details, in_test=in_test),
+        *render_remarks(result.claims, has_details=has_details),
+        render_next(failures[0].plan, has_details=has_details, in_test=in_test),
     )
 
 
 def render_distinct(
-    result: SystemResult | SuiteResult, white_box: Collection[str] = (), *, states_harm: bool = False
+    result: SystemResult | SuiteResult,
+    white_box: Collection[str] = (),
+    *,
+    states_harm: bool = False,
+    has_details: bool = False,
 ) -> Iterator[RenderableType]:
     """Yield each new failure with its explanation, and then the known ones with their counts.
 
@@ -56,6 +67,8 @@ def render_distinct(
     runs, statements = sum(group.runs for group in result.groups), {row.id: row.statement for row in result.claims}
     new = [each for each in result.failures if not each.is_known]
     for number, failure in enumerate(new, 1):
+        if number > 1:
+            yield Text()
         yield Headed(Text(f"failure {number}: {failure.id}", STYLES["refuted"]), _format_count(failure, runs))
         if failure.check:
             yield indented([f"The check {failure.check} failed, which is a part of {failure.claim}."])
@@ -68,13 +81,12 @@ def render_distinct(
             yield indented([f"For example, before shrinking: {seen[0].rstrip(':')}"])
         if states_harm:
             yield Text(_describe_harm(failure, [claim for claim in statements if claim not in white_box]), "yellow")
-        yield Text()
     for failure in result.failures[len(new) :]:
         yield Headed(Text(f"known failure: {failure.id}", "yellow"), _format_count(failure, runs))
         yield from _consequences(failure)
     for name in result.known_absent:
         yield Text(escape(f"known failure that did not occur in {counted(runs, 'run')}: {name}"), "yellow")
-    if new:
+    if new and has_details:
         yield Text(GROUPING_NOTE, style="dim")
 
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
-from ..histories.coverage import CoverageEntry
+from ..histories.coverage import Coverage, CoverageEntry
 from ..histories.text import counted
 from .text import subject
 
@@ -29,6 +31,16 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     ]
 
 
+def without_remarks(row: ClaimResult) -> ClaimResult:
+    """Return a row with only the coverage that helps to fix a failure. What was not tested matters only to a pass."""
+
+    def helps(entry: CoverageEntry) -> bool:
+        is_observation = entry.kind == "caveat" and entry.treatment != "ignored"
+        return is_observation or entry.kind in {"exception", "error"}
+
+    return replace(row, coverage=Coverage(tuple(filter(helps, row.coverage))))
+
+
 def extra_run_lines(groups: Sequence[GroupResult], requested: int | None) -> list[str]:
     """Return a line that says why more runs were made than `--runs` requested, if they were."""
     made = sum(group.runs for group in groups)
@@ -36,14 +48,10 @@ def extra_run_lines(groups: Sequence[GroupResult], requested: int | None) -> lis
         return []
     reasons = []
     if len(groups) > 1:
-        reasons.append(
-            f"it applies to each of {len(groups)} groups of claims with their own workload, faults or settings"
-        )
+        reasons.append(f"because --runs applies to each of {len(groups)} groups of claims")
     longest_first = sorted(groups, key=lambda group: -group.runs)
-    if missing := list(dict.fromkeys(each for group in longest_first for each in group.extended_for)):
-        others = " and others" if len(missing) > LINES_MAX else ""
-        reasons.append(f"more were needed for {', '.join(missing[:LINES_MAX])}{others}")
-    return [f"{made:,} runs for --runs {requested}: {'; '.join(reasons)}"]
+    reasons += [f"to {group.extended_to}" for group in longest_first if group.extended_to][:1]
+    return [f"Made {made:,} runs, {', and '.join(reasons)}."] if reasons else []
 
 
 def _unused_lines(rows: Iterable[ClaimResult]) -> list[str]:

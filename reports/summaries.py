@@ -25,11 +25,11 @@ from .findings import (
     failure_rank,
     group_by_reason,
 )
-from .run_coverage import exception_lines, first_screen_lines
+from .run_coverage import exception_lines, first_screen_lines, without_remarks
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
-from .text import WITNESS, Headed, command_line, indented, quote_claim, subject, tally, verdict_word
+from .text import SIGNS, WITNESS, Headed, command_line, indented, quote_claim, subject, tally, unwrapped, verdict_word
 from .timeline import HistoryTimeline
 
 EXPLANATION_LINES_MAX: Final = 10
@@ -50,6 +50,38 @@ def leading_refutation(rows: Iterable[ClaimResult]) -> ClaimResult | None:
     return min(required or refuted, key=failure_rank, default=None)
 
 
+def has_failed(rows: Iterable[ClaimResult]) -> bool:
+    """Return whether a required claim is refuted. The output then leaves the standing remarks to `--details`."""
+    return any(row.required and row.verdict == "refuted" for row in rows)
+
+
+def render_remarks(rows: Sequence[ClaimResult], *, has_details: bool) -> list[RenderableType]:
+    """Render what the verdicts do not say. After a failure, that is by default only what helps to fix it."""
+    if has_failed(rows) and not has_details:
+        rows = [without_remarks(row) for row in rows]
+    return [Text(escape(line), "yellow") for line in first_screen_lines(rows)]
+
+
+def render_next(plan: str | None, *, has_details: bool, in_test: bool) -> RenderableType:
+    """Render the last line after a failure: the command that explains the run with this plan file."""
+    if plan is None:
+        line = UNSAVED_HINT
+    elif _is_in_default_store(Path(plan).parent) and not in_test:
+        line = SHOW_HINT
+    else:
+        line = f"next: `upheld show {run_argument(Path(plan).parent)}` explains the run"
+    if has_details:
+        return Group(unwrapped(line, "dim"), Text())
+    return unwrapped(line if in_test else line + DETAILS_HINT, "dim")
+
+
+def refuted_word(rows: Iterable[ClaimResult]) -> Text:
+    """Return the verdict of a headline, which says so if the refuted claims are optional and the command may pass."""
+    if has_failed(rows):
+        return verdict_word("refuted")
+    return Text(f"{SIGNS['refuted']} refuted (optional)", "yellow")
+
+
 def render_optional(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
     """Name the optional claims that are not upheld, and say what decides the exit status instead."""
     optional = [row.id for row in rows if not row.required and row.verdict != "upheld"]
@@ -64,23 +96,22 @@ def render_optional(rows: Sequence[ClaimResult]) -> Iterator[RenderableType]:
         yield from _reasons([row for row in required if row.verdict == "undecided"])
 
 
-def render_run(result: SystemResult, *, has_details: bool = False) -> RenderableType:
-    """Render the result of `upheld run`. With `has_details`, the output of `--details` follows it."""
+def render_run(result: SystemResult, *, has_details: bool = False, in_test: bool = False) -> RenderableType:
+    """Render the result of `upheld run`, or of a pytest test. With `has_details`, the tables of `--details` follow."""
     undecided = [row for row in result.claims if row.verdict == "undecided"]
     rows = result.claims
-    remarks = [*render_optional(rows), *render_diagnosis(result, has_details=has_details)]
+    remarks = [*render_optional(rows), *render_diagnosis(result, has_details=has_details, in_test=in_test)]
     if (first := leading_refutation(result.claims)) is not None:
         others = [row for row in result.claims if row.verdict == "refuted" and row is not first]
-        is_saved = any(row.plan or any(each.plan for each in row.failures) for row in result.claims)
-        hint = SHOW_HINT if is_saved else UNSAVED_HINT
+        plans = (plan for row in (first, *rows) for plan in (row.plan, *(each.plan for each in row.failures)) if plan)
         return Group(
             _head(first, result),
             indented([quote_claim(first.statement)]),
             *render_failure(first),
             *_render_other_refutations(sorted(others, key=failure_rank)),
             *remarks,
-            *(Text(escape(line), "yellow") for line in first_screen_lines(rows)),
-            Text(hint + ("\n" if has_details else DETAILS_HINT), style="dim"),
+            *render_remarks(rows, has_details=has_details),
+            render_next(next(plans, None), has_details=has_details, in_test=in_test),
         )
     runs = f"{counted(sum(group.runs for group in result.groups), 'run')}"
     if undecided:
@@ -184,8 +215,11 @@ def _format_divergence(replayed: ReplayResult) -> str:
 
 def run_argument(run: Path) -> str:
     """Return the shortest name of a run, quoted for a shell. A run in the default store is named without its path."""
-    in_store = run.absolute().parent.parent == Path.cwd() / "runs"
-    return shell.quote(short_run_name(run) if in_store else display_path(run))
+    return shell.quote(short_run_name(run) if _is_in_default_store(run) else display_path(run))
+
+
+def _is_in_default_store(run: Path) -> bool:
+    return run.absolute().parent.parent == Path.cwd() / "runs"
 
 
 def short_replay(run: Path) -> str:
@@ -222,10 +256,8 @@ def _head(row: ClaimResult, result: SystemResult) -> Headed:
     occurrence = f"failed in {failed_runs:,} of {counted(runs, 'run')}" if failed_runs > 1 else ""
     if not occurrence and "failed_in_run" in row.evidence:
         occurrence = f"failed in run {row.evidence['failed_in_run']:,}"
-    about = f"about {_subject(result)}"
-    if not row.required:
-        about = f"an optional claim {about}"
-    return Headed(_verdict_heading(row), ", ".join(filter(None, (about, occurrence))))
+    heading = Text.assemble(refuted_word([row]), "  ", (row.id, "bold"))
+    return Headed(heading, ", ".join(filter(None, (f"about {_subject(result)}", occurrence))))
 
 
 def explanation_lines(explanation: Sequence[str]) -> list[str]:

@@ -21,6 +21,7 @@ from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..platforms import shell
 from ..reports.diagnosis import add_diagnosis, format_exceptions, without_exceptions
+from ..reports.run_coverage import without_remarks
 from ..reports.tables import claim_row
 from .keywords import Keywords, conclude, render_text, warn_of_absent
 
@@ -195,6 +196,7 @@ def run_marker(arguments: MarkerArguments, *, seed: int, store: Path) -> SystemR
 @renamed_parameters(again="command")
 def format_failure(rows: Sequence[ClaimResult], command: str, result: SystemResult | None = None) -> str:
     """Return a test's failure message: the results with their replay commands, then the `command` that reruns the test."""
+    rows = [without_remarks(row) if row.verdict == "refuted" else row for row in rows]
     if result is not None and (exceptions := format_exceptions(result)):
         text = f"{render_text(map(claim_row, without_exceptions(rows)))}\n{exceptions}"
     else:

@@ -93,7 +93,7 @@ class Conform(CampaignFixture):
                 close_servers()
             saved.add_distinct(result.failures)
             warn_of_absent(result.known_absent)
-            shared.conclude(control, result.verdict, lambda: render_suite(result, has_hints=False))
+            shared.conclude(control, result.verdict, lambda: render_suite(result, in_test=True))
         warn_of_exceptions(format_exceptions(result))
         return result
 

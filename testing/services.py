@@ -63,7 +63,7 @@ class CheckService(CampaignFixture):
             finally:
                 close_servers()
             warn_of_absent(result.known_absent)
-            shared.conclude(control, result.claims[0].verdict, lambda: render_distinct_run(result, has_details=True))
+            shared.conclude(control, result.claims[0].verdict, lambda: render_distinct_run(result, in_test=True))
         warn_of_exceptions(format_exceptions(result))
         return result.claims[0]
 

@@ -477,6 +477,7 @@ def test_a_campaign_goes_on_until_a_feature_works(execute: Execute, command: str
     result = execute(command, Scenario(needing_feature(only_in({4}))))
     assert_verdict(result, "upheld", "5 conclusive runs")
     assert result.groups[0].extended_for == ("the feature snapshot",)
+    assert result.groups[0].extended_to == "try the feature snapshot"
 
 
 @pytest.mark.parametrize("command", COMMANDS)

@@ -149,7 +149,7 @@ def test_a_file_that_is_edited_and_imported_again_is_measured_again(upheld):
 def test_an_action_that_never_succeeds_is_undecided_unless_accepted(upheld):
     refused = upheld(*CONFORM, "store.py:DELETING")
     assert (refused.status, "the action delete never worked" in refused.out) == (3, True)
-    assert "100 runs for --runs 2: more were needed for the action delete" in refused.out
+    assert "Made 100 runs, to try the action delete." in refused.out
     accepted = upheld(*CONFORM, "store.py:DELETING", "--accept", "action:delete")
     assert (accepted.status, "not tested: delete" in accepted.out) == (0, True)
 
@@ -195,5 +195,5 @@ def test_a_claim_about_snapshots_does_not_apply_without_notes_that_could_show_on
 def test_run_makes_the_requested_runs_or_says_why_it_made_more(upheld):
     one_group = json.loads(upheld("run", "chat", "--claim", "chat.causal_order", "--runs", 2, "--json").out)
     assert ([group["runs"] for group in one_group["groups"]], one_group["code"]) == ([2], None)
-    assert "for --runs" not in upheld("run", "chat", "--claim", "chat.causal_order", "--runs", 2).out
-    assert "runs for --runs 2: it applies to each of" in upheld("run", "catalog", "--runs", 2).out
+    assert "Made " not in upheld("run", "chat", "--claim", "chat.causal_order", "--runs", 2).out
+    assert "runs, because --runs applies to each of" in upheld("run", "catalog", "--runs", 2).out
