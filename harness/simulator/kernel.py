@@ -153,7 +153,9 @@ class Kernel:
         self.raised.append((self.now, found))
         finding = f"{address} at {self.now} ns: {found.type}: {found.message} ({found.location})"
         self.findings.append(DETAILS_SEPARATOR.join((finding, *found.details)))
-        return found.site if program or isinstance(error, ReportedError) else f"{found.type} at {locate_error(error)}"
+        if isinstance(error, ReportedError):
+            return error.crash_reason
+        return found.site if program else f"{found.type} at {locate_error(error)}"
 
 
 def _end(_: None, __: None) -> None:

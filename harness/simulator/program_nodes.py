@@ -39,14 +39,23 @@ class ProgramNodes:
     Args:
         replies: The messages that a node may send to a client.
         notes: The suite's class of typed notes. A note that it has no method for is recorded as it is.
+        is_python: Whether the program is upheld's host for Python code, whose errors start with the exception's type.
 
     Attributes:
         program_name: The location of the errors that have no other.
         apply_other: Applies an effect that not every node has, or raises a ValueError.
     """
 
-    def __init__(self, connection: Connection, replies: Iterable[type[Reply]], notes: type[Any] | None) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        replies: Iterable[type[Reply]],
+        notes: type[Any] | None,
+        *,
+        is_python: bool = False,
+    ) -> None:
         self.connection, self.program_name = connection, connection.executable.stem
+        self.is_python = is_python
         self._replies = {each.__struct_config__.tag: (each, Parameters(each)) for each in replies}
         methods = inspect.getmembers(notes, inspect.isfunction)
         self._notes, self._note_parameters = notes, {name: Parameters(each) for name, each in methods if name[0] != "_"}
@@ -161,9 +170,11 @@ class ProgramNode:
             effects = nodes.connection.ask(event)
         except ProgramError as error:
             text = " ".join(error.text.split())[:MESSAGE_MAX]
-            raise ReportedError(
-                NodeError(self._context.id, error.kind, text, error.where, details=error.details)
-            ) from None
+            kind: str = error.kind
+            if nodes.is_python and kind == "panic":
+                kind, _, text = text.partition(": ")
+            record = NodeError(self._context.id, kind, text, error.where, details=error.details)
+            raise ReportedError(record, f"{error.kind} at {error.where}") from None
         if not isinstance(effects, list | None):
             raise nodes.connection.mistake(f"answered with {show_json(effects)}, which is not a list of effects")
         if self._state is not None:

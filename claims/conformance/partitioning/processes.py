@@ -24,8 +24,11 @@ ENVIRONMENTS: Final[tuple[Environment, ...]] = ((), (("PYTHONHASHSEED", "1"),))
 class Processes:
     """The `Host` of the nodes. The first node is in one process of a program, and the others are in a second one."""
 
-    def __init__(self, program: Callable[[Plan], ProgramOrigin], environment: Environment = ()) -> None:
+    def __init__(
+        self, program: Callable[[Plan], ProgramOrigin], environment: Environment = (), *, is_python: bool = False
+    ) -> None:
         self._program, self._environment = program, environment
+        self._is_python = is_python
         self._processes: list[ProgramNodes] = []
 
     def create_node(self, context: Context) -> Node:
@@ -36,7 +39,7 @@ class Processes:
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:
         """Span one run. The processes start with the first run, and serve all later ones."""
         connections = [connect(self._program(plan), (*self._environment, *each)) for each in ENVIRONMENTS]
-        self._processes = [ProgramNodes(each, (Result, Error), None) for each in connections]
+        self._processes = [ProgramNodes(each, (Result, Error), None, is_python=self._is_python) for each in connections]
         with ExitStack() as stack:
             for each in self._processes:
                 stack.enter_context(each.running(plan, now))
@@ -61,4 +64,4 @@ def python_processes(source: str, mutants: Mapping[str, str]) -> Processes:
         sources = [mutants[name] for name in plan.mutants] or [source]
         return ProgramOrigin(str(Path.cwd()), (sys.executable, "-m", f"{__package__}.host", *sources), "partitioning")
 
-    return Processes(program, (("PYTHONPATH", os.pathsep.join(filter(None, sys.path))),))
+    return Processes(program, (("PYTHONPATH", os.pathsep.join(filter(None, sys.path))),), is_python=True)
