@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
@@ -49,13 +50,21 @@ class DistinctFailures:
     @property
     def known_absent(self) -> list[str]:
         """The user's ids and patterns that match no failure."""
-        return [pattern for pattern in self._known if not any(fnmatchcase(name, pattern) for name in self.by_id)]
+        return [pattern for pattern in self._known if not any(_matches(name, pattern) for name in self.by_id)]
 
     def is_known(self, violation: Violation) -> bool:
-        return any(fnmatchcase(violation.failure, pattern) for pattern in self._known)
+        return any(_matches(violation.failure, pattern) for pattern in self._known)
 
     def add(self, run: FailingRun, violation: Violation) -> DistinctFailure:
         """Count a run under its first violation, and return the failure."""
         failure = self.by_id.setdefault(violation.failure, DistinctFailure(run, violation, self.is_known(violation)))
         failure.runs += run.run.source == "seed"
         return failure
+
+
+def _matches(failure: str, pattern: str) -> bool:
+    """Return whether the id of a failure matches a pattern of the user's."""
+    # Earlier releases called a Python exception in a child process a panic.
+    if pattern.startswith("no_exceptions:panic:"):
+        failure = re.sub(r"^no_exceptions:\w+:(?=.*\.py:)", "no_exceptions:panic:", failure)
+    return fnmatchcase(failure, pattern)
