@@ -17,7 +17,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ..checkers.verdict import Verdict, describe
+from ..checkers.verdict import Verdict, describe, without_advice
 
 NO_WITNESS: Final = "this run is not a witness; another run may be one"
 
@@ -48,7 +48,9 @@ def claim_verdict(checker_verdict: str, *, is_sometimes: bool) -> str:
 def describe_verdicts(verdicts: Mapping[str, Verdict], sometimes: Collection[str]) -> list[dict[str, Any]]:
     """Return the checkers' verdicts as they are saved. `sometimes` has the ids of the *sometimes* claims."""
     return [
-        {"claim": claim, "is_sometimes": claim in sometimes, **describe(verdict)} for claim, verdict in verdicts.items()
+        # upheld recorded the reads itself, so there is no doubt about what null means.
+        {"claim": claim, "is_sometimes": claim in sometimes, **describe(without_advice(verdict, "nil-read"))}
+        for claim, verdict in verdicts.items()
     ]
 
 
