@@ -84,7 +84,7 @@ def full_step_rows(record: StepRecord, step: Step) -> Iterator[Row]:
     yield heading_row(record, step)._replace(remark=cause, place=place_of(record, step.handler))
     yield from detail_rows(record, step)
     keys = (key for selection in record.selections.values() for key in selection.steps if key.step == step.number)
-    yield from (Row(f"This step {reason}.") for reason in dict.fromkeys(map(format_reason, keys)))
+    yield from (Row(f"This step {reason}.") for reason in dict.fromkeys(format_reason(record, key) for key in keys))
     if step.node:
         yield from (Row(""), Row(f"State of {step.node} after this step (* marks a change):", style="bold"))
         yield from _state_rows(record, step)

@@ -15,12 +15,12 @@ VALUE_WIDTH_MAX: Final = 200
 
 REASONS: Final = {
     "raised": "raises {subject}",
-    "noted": "records the cited note {subject}",
+    "noted": "notes `{subject}`, which is part of the counterexample",
     "called": "makes a cited call",
     "replied": "answers the cited {subject}",
     "completed": "completes the cited {subject}",
     "wrote": "changes {subject}, which step {related} reads",
-    "sent": "sends the {subject} that step {related} handles",
+    "sent": "sends `{subject}` to {node} (step {related})",
     "duplicated": "handles the {subject} that step {related} handles again",
     "set-timer": "sets the timer {subject} of step {related}",
     "lost": "sends {subject}, which never arrives",
@@ -64,9 +64,10 @@ def format_step(record: StepRecord, step: Step, *, has_fields: bool = True, is_c
     return f"{step.node} {action.get(step.kind, step.kind)}"
 
 
-def format_reason(key: KeyStep) -> str:
+def format_reason(record: StepRecord, key: KeyStep) -> str:
     """Return why a call was selected, as a predicate: `changes log, which step 40 reads`."""
-    return REASONS.get(key.reason, "{subject}").format(subject=key.subject, related=key.related)
+    node = record.step(key.related).node if key.related else ""
+    return REASONS.get(key.reason, "{subject}").format(subject=key.subject, related=key.related, node=node)
 
 
 def format_change(change: Change, width: int = VALUE_WIDTH_MAX) -> str:

@@ -38,7 +38,7 @@ def debugger_data(item: ReportInput, record: StepRecord, positions: Mapping[int,
         "isTimed": record.is_timed,
         "violation": selection.violation if selection else None,
         "suspect": _describe_suspect(suspect) if suspect else None,
-        "keySteps": [[key.step, format_reason(key)] for key in selection.steps] if selection else [],
+        "keySteps": [[key.step, format_reason(record, key)] for key in selection.steps] if selection else [],
         "faults": [step.number for step in latest_faults(record, selection)] if selection else [],
         "steps": [
             {"position": positions[step.number], "lane": lanes.of(step.node), **_describe_step(record, step)}
