@@ -213,7 +213,9 @@ def _verdict(
     is_isolation = described["anomaly"] and described["checker"] == "isolation"
     figure = isolation_figure(anomaly, item.history) if is_isolation else None
     lines = [part for line in [*(figure or anomaly)["story"], described["reason"]] for part in line.split("\n") if part]
-    basis = format_basis({**described, "operations": 0} if claim else described)  # a claim may count only some
+    operations = 0 if claim else described["operations"]  # a claim may count only some
+    basis = format_basis({**described, "method": "", "operations": operations})
+    method = [("method", [described["method"]])] if described["method"] else []
     return {
         "claim": claim,
         "name": claim or described.get("consistency") or described["checker"],
@@ -226,7 +228,7 @@ def _verdict(
         "graph": [] if figure else list(_graph(anomaly.get("graph", []), item)),
         "notes": described["notes"],
         "coverage_summary": summarize_coverage(described),
-        "coverage": list_coverage(described),
+        "coverage": [*list_coverage(described), *method],
     }
 
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, Final
 
 import numpy as np
 import numpy.typing as npt
@@ -26,6 +26,9 @@ from .debugger import debugger_data
 from .escaping import visible
 from .recorded_steps import RecordedSteps
 from .steps import Lanes, PageSteps
+
+PHASE_LABELS: Final = {"storm": "faults begin", "heal": "faults end", "quiet": "requests end", "final": "final reads"}
+"""The label for the start of each phase. The diagram has less room than the terminal's timeline."""
 
 
 def drawing(report_input: ReportInput) -> dict[str, Any]:
@@ -59,7 +62,10 @@ class _Drawing:
             "messages": self._recorded_messages(self.recorded) if self.recorded else self._messages(),
             "notes": self._notes(),
             "faults": self._faults(),
-            "phases": [[visible(event.action), self._step(event.index)] for event in self.history.of("phases")],
+            "phases": [
+                [visible(PHASE_LABELS.get(event.action, event.action)), self._step(event.index)]
+                for event in self.history.of("phases")
+            ],
             "texts": list(map(visible, self.texts.values)),
             "record": self.recorded and debugger_data(self.report_input, self.record, self.recorded.first, self.lanes),
         }
