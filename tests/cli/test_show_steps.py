@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
+from upheld.harness.steps.suspects import SuspectSearch
 from upheld.histories.steps import (
     Branch,
     Change,
@@ -179,7 +180,28 @@ def test_record_without_a_suspect_opens_at_its_first_call(upheld, copy_step) -> 
     record = json.loads(path.read_bytes())
     del record["selections"]["relay.linearizable"]["suspect"]
     path.write_text(json.dumps(record))
-    assert f"Suspected cause: step {copy_step} " in upheld("show", "latest").out
+    assert f"The violation showed in step {copy_step}." in upheld("show", "latest").out
+
+
+def test_views_name_no_cause_without_evidence(upheld, copy_step, monkeypatch) -> None:
+    monkeypatch.setattr(SuspectSearch, "_last_writes", lambda _: iter(()))
+    stopped = debug(upheld, "continue\n", "--debug").err  # it saves the steps again
+    upheld("report", "-o", "report.html")
+    for text in (upheld("show").out, stopped, Path("report.html").read_text(encoding="utf-8")):
+        assert "The violation showed in step" in text
+        assert "suspected cause" not in text.lower()
+
+
+def test_the_latest_run_is_the_default(upheld, copy_step) -> None:
+    assert upheld("show").out == upheld("show", "latest").out
+    assert upheld("report").out == upheld("report", "latest").out
+    assert upheld("replay").status == 1
+
+
+@pytest.mark.parametrize("command", ["show", "report", "replay"])
+def test_the_default_needs_a_saved_run(upheld, command) -> None:
+    result = upheld(command, "--store", "empty")
+    assert (result.status, "empty holds no run 'latest'; name a run" in result.err) == (2, True)
 
 
 def test_write_to_a_field_counts_when_its_object_is_read_whole(upheld, copy_step) -> None:

@@ -9,8 +9,10 @@ import pytest
 
 from upheld.claims.conformance import loading
 from upheld.harness.campaigns import explainer, schedule
+from upheld.harness.campaigns.distinct import DistinctFailures
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.campaigns.store import Store
+from upheld.harness.campaigns.violations import Violation
 from upheld.harness.styles import calibration
 from upheld.usercode.time_limits import TimeUp
 
@@ -174,6 +176,20 @@ def test_a_named_claim_that_is_only_a_consequence_has_a_run_that_refutes_it(conf
     for row in result["claims"]:
         (replayed,) = json.loads(upheld("replay", row["plan"], "--json").out)["claims"]
         assert (replayed["id"], replayed["verdict"]) == (row["id"], "refuted")
+
+
+@pytest.mark.parametrize(
+    ("failure", "pattern", "expected"),
+    [
+        ("no_exceptions:NameError:ring.py:2", "no_exceptions:panic:ring.py:2", True),
+        ("no_exceptions:NameError:ring.py:3", "no_exceptions:panic:ring.py:2", False),
+        ("no_exceptions:panic:ring.go:2", "no_exceptions:panic:*", True),
+        ("no_exceptions:exit:ring", "no_exceptions:panic:*", False),
+    ],
+)
+def test_an_older_id_that_calls_an_exception_a_panic_still_matches(failure, pattern, expected):
+    violation = Violation("partitioning.no_exceptions", "exception", failure=failure)
+    assert DistinctFailures([pattern]).is_known(violation) == expected
 
 
 def test_a_claim_is_not_the_id_of_a_failure(upheld):

@@ -103,6 +103,15 @@ def test_a_missing_owner_is_explained_by_the_exception():
 
 
 @pytest.mark.slow
+def test_an_exception_has_its_type_and_the_crash_note_of_saved_runs():
+    system, _ = build(naive_rings.raises)
+    run = run_plan(generate_plan(system, workload="changes", profile="calm", seed=0), system)
+    (error,) = run.errors
+    assert (error.type, error.message) == ("IndexError", "tuple index out of range")
+    assert next(iter(run.evidence.trace.of_kind("crash"))).facts == (f"panic at {error.location}",)
+
+
+@pytest.mark.slow
 def test_a_program_also_runs_with_two_hash_seeds(tmp_path):
     shutil.copy(Path(upheld.__file__).parent / "examples" / "hosts" / "python" / "host.py", tmp_path)
     (tmp_path / "modulo.py").write_text(f"import sys; sys.path.insert(0, '.')\n{PROGRAM}")

@@ -37,7 +37,7 @@ def test_each_exception_is_shown_once_and_escaped(verdict, kind):
 
 def test_an_optional_failure_says_what_decides_the_status():
     text = render(row("fast", "refuted", required=False), row("safe", "undecided", reason="too few runs"))
-    assert "an optional claim" in text.splitlines()[0]
+    assert text.startswith("✗ refuted (optional)")
     assert "no effect on the exit status: fast" in text
     assert "safe: too few runs" in text
 
@@ -47,3 +47,11 @@ def test_a_required_failure_comes_before_an_optional_one(grouped):
     failures = [DistinctResult(id=name, claim=name, anomaly="wrong") for name in grouped]
     text = render(row("fast", "refuted", required=False, story=("Slow.",)), row("safe", "refuted"), failures=failures)
     assert text.index("safe") < text.index("fast")
+
+
+@pytest.mark.parametrize("is_grouped", [False, True])
+@pytest.mark.parametrize("required", [False, True])
+def test_the_headline_says_if_only_optional_claims_failed(required, is_grouped):
+    failures = [DistinctResult(id="fast:slow", claim="fast", anomaly="slow")] if is_grouped else []
+    text = render(row("fast", "refuted", required=required), row("safe", "upheld"), failures=failures)
+    assert ("(optional)" in text.splitlines()[0]) == (not required)
