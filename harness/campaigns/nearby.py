@@ -164,7 +164,7 @@ def name_nearby_run(path: Path) -> str:
 
 def is_replay_name(name: str) -> bool:
     """Return whether a replay saved the run with this name. A user's variant may begin with `replay-`, too."""
-    return bool(re.fullmatch(r"replay-([0-9a-f]{12}|near-.*)", name))
+    return bool(re.fullmatch(r"replay-([0-9a-f]{12}(-\d+)?|near-.*)", name))
 
 
 def variations(plan: P, *, keeps_times: bool = False) -> Iterator[P]:

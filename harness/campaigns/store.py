@@ -6,6 +6,9 @@ A shrunk or replayed run of Python nodes also has steps.json.
 The files contain no timings, so the same run always produces the same bytes. Files are written atomically, except the
 history of a run in progress. That is appended line by line in `running-<process>-<worker>`, so that it survives a kill.
 
+A run replaces an earlier one of the same name only if both are of the same implementation. The folder has a plan that
+replays at every moment. Its history is removed first and written last, so a folder with a history never mixes two runs.
+
 `latest` is the run that was saved last, except that a failure is preferred to the witness of a *sometimes* claim.
 """
 
@@ -17,6 +20,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from io import RawIOBase
+from itertools import count
 from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any, Literal, NamedTuple, TypeAlias
@@ -38,7 +42,7 @@ from ...platforms.links import follow_link_file, write_link
 from ...platforms.paths import distinct_path, portable_name, relative_path
 from ...usercode.locations import relative_word
 from ..modules import names_built_in, relative_origin
-from ..plan import Plan, write_plan
+from ..plan import Plan, parse_plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
 from ..witnesses import to_claim_verdict
 from ..world import (
@@ -68,7 +72,7 @@ class Store:
     def save(
         self, name: str, run: Run, verdicts: Verdicts, *, world: str = "", steps: StepRecord | None = None
     ) -> Path:
-        """Save a run, replacing any run of the same name, update `latest`, and return its folder.
+        """Save a run as `write` does, and return its folder.
 
         Args:
             name: The name of the run's folder, below the system's folder.
@@ -125,6 +129,8 @@ class Store:
     ) -> Path:
         """Write the files of a run, update `latest`, and return its folder.
 
+        The run replaces any run of the same name, unless that is of another implementation. It then gets a number.
+
         Args:
             system: The name of the system's folder.
             name: The name of the run's folder.
@@ -134,18 +140,41 @@ class Store:
             history: The history for `upheld show`, `report` and `check`, or None to write none.
             verdicts: The verdicts on the run, or None to write none.
         """
-        folder = distinct_path(self.run_folder(system, name).absolute())
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / STEPS_FILE).unlink(missing_ok=True)  # it belongs to the run that is replaced
+        contents = {}
         if history is not None:
-            write_atomically(folder / HISTORY_FILE, b"".join(jsonl.write(history)))
+            contents[HISTORY_FILE] = b"".join(jsonl.write(history))
         if verdicts is not None:
-            write_verdicts(folder, verdicts)
-        for file, content in {**files, MANIFEST_FILE: encode_manifest(world, plan_file)}.items():
-            write_atomically(folder / file, content)
+            contents[VERDICTS_FILE] = _encode_verdicts(verdicts)
+        contents.update(files)
+        contents[MANIFEST_FILE] = encode_manifest(world, plan_file)
+
+        with suppress(UsageError):  # A user's world may keep something else in that file.
+            if PLAN_FILE in files:
+                name = self._choose_name(system, name, parse_plan(files[PLAN_FILE]))
+        folder = self._folder_to_write(system, name)
+        folder.mkdir(parents=True, exist_ok=True)
+        _replace_run(folder, contents)
         if classify_run(folder) != "witness" or classify_run(self._linked_run()) != "failure":
             self.link_latest(folder)
         return folder
+
+    def _choose_name(self, system: str, name: str, plan: Plan) -> str:
+        """Return the first of the numbered names that no run of another implementation has."""
+        for candidate in numbered_names(name):
+            saved = self.plan_named(system, candidate)
+            if saved is None or _implementation_of(saved) == _implementation_of(plan):
+                break
+        return candidate
+
+    def _folder_to_write(self, system: str, name: str) -> Path:
+        return distinct_path(self.run_folder(system, name).absolute())
+
+    def plan_named(self, system: str, name: str) -> Plan | None:
+        """Return the plan that is saved under this name, or None if there is none that can be read."""
+        try:
+            return read_plan(self._folder_to_write(system, name) / PLAN_FILE)
+        except (UsageError, OSError):
+            return None
 
     def runs(self) -> list[StoredRun]:
         """Return the runs of all worlds, sorted by system and name.
@@ -211,6 +240,36 @@ class Store:
                 with suppress(OSError):  # a run may have no history
                     saved_ns[folder] = (folder / HISTORY_FILE).stat().st_mtime_ns
         return max(saved_ns, key=lambda folder: saved_ns[folder], default=None)
+
+
+def numbered_names(name: str) -> Iterator[str]:
+    """Yield `name`, `name-2`, `name-3` and so on."""
+    yield name
+    for number in count(2):
+        yield f"{name}-{number}"
+
+
+def _implementation_of(plan: Plan) -> tuple[str, ...]:
+    """Return where the code of a saved plan is. All runs are equally deep in a store, so their relative paths compare."""
+    if plan.program is None:
+        return (plan.module,)
+    return plan.program.home, *plan.program.command
+
+
+def _replace_run(folder: Path, contents: Mapping[str, bytes]) -> None:
+    """Write the files of a run. All are written aside first, so a full disk leaves the earlier run whole."""
+    temporaries = {file: _temporary_path(folder / file) for file in contents}
+    try:
+        for file, content in contents.items():
+            temporaries[file].write_bytes(content)
+        if HISTORY_FILE in contents:
+            (folder / HISTORY_FILE).unlink(missing_ok=True)
+        (folder / STEPS_FILE).unlink(missing_ok=True)  # The new run may have none.
+        for file in sorted(contents, key=lambda file: file == HISTORY_FILE):
+            replace_file(temporaries[file], folder / file)
+    finally:
+        for temporary in temporaries.values():
+            temporary.unlink(missing_ok=True)
 
 
 def classify_run(folder: Path) -> Literal["failure", "witness", "other"]:
@@ -289,13 +348,17 @@ def _encode_verdicts(verdicts: Verdicts) -> bytes:
 
 def write_atomically(path: Path, content: bytes) -> None:
     """Write a file so that readers see either the old or the complete new contents."""
-    temporary = path.with_name(f".{path.name}-{os.getpid()}")
+    temporary = _temporary_path(path)
     try:
         temporary.write_bytes(content)
         replace_file(temporary, path)
     except BaseException:
         temporary.unlink(missing_ok=True)
         raise
+
+
+def _temporary_path(path: Path) -> Path:
+    return path.with_name(f".{path.name}-{os.getpid()}")
 
 
 def clear_running(store: Store) -> None:
