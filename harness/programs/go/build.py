@@ -116,6 +116,11 @@ def _cannot_patch(package: GoPackage, reason: str) -> UncontrolledTime:
     )
 
 
+def read_go_variables(package: GoPackage, names: tuple[str, ...]) -> dict[str, str]:
+    """Return the values that `go env` gives these variables in the package's folder."""
+    return dict(zip(names, _run_go(package, "env", *names).splitlines(), strict=False))
+
+
 def forget_builds() -> None:
     """Make the next build of each package look at its source again."""
     build_ordinary.cache_clear()
