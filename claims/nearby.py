@@ -30,7 +30,7 @@ from ..harness.campaigns.reproduction import Reproduction
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT
-from ..harness.plan import Expectation, Plan, parse_plan, write_plan
+from ..harness.plan import Expectation, Plan, SavedOptions, parse_plan, write_plan
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
 from ..harness.shrinking.shrink import count_events
 from ..harness.simulator.run import Run
@@ -74,7 +74,8 @@ def search_near_failure(replayed: ReplayResult, registry: Registry) -> tuple[Nea
     if run is None:
         return result, None
     anomaly = {claim: result.anomaly} if result.anomaly else {}
-    expect = Expectation(run.digest, anomaly, original_seed=None if run.plan.seed == seed else seed)
+    original_seed = None if run.plan.seed == seed else seed
+    expect = Expectation(run.digest, anomaly, original_seed=original_seed, options=plan.saved_options)
     traced = group.run(replace(run.plan, claims=(claim,), expect=expect), trace="full")
     return result, NearbyRun(traced, {claim: group.check(group.properties[0], traced)})
 
@@ -106,8 +107,18 @@ def is_still_generated(plan: Plan, registry: Registry) -> bool:
 
 def group_of(plan: Plan, claim: str, registry: Registry) -> RunGroup:
     """Return the group of one claim, with the options with which the plan was generated."""
-    options = Options(variant=plan.variant, mutants=plan.mutants, fences=plan.fences)
+    saved = plan.saved_options or SavedOptions()
+    options = Options(
+        variant=plan.variant,
+        mutants=plan.mutants,
+        fences=plan.fences,
+        nodes=saved.nodes,
+        beyond_budget=saved.beyond_budget,
+    )
     (group,) = run_groups([registry.claim(claim)], registry, options)
+    if saved.drawn_for in registry.claims:
+        for owner in run_groups([registry.claim(saved.drawn_for)], registry, options):
+            group = dataclasses.replace(group, settings=owner.settings, nodes=owner.nodes)
     return dataclasses.replace(group, workload=plan.workload, profile=plan.profile)
 
 

@@ -17,6 +17,7 @@ from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
+from ..harness.campaigns.toolchain import find_toolchain_changes
 from ..harness.modules import program_of
 from ..harness.plan import Plan, read_plan
 from ..harness.programs.bridge.executable import find_executable
@@ -169,9 +170,11 @@ def _is_same_code(plan: Plan, origin: str) -> bool | None:
     """Compare the code with the plan's digest of it. A script may load files that the digest does not cover."""
     if not plan.expect.source:
         return None
+    program = program_of(origin)
+    if find_toolchain_changes(plan.expect.toolchain, program):
+        return None  # The digest is of the executable, and even the same one runs differently on another processor.
     if plan.expect.source != code_digest([origin]):
         return False
-    program = program_of(origin)
     return None if program and not find_executable(program).is_self_contained else True
 
 

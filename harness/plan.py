@@ -244,6 +244,20 @@ class Discovery(msgspec.Struct, frozen=True, omit_defaults=True):
     is_shrunk: bool = False
 
 
+class SavedOptions(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The options of a test that its plans do not show, with which a replay draws more plans like the saved one.
+
+    Attributes:
+        nodes: The cluster size that the test asked for, or None.
+        beyond_budget: Whether faults outside the fault budget were allowed.
+        drawn_for: The claim whose settings and cluster size the plan was drawn with, or "" for the saved claim.
+    """
+
+    nodes: int | None = None
+    beyond_budget: bool = False
+    drawn_for: str = ""
+
+
 class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result that a replay must reproduce: the run's digest, and the kind of anomaly for each claim.
 
@@ -251,6 +265,8 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     `original_seed` is the seed of the plan before shrinking, or None if that is the plan's own seed.
     `setup` holds the options of `upheld maelstrom`, with which that plan can be drawn again.
     `found` is set for the distinct failures of a campaign.
+    `options` is None if the test had the default ones.
+    `toolchain` has the Go toolchain and the processor, if the nodes are a Go package (`campaigns.toolchain`).
     """
 
     digest: str = ""
@@ -259,6 +275,8 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     original_seed: int | None = None
     setup: dict[str, Any] = {}
     found: Discovery | None = None
+    options: SavedOptions | None = None
+    toolchain: dict[str, str] = {}
 
 
 class Program(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -376,6 +394,14 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     def original_seed(self) -> int:
         """The seed from which the plan was generated, before any shrinking."""
         return self.seed if self.expect.original_seed is None else self.expect.original_seed
+
+    @property
+    def saved_options(self) -> SavedOptions | None:
+        """The options of the test that found the failure. Earlier releases saved only the cluster size, in `found`."""
+        options, found = self.expect.options, self.expect.found
+        if found is None or found.nodes is None:
+            return options
+        return msgspec.structs.replace(options or SavedOptions(), nodes=found.nodes)
 
     @property
     def size(self) -> tuple[int, int]:

@@ -139,11 +139,17 @@ class RunControl:
             problem = f"{display_path(error.filename)}: {error.strerror}" if error.filename else error.strerror or error
             self.store_error = f"cannot save the run in {store}: {problem}; pass another --store"
 
-    def announce_failure(self, subject: str, run: int | str, summary: str, folder: Path | None = None) -> None:
-        """Report that `subject` was refuted in a run, counted from 1 or described, before the failure is shrunk."""
-        where = f"; the original run is saved in {display_path(folder)}" if folder else ""
+    def announce_failure(
+        self, subject: str, run: int | str, summary: str, folder: Path | None = None, *, is_shrinking: bool = True
+    ) -> None:
+        """Report that `subject` was refuted in a run, counted from 1 or described, and whether shrinking starts now."""
         which = run if isinstance(run, str) else f"run {run:,}"
-        self.notify(f"{subject} was refuted in {which}: {summary.rstrip(':.')}. Shrinking{where}")
+        message = f"{subject} was refuted in {which}: {summary.rstrip(':.')}"
+        if is_shrinking:
+            message += ". Shrinking"
+        if folder:
+            message += f"; the run is saved in {display_path(folder)}"
+        self.notify(message)
 
     def suggest_shrinking(self, folder: Path) -> None:
         """Report that the failure in `folder` may not be minimal, with the command that continues to shrink it."""

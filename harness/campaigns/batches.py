@@ -76,7 +76,7 @@ class PlanBatch:
     def __init__(self, campaign: Campaign) -> None:
         self.campaign = campaign
         self._runs = tuple(campaign.untried)
-        work = partial(_run_plan, campaign.group, campaign.open_claims, self._runs)
+        work = partial(_run_plan, campaign.prepare_group(), campaign.open_claims, self._runs)
         self.job = Job(campaign.group.name, work, range(len(self._runs)))
 
     def is_wanted(self) -> bool:
@@ -136,7 +136,7 @@ class LockstepBatch:
         self.campaign = campaigns[0]
         self._campaigns = campaigns
         self._journal = journal
-        groups = [each.group for each in campaigns]
+        groups = [each.prepare_group() for each in campaigns]
         covered = None if journal is None else journal.covered
         self.job = Job(groups[0].name, partial(_run_groups, groups, claims, covered), seeds)
 

@@ -22,10 +22,12 @@ from .executors import Job
 from .failures import FailingRun
 from .guided_search import UNGUIDED_RUNS, GuidedSearch
 from .notes import NoteWait
+from .originals import OriginalsRequest
 from .policy import ROUND_MAX, ROUND_MIN, Policy, Quota
 from .requirements import CampaignState, Shortfall, find_shortfalls
 from .run_group import RunGroup, RunResult, VerdictSummary
 from .run_ids import RunId
+from .store import Store
 from .tallies import KILLED, KNOWN_FAILURE, RunTotals
 from .violations import Violation
 
@@ -91,6 +93,7 @@ class Campaign(CampaignState):
         extended_for: What the campaign still lacked when it went on beyond the required runs, longest awaited first.
         is_over: Whether further seeds are ignored.
         turn_size: The number of seeds for which a timed campaign has time in its next round.
+        failure_store: The store for which workers return the originals of new failures, or None if none are saved.
     """
 
     def __init__(
@@ -119,6 +122,7 @@ class Campaign(CampaignState):
         self.extended_for: list[Shortfall] = []
         self.is_over = False
         self.turn_size = 1
+        self.failure_store: Store | None = None
         self._submitted = 0
         self._killed = 0
         self._uncounted: list[UncountedRun] = []
@@ -190,7 +194,18 @@ class Campaign(CampaignState):
         self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
             self.group = replace(self.group, varied=self.search.choose_variations(seeds))
-        return Job(self.group.name, partial(self.group.result, self.open_claims), seeds)
+        return Job(self.group.name, partial(self.prepare_group().result, self.open_claims), seeds)
+
+    def prepare_group(self) -> RunGroup:
+        """Return the group for the next job, which asks for the originals of the failures that have not been found."""
+        if self.failure_store is None:
+            return self.group
+        if self.distinct is not None:
+            request = OriginalsRequest(self.failure_store, found_ids=tuple(self.distinct.by_id))
+        else:
+            kinds = tuple((each.claim, each.kind) for each in self.totals.refutations)
+            request = OriginalsRequest(self.failure_store, found_kinds=kinds)
+        return replace(self.group, originals=request)
 
     def _choose_round_size(self, share: int) -> int:
         # Guided plans depend on where the rounds begin, so the clock must not choose their size.
@@ -370,6 +385,8 @@ class Campaign(CampaignState):
                 tally.add_entries(summary.caught)
             if summary.word == "refuted" and summary.kind not in tally.failures:
                 failing = FailingRun(self.group, run.id, claim, summary.kind, run.number)
+                if self.distinct is None:
+                    failing.original = run.result.originals.get(claim)
                 tally.failures[summary.kind] = failing
                 found.append(failing)
         return found
@@ -393,6 +410,7 @@ class Campaign(CampaignState):
         applicable = [claim for claim in self.open_claims if claim not in self.notes.awaited]
         compared = (first.claim, *(claim for claim in applicable if not self.properties[claim].is_sometimes))
         failing = FailingRun(self.group, run.id, first.claim, first.kind, run.number, compared, first.failure)
+        failing.original = run.result.originals.get(first.claim)
         if run.id.source == "saved":
             expect = self.group.plan_of(run.id).expect
             if expect.found and expect.anomaly == {first.claim: first.kind}:

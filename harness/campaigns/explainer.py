@@ -4,21 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from itertools import chain, count
+from pathlib import Path
 from typing import Final
 from uuid import uuid4
 
-from ...histories.errors import UsageError
 from ...histories.text import escape
 from ...platforms import shell
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl
 from ...usercode.time_limits import Stop
-from ..plan import read_plan
 from ..world import PLAN_FILE
-from .failures import FailingRun, ShrinkProgress, is_known_finding, name_run, reproduce_failure, shrink_slice
+from .failures import (
+    FailingRun,
+    ShrinkProgress,
+    is_known_finding,
+    name_original,
+    name_run,
+    reproduce_failure,
+    shrink_slice,
+)
 from .jobs import Jobs
 from .options import Options
+from .store import numbered_names
 
 SHRINK_TIMEOUT_FACTOR: Final = 30
 """Timeout for shrinking, as a multiple of the timeout of one run: an hour. Shrinking takes thousands of runs."""
@@ -44,8 +51,7 @@ class Explainer:
     def report_distinct(self, failing: FailingRun) -> None:
         """Add a distinct failure to `reported`, under a name that does not replace the run of another one."""
         if not failing.name:
-            usual = name_run(failing.group, failing.claim, failing.run.seed)
-            names = chain([usual], (f"{usual}-{number}" for number in count(2)))
+            names = numbered_names(name_run(failing.group, failing.claim, failing.run.seed))
             failing.name = next(
                 name for name in names if name not in self.taken_names and self._may_replace(name, failing)
             )
@@ -53,36 +59,53 @@ class Explainer:
         self.reported.append(failing)
 
     def _may_replace(self, name: str, failing: FailingRun) -> bool:
-        """Return whether the store has no distinct failure with another id under this name."""
-        if (store := self._options.store) is None:
+        """Return whether the store has no run of another implementation or distinct failure under this name."""
+        store, group = self._options.store, failing.group
+        saved = None if store is None else store.plan_named(group.system.name, name)
+        if store is None or saved is None:
             return True
-        try:
-            found = read_plan(store.run_folder(failing.group.system.name, name) / PLAN_FILE).expect.found
-        except UsageError:
-            return True
-        return found is None or found.failure == failing.failure_id
+        if saved.module != store.with_module(saved, name, group.origin).module:
+            return False
+        return saved.expect.found is None or saved.expect.found.failure == failing.failure_id
 
-    def announce_and_shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
-        """Shrink a failure. If it is one that the user waits for, first save and announce the original run."""
-        group, claim = failing.group, failing.claim
+    def save_and_announce(self, failing: FailingRun, then: Callable[[], None] = lambda: None) -> None:
+        """Save a failure as it was found, announce it, and call `then`. Usually this needs no job."""
 
-        def announce(progress: ShrinkProgress) -> None:
+        def save(progress: ShrinkProgress) -> None:
             self._save(failing, progress)
-            if failing.run.source == "corpus" and not is_under_test:  # a known finding, which the summary shows
-                self._control.notify(f"expected finding: {group.subject} violates {claim}")
-            elif original := failing.shrunk:
-                subject = claim if is_under_test else f"{claim} ({group.variant})"
-                summary = next(iter(original.story), failing.kind)
-                self._control.announce_failure(subject, failing.found_in, summary, original.folder)
-            self.shrink(failing, prints_result=prints_result)
+            self.announce(failing, failing.shrunk.folder if failing.shrunk else None)
+            then()
 
+        store, original = self._options.store, failing.original
+        failing.original = None  # Each job would send it to a worker.
+        if store is None:
+            self.announce(failing, None)
+            then()
+        elif failing.run.source == "saved" and failing.name == failing.run.name:
+            self.announce(failing, store.run_folder(failing.group.system.name, failing.name))
+            then()
+        elif original is not None:
+            save(name_original(failing, original))
+        else:  # A results file has no originals.
+            self._submit(failing, "saving", reproduce_failure, save)
+
+    def announce(self, failing: FailingRun, folder: Path | None) -> None:
+        """Name a failure and its folder, if it is one that the user waits for.
+
+        The explanation is left out, because the shrunk run will have other nodes and values.
+        """
+        group, claim = failing.group, failing.claim
         is_under_test = group.variant == self._options.variant
         is_among_first = len(self._announced) < ANNOUNCED_MAX and group.system.name not in self._announced
-        if not failing.is_witness and (is_under_test or is_among_first):
-            self._announced.add(group.system.name)
-            self._submit(failing, "saving", reproduce_failure, announce)
-        else:
-            self.shrink(failing, prints_result=prints_result)
+        if not (is_under_test or is_among_first or failing.failure_id):
+            return
+        self._announced.add(group.system.name)
+        if failing.run.source == "corpus" and not is_under_test:  # a known finding, which the summary shows
+            self._control.notify(f"expected finding: {group.subject} violates {claim}")
+            return
+        subject = claim if is_under_test else f"{claim} ({group.variant})"
+        name = failing.failure_id or failing.kind
+        self._control.announce_failure(subject, failing.found_in, name, folder, is_shrinking=False)
 
     def shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
         """Shrink a failure in slices, and save the result of each."""
@@ -114,9 +137,9 @@ class Explainer:
         self._control.notify(f"the first failure, shrunk:{text}\nLooking for other failures; Ctrl-C ends early")
 
     def save_unsaved(self) -> None:
-        """Submit a job for each reported failure that has no run yet, which saves it without shrinking."""
+        """Submit a job for each reported failure that has no run or only a draft, which saves it in full as it is."""
         for failing in self.reported:
-            if failing.shrunk is None:
+            if failing.shrunk is None or failing.draft is not None:
                 self._submit(failing, "saving", reproduce_failure, partial(self._save, failing))
 
     def suggest_shrinking(self) -> None:
@@ -142,6 +165,7 @@ class Explainer:
     def _save(self, failing: FailingRun, progress: ShrinkProgress) -> None:
         """Make this run the result for the failure, and save it if the store can be written."""
         failing.shrunk = progress.failure
+        failing.draft = progress.run.files[PLAN_FILE] if progress.is_draft else None
         if (store := self._options.store) is not None:
             with self._control.saving(store.root):
                 try:

@@ -1,9 +1,11 @@
 """Chooses the runs that a command saves, and when to announce and shrink them. `explainer.py` schedules that work.
 
-`Policy.reports` selects one of three ways:
+A failure is saved and then announced as soon as it is found. Shrinking waits for the determinism check.
+`Policy.reports` selects the failures in one of three ways:
 
-- `leading`: after the last round, the most specific failure. A required claim goes before an optional one.
-- `per-claim`: the first failure of each claim and anomaly kind, as soon as it is found.
+- `leading`: each that is more specific than all before it. A required claim goes before an optional one. The last of them
+  is shrunk after the last round.
+- `per-claim`: the first failure of each claim and anomaly kind. Each is shrunk at once.
 - `distinct`: every distinct failure. The first is shrunk at once, and the next few after the last round.
 
 A run without a refutation is saved too if the user must look at it: one that ends the command with an error, or the first
@@ -21,7 +23,6 @@ from typing import Final
 import msgspec
 
 from ...histories.errors import PlanError
-from ...histories.text import escape
 from ...platforms import shell
 from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl
@@ -63,6 +64,9 @@ class FailureReporter:
         self._checks = checks
         self._explainer = Explainer(options, control, jobs)
         self._distinct: list[FailingRun] = []  # the first run of each distinct failure that is not known
+        if options.shrinks or policy.reports != "distinct":
+            for campaign in campaigns:
+                campaign.failure_store = options.store
 
     def reserve_names(self, names: Iterable[str]) -> None:
         """Keep other failures from replacing the saved runs with these names."""
@@ -76,8 +80,8 @@ class FailureReporter:
                     self._report_now(failing)
             elif self._policy.reports == "per-claim":
                 self._report_now(failing)
-            elif self._policy.reports == "leading":
-                self._explainer.reported = self._rank_failures()[:1]
+        if found and self._policy.reports == "leading":
+            self._report_leading()
         if campaign.distinct is not None:
             for failure in campaign.distinct.new[len(self._distinct) :]:
                 self._report_distinct(failure, goes_on=goes_on)
@@ -86,7 +90,7 @@ class FailureReporter:
         """Submit the work that waits for the end of the last round."""
         if self._policy.reports == "leading":
             for failing in self._explainer.reported:
-                self._checks.then(partial(self._explainer.announce_and_shrink, failing))
+                self._shrink_after_check(failing)
             if not self._explainer.reported and self._options.store is not None:
                 self._save_undecided(self._options.store)
         elif self._policy.reports == "distinct":
@@ -96,12 +100,16 @@ class FailureReporter:
                 self._report_consequences()
 
     def save_unsaved(self) -> None:
-        """Submit a job that saves each reported failure that has no run yet, and shrink no further ones."""
+        """Submit a job that saves each reported failure in full, and shrink no further ones."""
         self._checks.drop_waiting()
         self._explainer.save_unsaved()
 
     def conclude(self) -> None:
         """Point `latest` at the first distinct failure, and name the failures that could be shrunk further."""
+        self._link_first_failure()
+        self._explainer.suggest_shrinking()
+
+    def _link_first_failure(self) -> None:
         store = self._options.store
         if store is not None and self._distinct:
             # The summary leads with the first required failure, so `show latest` must open that one.
@@ -109,7 +117,6 @@ class FailureReporter:
             if first is not None and first.folder is not None:
                 with self._control.saving(store.root):
                     store.link_latest(first.folder)
-        self._explainer.suggest_shrinking()
 
     def _rank_failures(self) -> list[FailingRun]:
         """Return the first run of each claim and anomaly kind, in the order in which to report them."""
@@ -121,30 +128,47 @@ class FailureReporter:
 
         return sorted((each for campaign in self._campaigns for each in campaign.totals.refutations), key=rank)
 
+    def _shrink_after_check(self, failing: FailingRun, *, prints_result: bool = False) -> None:
+        self._checks.then(partial(self._explainer.shrink, failing, prints_result=prints_result))
+
     def _report_now(self, failing: FailingRun) -> None:
         self._explainer.reported.append(failing)
-        self._checks.then(partial(self._explainer.announce_and_shrink, failing))
+        if failing.is_witness:
+            self._shrink_after_check(failing)
+        else:
+            self._explainer.save_and_announce(failing, partial(self._shrink_after_check, failing))
+
+    def _report_leading(self) -> None:
+        """Save and announce the most specific failure, if it is another one than before."""
+        leading = self._rank_failures()[:1]
+        if leading == self._explainer.reported:
+            return
+        for earlier in self._explainer.reported:
+            earlier.shrunk = None  # Its run was announced and stays in the store, but the result explains only one.
+        self._explainer.reported = leading
+        self._explainer.save_and_announce(leading[0])
 
     def _report_distinct(self, failure: DistinctFailure, *, goes_on: bool) -> None:
-        """Announce a new distinct failure. Shrink it now if it is the first one."""
+        """Save and announce a new distinct failure. Shrink it now if it is the first one."""
         failing = failure.first
-        explains_now = self._options.shrinks and not self._distinct
+        is_first = not self._distinct
         self._distinct.append(failing)
-        if self._options.shrinks:
-            self._explainer.report_distinct(failing)
-        if explains_now and not failing.is_minimal:
-            self._checks.then(partial(self._explainer.announce_and_shrink, failing, prints_result=goes_on))
+        if not self._options.shrinks:
+            self._explainer.announce(failing, None)
             return
-        if len(self._distinct) <= SHRUNK_MAX:
-            headline = escape(failure.violation.headline.rstrip(":."))
-            self._control.notify(f"found {failure.violation.failure} in {failing.found_in}: {headline}")
-        if explains_now:
-            self._explainer.shrink(failing, prints_result=goes_on)
+        self._explainer.report_distinct(failing)
+        if not is_first:
+            then = self._link_first_failure
+        elif failing.is_minimal:  # It is only run again, so it need not wait for the check.
+            then = partial(self._explainer.shrink, failing, prints_result=goes_on)
+        else:
+            then = partial(self._shrink_after_check, failing, prints_result=goes_on)
+        self._explainer.save_and_announce(failing, then)
 
     def _shrink_later_failures(self) -> None:
         unshrunk = [each for each in self._distinct[1:] if not each.is_minimal]
         for failing in reversed(unshrunk[: SHRUNK_MAX - 1]):  # Each job goes ahead of the earlier ones.
-            self._checks.then(partial(self._explainer.shrink, failing))
+            self._shrink_after_check(failing)
 
     def _report_consequences(self) -> None:
         """Give a saved run to each claim that has failed only as a consequence of another failure."""

@@ -3,6 +3,8 @@
 A worker shrinks a failure in slices. Each slice returns the smallest run so far, which the runner saves, so that little
 is lost if the worker is stopped. The worker keeps the paused search for the next slice. If another worker gets that
 slice, it repeats the search from the start; the search is deterministic, so the result does not depend on the slices.
+
+Recording steps is slow, so only the last slice does it. If shrinking ends before that, `reproduce_failure` adds them.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from ...checkers.verdict import Refuted, Upheld
 from ...histories.errors import NondeterministicRun, UpheldError
 from ...usercode.stopping import RunControl
 from ..modules import names_built_in, program_of
-from ..plan import Discovery, Expectation, Plan
+from ..plan import Expectation, Plan, SavedOptions, parse_plan
 from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..programs.bridge.pool import connect
 from ..shrinking.shrink import ShrinkResult
@@ -28,9 +30,11 @@ from ..simulator.run import Run
 from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from ..witnesses import describe_verdicts
+from ..world import PLAN_FILE
 from .determinism import check_program
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
+from .originals import OriginalRun
 from .properties import Property
 from .reproduction import Reproduction, ShrinkStep
 from .run_group import RunGroup
@@ -81,7 +85,9 @@ class FailingRun:
         name: The name to save it under. Unless it replaces a saved run, that is chosen when it is reported.
         is_minimal: Whether its plan is a saved one that was shrunk. It is kept as it is, because shrinking it for a
             new bug could lose the old one.
-        shrunk: The smallest form so far, or None if the run has not been repeated.
+        original: The run as the worker returned it, until it is saved. None if the result did not carry it.
+        shrunk: The smallest form so far, or None if there is none yet.
+        draft: The JSON plan of that form if it was saved without its steps or its full trace, or else None.
     """
 
     group: RunGroup
@@ -93,7 +99,9 @@ class FailingRun:
     failure_id: str = ""
     name: str = ""
     is_minimal: bool = False
+    original: OriginalRun | None = None
     shrunk: ShrunkFailure | None = None
+    draft: bytes | None = None
 
     @property
     def prop(self) -> Property:
@@ -112,6 +120,10 @@ class FailingRun:
             return "a saved run"
         return self.run.describe()
 
+    @property
+    def options(self) -> SavedOptions | None:
+        return self.group.options_for(self.claim)
+
     def prepare(self) -> tuple[Reproduction, Plan, int]:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
         reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
@@ -120,18 +132,21 @@ class FailingRun:
             return reproduction, plan, plan.seed
         found = plan.expect.found
         if not self.is_minimal:
-            nodes = found.nodes if found else self.group.nodes
-            found = Discovery(self.failure_id, self.group.digest_drawn(plan.original_seed, plan.profile, nodes), nodes)
+            found = self.group.describe_discovery(self.failure_id, plan)
         start = msgspec.structs.replace(plan, expect=Expectation())
         return replace(reproduction, found=found), start, plan.original_seed
 
 
 class ShrinkProgress(NamedTuple):
-    """The smallest failure so far, which has no folder yet, its run, and whether shrinking is over."""
+    """The smallest failure so far, which has no folder yet, its run, and whether shrinking is over.
+
+    A *draft* lacks the steps or the full trace that another run would add.
+    """
 
     failure: ShrunkFailure
     run: EncodedRun
     is_final: bool
+    is_draft: bool = False
 
     def save(self, store: Store | None) -> ShrunkFailure:
         """Save the run if there is a store, and return the failure with its folder."""
@@ -148,17 +163,36 @@ def name_run(group: RunGroup, claim: str, seed: int) -> str:
     return f"{'+'.join((group.variant, *group.mutants))}-{claim}-{seed}"
 
 
+def name_original(failing: FailingRun, original: OriginalRun) -> ShrinkProgress:
+    """Return the original of a failure as its first saved form. This runs none of the user's code."""
+    plan = parse_plan(original.run.files[PLAN_FILE])
+    operations, faults = plan.size
+    failure = ShrunkFailure(
+        kind=failing.kind,
+        story=original.story,
+        seed=plan.original_seed,
+        operations=operations,
+        faults=faults,
+        replays=0,
+        digest=plan.expect.digest,
+    )
+    name = failing.name or name_run(failing.group, failing.claim, plan.original_seed)
+    return ShrinkProgress(failure, original.run._replace(name=name), is_final=False, is_draft=True)
+
+
 def reproduce_failure(failing: FailingRun, store: Store | None, _seed: int) -> ShrinkProgress:
-    """Reproduce the failure of a seed without shrinking.
+    """Reproduce the smallest form of a failure so far, with its full trace and its steps, without shrinking it.
 
     Raises:
         NondeterministicRun: The plan does not fail again.
     """
     reproduction, plan, seed = failing.prepare()
+    if failing.draft is not None:
+        plan = msgspec.structs.replace(parse_plan(failing.draft), expect=Expectation())
     failure = reproduction.reproduce_original(plan)
-    result = ShrinkResult(failure.plan, failure.run, 0)
+    result = ShrinkResult(failure.plan, failure.run, failing.shrunk.replays if failing.shrunk else 0)
     step = ShrinkStep(result, 0, is_final=failing.is_minimal, is_complete=failing.is_minimal)
-    return _rerun(reproduction, step, seed, store, failing.name)
+    return _rerun(reproduction, step, seed, store, failing.name, failing.options, is_last=True)
 
 
 def shrink_failure(group: RunGroup, claim: str, kind: str, store: Store | None, seed: int) -> ShrunkFailure:
@@ -193,7 +227,7 @@ def shrink_slice(
         step = next(steps)
     if not step.is_final:
         _PAUSED[search_id] = steps
-    return _rerun(reproduction, step, seed, store, failing.name)
+    return _rerun(reproduction, step, seed, store, failing.name, failing.options)
 
 
 def resume_shrinking(
@@ -216,7 +250,7 @@ def resume_shrinking(
                 break
             last = step
     name = f"shrunk-{last.result.run.digest[:12]}"
-    return _rerun(reproduction, last._replace(is_final=True), plan.original_seed, store, name)
+    return _rerun(reproduction, last._replace(is_final=True), plan.original_seed, store, name, plan.saved_options)
 
 
 def rerun_unrefuted(group: RunGroup, run_id: RunId, undecided: str | None, store: Store, _seed: int) -> EncodedRun:
@@ -252,12 +286,22 @@ def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
 
 
 def _rerun(
-    reproduction: Reproduction, step: ShrinkStep, seed: int, store: Store | None, name: str = ""
+    reproduction: Reproduction,
+    step: ShrinkStep,
+    seed: int,
+    store: Store | None,
+    name: str = "",
+    options: SavedOptions | None = None,
+    *,
+    is_last: bool = False,
 ) -> ShrinkProgress:
-    """Rerun the shrunk plan with a full trace, as it is to be saved in the store."""
+    """Rerun the shrunk plan with a full trace, as it is to be saved in the store.
+
+    Its steps are recorded if shrinking is over, or if this `is_last` run to be saved although it is not.
+    """
     group, claim, shrunk = reproduction.group, reproduction.prop.claim, step.result
     name = name or name_run(group, claim, seed)
-    expect = reproduction.expected(shrunk.run)
+    expect = msgspec.structs.replace(reproduction.expected(shrunk.run), options=options)
     if shrunk.plan.seed != seed:
         expect = msgspec.structs.replace(expect, original_seed=seed)
     if found := reproduction.found:
@@ -290,7 +334,9 @@ def _rerun(
         digest=run.digest,
         is_complete=step.is_complete,
     )
-    has_steps = step.is_final and store is not None and not reproduction.prop.is_sometimes  # a witness shows no bug
-    steps = record_steps(run, group.system, {claim: verdict}) if has_steps else None
+    # A witness shows no bug, and a service has no steps.
+    needs_steps = store is not None and not reproduction.prop.is_sometimes and minimal.python is None
+    is_draft = needs_steps and not (step.is_final or is_last)
+    steps = record_steps(run, group.system, {claim: verdict}) if needs_steps and not is_draft else None
     verdicts = describe_verdicts({claim: verdict}, [claim] if reproduction.prop.is_sometimes else [])
-    return ShrinkProgress(failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final)
+    return ShrinkProgress(failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final, is_draft)

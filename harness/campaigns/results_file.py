@@ -81,9 +81,9 @@ class ResultsFile:
                 yield line
 
     def write(self, seed_result: SeedResult) -> None:
-        """Append the result of the next seed, without its executed lines, which can depend on a process's caches."""
+        """Append the result of the next seed."""
         assert seed_result.seed == self._seeds[self.written], "results must be written in seed order"
-        runs = tuple(msgspec.structs.replace(each, lines=None) for each in seed_result.result or ())
+        runs = tuple(map(_to_stored, seed_result.result or ()))
         self._file.write(_encode_line(Line(seed_result.seed, runs, seed_result.lost)))
         self.written += 1
 
@@ -114,6 +114,14 @@ def open_results_file(path: Path, campaign: Mapping[str, Any], seeds: Sequence[i
         _check_header(path, header)
         _truncate_partial_line(file, header)
         yield ResultsFile(path, file, seeds)
+
+
+def _to_stored(result: RunResult) -> RunResult:
+    """Return a result without its executed lines and its originals, which depend on the earlier work of a process."""
+    stored = msgspec.structs.replace(result, lines=None, originals={})
+    if not result.rounds:
+        return stored
+    return msgspec.structs.replace(stored, rounds=[(plan, _to_stored(each)) for plan, each in result.rounds])
 
 
 def _lock(file: FileIO, path: Path) -> None:

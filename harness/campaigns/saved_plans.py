@@ -21,6 +21,7 @@ from ..world import PLAN_FILE
 from .checking import depends_on_heal
 from .nearby import is_replay_name
 from .notes import missing_kinds, recorded_kinds
+from .originals import encode_originals
 from .run_group import RunGroup, RunResult, VerdictSummary
 from .store import Store
 from .violations import Refutation, in_causal_order
@@ -81,9 +82,11 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], plan: Plan) -> RunRes
             kind = verdict.anomaly.kind
             if kind == saved_kind or not depends_on_heal(prop, run.evidence):
                 refutations.append(Refutation(prop, run, verdict))
-    violations = (
-        each.summarize(None if index else group.system) for index, each in enumerate(in_causal_order(refutations))
-    )
+    ordered = in_causal_order(refutations)
+    violations = tuple(each.summarize(None if index else group.system) for index, each in enumerate(ordered))
+    originals = encode_originals(group, [(ordered[0], violations[0].failure)] if ordered else [])
     unfinished = set(claims) - {each.prop.claim for each in refutations} if run.is_cut_off else ()
     judged = {claim: VerdictSummary("undecided", reason=run.findings[-1]) for claim in sorted(unfinished)}
-    return RunResult(digest=run.digest, judged=judged, errors=run.errors, notes=notes, violations=tuple(violations))
+    return RunResult(
+        digest=run.digest, judged=judged, errors=run.errors, notes=notes, violations=violations, originals=originals
+    )

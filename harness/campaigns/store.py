@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import os
 import shutil
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from io import RawIOBase
@@ -41,7 +41,7 @@ from ...platforms.files import replace_file
 from ...platforms.links import follow_link_file, write_link
 from ...platforms.paths import distinct_path, portable_name, relative_path
 from ...usercode.locations import relative_word
-from ..modules import names_built_in, relative_origin
+from ..modules import names_built_in, program_of, relative_origin
 from ..plan import Plan, parse_plan, read_plan, write_plan
 from ..simulator.run import Run, Simulator, header_of
 from ..witnesses import to_claim_verdict
@@ -58,6 +58,7 @@ from ..world import (
     encode_manifest,
 )
 from .source import code_digest
+from .toolchain import describe_toolchain
 
 Verdicts: TypeAlias = Mapping[str, Verdict] | Sequence[Mapping[str, Any]]
 """The verdict of each claim, or one object per claim with `claim` and the fields from `describe`."""
@@ -98,9 +99,10 @@ class Store:
                 raise OSError(error.errno, error.strerror, str(existing)) from error
 
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
-        """Return the plan to save under `name`, with the system's module and the digest of its source code."""
+        """Return the plan to save under `name`, with the system's module, the digest of its code and its toolchain."""
         source = code_digest(filter(None, [origin]))
-        return replace(self.with_module(plan, name, origin), expect=replace(plan.expect, source=source))
+        expect = replace(plan.expect, source=source, toolchain=describe_toolchain(program_of(origin)))
+        return replace(self.with_module(plan, name, origin), expect=expect)
 
     def with_module(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module relative to the run's folder."""
@@ -126,6 +128,7 @@ class Store:
         plan_file: str = PLAN_FILE,
         history: History | None = None,
         verdicts: Verdicts | None = None,
+        keeps_other_plans: bool = False,
     ) -> Path:
         """Write the files of a run, update `latest`, and return its folder.
 
@@ -139,6 +142,8 @@ class Store:
             plan_file: The file to replay. Use another name than plan.json unless it holds a `Plan`.
             history: The history for `upheld show`, `report` and `check`, or None to write none.
             verdicts: The verdicts on the run, or None to write none.
+            keeps_other_plans: Whether any other plan under this name counts as that of another implementation.
+                Otherwise only a `Plan` tells its implementation.
         """
         contents = {}
         if history is not None:
@@ -148,23 +153,24 @@ class Store:
         contents.update(files)
         contents[MANIFEST_FILE] = encode_manifest(world, plan_file)
 
-        with suppress(UsageError):  # A user's world may keep something else in that file.
-            if PLAN_FILE in files:
-                name = self._choose_name(system, name, parse_plan(files[PLAN_FILE]))
-        folder = self._folder_to_write(system, name)
+        identify = bytes if keeps_other_plans else _identify_implementation
+        folder = self._choose_folder(system, name, plan_file, files.get(plan_file, b""), identify)
         folder.mkdir(parents=True, exist_ok=True)
         _replace_run(folder, contents)
         if classify_run(folder) != "witness" or classify_run(self._linked_run()) != "failure":
             self.link_latest(folder)
         return folder
 
-    def _choose_name(self, system: str, name: str, plan: Plan) -> str:
-        """Return the first of the numbered names that no run of another implementation has."""
+    def _choose_folder(
+        self, system: str, name: str, plan_file: str, plan: bytes, identify: Callable[[bytes], object]
+    ) -> Path:
+        """Return the folder of the first numbered name that has no plan of another implementation."""
         for candidate in numbered_names(name):
-            saved = self.plan_named(system, candidate)
-            if saved is None or _implementation_of(saved) == _implementation_of(plan):
+            folder = self._folder_to_write(system, candidate)
+            saved = identify((folder / plan_file).read_bytes()) if (folder / plan_file).is_file() else None
+            if saved is None or not plan or saved == identify(plan):
                 break
-        return candidate
+        return folder
 
     def _folder_to_write(self, system: str, name: str) -> Path:
         return distinct_path(self.run_folder(system, name).absolute())
@@ -249,8 +255,15 @@ def numbered_names(name: str) -> Iterator[str]:
         yield f"{name}-{number}"
 
 
-def _implementation_of(plan: Plan) -> tuple[str, ...]:
-    """Return where the code of a saved plan is. All runs are equally deep in a store, so their relative paths compare."""
+def _identify_implementation(text: bytes) -> tuple[str, ...] | None:
+    """Return where the code of a saved plan is, or None if the text is not a `Plan`.
+
+    All runs are equally deep in a store, so their relative paths can be compared.
+    """
+    try:
+        plan = parse_plan(text)
+    except UsageError:
+        return None
     if plan.program is None:
         return (plan.module,)
     return plan.program.home, *plan.program.command

@@ -4,19 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from upheld.claims.groups import run_groups
 from upheld.claims.registry import Registry, load
 from upheld.claims.replay import replay
 from upheld.claims.results import ClaimResult
 from upheld.claims.verification import run_system, verify
 from upheld.harness.campaigns import failures
+from upheld.harness.campaigns.campaign import Campaign
+from upheld.harness.campaigns.distinct import DistinctFailures
 from upheld.harness.campaigns.executors import Inline, Job, SeedResult
 from upheld.harness.campaigns.options import Options
+from upheld.harness.campaigns.policy import choose_quota, choose_run_policy
+from upheld.harness.campaigns.run_ids import RunId
 from upheld.harness.campaigns.store import Store
+from upheld.harness.world import SavedRun
 from upheld.histories.errors import UsageError
 from upheld.usercode.stopping import RunControl
 from upheld.usercode.time_limits import TimeUp
@@ -100,22 +107,84 @@ def test_a_stop_keeps_the_progress_of_shrinking(
     assert control.stopped_by == stopped_by
     assert "was refuted in run 1" in notes[0]
     assert size(uninterrupted) < size(row) < size(original)
+    assert row.evidence["replays"] > 0
     replayed = replay(Path(row.plan), REGISTRY)
     assert (replayed.digest, replayed.differs_at, replayed.results[0].verdict) == (row.digest, None, "refuted")
+    for each in (original, row):
+        assert SavedRun.open(Path(each.plan)).steps().steps
+
+
+class Killed(BaseException):
+    """Ends a command without letting it save anything."""
+
+
+@pytest.mark.parametrize("command", ["run", "run --keep-going", "verify"])
+def test_a_failure_is_saved_and_announced_before_any_other_job(tmp_path: Path, command: str) -> None:
+    keys: list[str] = []
+    notes: list[str] = []
+
+    def kill(note: str) -> None:
+        notes.append(note)
+        raise Killed
+
+    options = Options(
+        variant="as-written",
+        store=Store(tmp_path),
+        engine=Observed(keys.append),
+        control=RunControl(notify=kill),
+        keeps_going="--keep-going" in command,
+    )
+    test = partial(run_system, "cell", REGISTRY, options)
+    if command == "verify":
+        test = partial(verify, REGISTRY.select(["cell.linearizable"]), REGISTRY, options, ["as-written"])
+    with pytest.raises(Killed):
+        test()
+    assert not [key for key in keys if key.startswith(("checking", "saving", "shrinking"))]
+    replayed = replay(Path(notes[0].partition("saved in ")[2], "plan.json"), REGISTRY)
+    assert (replayed.verdict, replayed.digest, replayed.differs_at) == ("refuted", replayed.expected, None)
+    assert replayed.is_same_code
+
+
+def test_workers_return_no_original_of_a_failure_that_has_been_found(tmp_path: Path) -> None:
+    options = Options(variant="as-written", keeps_going=True)
+    (group,) = run_groups(REGISTRY.select(["cell.linearizable"]), REGISTRY, options)
+    policy = choose_run_policy(options)
+    campaign = Campaign(group, policy, choose_quota(policy, options, group), distinct=DistinctFailures())
+    campaign.failure_store = Store(tmp_path)
+    first = campaign.prepare_group().result(group.claims, 0)
+    campaign.take(RunId("seed", 0), first)
+    again = campaign.prepare_group().result(group.claims, 0)
+    assert (list(first.originals), again.originals) == (["cell.linearizable"], {})
+    assert again.violations == first.violations
+
+
+def test_a_results_file_is_the_same_with_a_store_and_its_failures_are_saved_on_resuming(tmp_path: Path) -> None:
+    options = {"keeps_going": True, "runs": 2}
+    run(tmp_path / "unused", results=tmp_path / "bare.jsonl", shrinks=False, **options)
+    for store in ("first", "resumed"):
+        notes: list[str] = []
+        engine, control = stopping_at("shrinking", 1, TimeUp), RunControl(notify=notes.append)
+        row = run(tmp_path / store, results=tmp_path / "saved.jsonl", engine=engine, control=control, **options)
+        assert notes[0].endswith(f"saved in {Path(row.plan).parent}")
+    assert not list(tmp_path.glob("unused/*/*/plan.json"))
+    saved = (tmp_path / "saved.jsonl").read_bytes()
+    assert b"refuted" in saved
+    assert (tmp_path / "bare.jsonl").read_bytes().startswith(saved)
 
 
 def test_a_failure_is_saved_if_the_stop_comes_before_shrinking(tmp_path: Path) -> None:
     notes: list[str] = []
     engine, control = stopping_at("checking", 1, KeyboardInterrupt), RunControl(notify=notes.append)
     row = run(tmp_path, engine=engine, control=control, keeps_going=True)
-    assert notes[0].startswith("stopped checking determinism")
+    assert notes[0].endswith(f"linearizable:not-linearizable; the run is saved in {Path(row.plan).parent}")
+    assert notes[1].startswith("stopped checking determinism")
     assert (row.verdict, row.evidence["seeds"], row.evidence["replays"]) == ("refuted", 1, 0)
     assert Path(row.plan).is_file()
 
 
 def test_without_a_control_an_interrupt_is_raised_after_the_failure_is_saved(tmp_path: Path) -> None:
     with pytest.raises(KeyboardInterrupt):
-        run(tmp_path, engine=stopping_at("saving", 1, KeyboardInterrupt))
+        run(tmp_path, engine=stopping_at("shrinking", 1, KeyboardInterrupt))
     assert (Store(tmp_path).find("latest") / "plan.json").is_file()
 
 

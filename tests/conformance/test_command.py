@@ -251,11 +251,12 @@ def test_a_run_that_is_killed_during_the_search_for_notes_rules_out_no_claim(uph
 
 
 @pytest.mark.slow
-def test_a_failure_that_could_not_be_run_again_does_not_refer_to_an_explanation(upheld, monkeypatch):
+def test_a_failure_that_could_not_be_run_again_is_reported_as_it_was_found(upheld, monkeypatch):
     def kill(*_):
         raise RunKilled("exited")
 
     monkeypatch.setattr(explainer, "reproduce_failure", kill)
     monkeypatch.setattr(explainer, "shrink_slice", lambda *_, **__: kill())
     result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--executor", "inline")
-    assert (result.status, "upheld replay" in result.out, "failure 1: " in result.out) == (1, False, True)
+    assert (result.status, "upheld replay" in result.out, "failure 1: " in result.out) == (1, True, True)
+    assert upheld("replay", "latest", "--exact").status == 1

@@ -1,8 +1,10 @@
 """Distinct, known and saved failures of `upheld conform`, and claims about unfinished code."""
 
 import json
+import re
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -13,6 +15,7 @@ from upheld.harness.campaigns.distinct import DistinctFailures
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.campaigns.store import Store
 from upheld.harness.campaigns.violations import Violation
+from upheld.harness.plan import module_of
 from upheld.harness.styles import calibration
 from upheld.usercode.time_limits import TimeUp
 
@@ -190,6 +193,46 @@ def test_a_named_claim_that_is_only_a_consequence_has_a_run_that_refutes_it(conf
 def test_an_older_id_that_calls_an_exception_a_panic_still_matches(failure, pattern, expected):
     violation = Violation("partitioning.no_exceptions", "exception", failure=failure)
     assert DistinctFailures([pattern]).is_known(violation) == expected
+
+
+@pytest.mark.slow
+def test_another_file_of_the_same_name_keeps_its_own_failure(upheld):
+    options = ("-x", "--faults", "crash", "--claim", "no_exceptions", "--json")
+    plans = []
+    for folder in ("one", "two", "two"):
+        file = Path(folder, "kv.py")
+        file.parent.mkdir(exist_ok=True)
+        file.write_text(STORE.format(on_put="assert False", sync="pass", settings="{}"))
+        done = upheld("conform", "linearizable-store", file, "--seed", 0, *options)
+        plans.append(Path(json.loads(done.out)["failures"][0]["plan"]))
+    assert plans[0] != plans[1] == plans[2]
+    assert [Path(module_of(plan)).parent.name for plan in plans] == ["one", "two", "two"]
+
+
+@pytest.mark.slow
+@pytest.mark.posix("it kills a process with SIGKILL")
+@pytest.mark.parametrize(("announcements", "delay_s"), [(1, 0), (1, 1.5), (2, 0), (2, 0.7)])
+def test_every_announced_failure_replays_after_a_kill(upheld, announcements, delay_s):
+    Path("kv.py").write_text(STORE.format(on_put=RARELY_RAISES, sync="pass", settings="{}"))
+    command = "-m upheld conform linearizable-store kv.py --faults crash -k --runs 10000 -j 1"
+    command += " --claim linearizable --claim no_exceptions"
+    output = ""
+    with subprocess.Popen([sys.executable, *command.split()], stderr=subprocess.PIPE, text=True) as process:
+        try:
+            for line in process.stderr:
+                output += line
+                if output.count("saved in ") == announcements:
+                    break
+            time.sleep(delay_s)
+        finally:
+            process.kill()
+        output += process.stderr.read()
+    announced = re.findall(r"(\S+) was refuted in .*; the run is saved in (.+)", output)
+    assert len(announced) >= announcements
+    for claim, folder in announced:
+        replayed = json.loads(upheld("replay", folder, "--exact", "--json").out)
+        assert [(row["id"], row["verdict"]) for row in replayed["claims"]] == [(claim, "refuted")]
+        assert replayed["digest"] == replayed["expected"]
 
 
 def test_a_claim_is_not_the_id_of_a_failure(upheld):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import errno
 import shutil
 from importlib import import_module
@@ -9,10 +10,11 @@ from pathlib import Path
 from typing import NoReturn
 
 import pytest
+from msgspec.structs import replace
 
 from upheld.cli.resolving import resolve_run
 from upheld.harness.campaigns.store import Store, clear_running
-from upheld.harness.plan import PlannedOperation, read_plan
+from upheld.harness.plan import PlannedOperation, Program, read_plan
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.histories.errors import UsageError
 from upheld.histories.files import read_history, read_trace
@@ -50,6 +52,57 @@ def test_the_same_run_gives_the_same_bytes(store: Store, run: Run) -> None:
         return {path.name: path.read_bytes() for path in folder.iterdir()}
 
     assert content("one") == content("two")
+
+
+@pytest.mark.parametrize(
+    ("one", "two"),
+    [
+        pytest.param({"module": "one/kv.py@raft"}, {"module": "two/kv.py@raft"}, id="module"),
+        pytest.param({"module": "one/kv.py:SERVICE"}, {"module": "two/kv.py:SERVICE"}, id="service"),
+        pytest.param({"module": "bin(one ./kv)@raft"}, {"module": "bin(two ./kv)@raft"}, id="program of a suite"),
+        pytest.param(
+            {"program": Program(("./kv",), "real", "one")}, {"program": Program(("./kv",), "real", "two")}, id="program"
+        ),
+    ],
+)
+def test_a_run_replaces_only_one_of_the_same_implementation(store: Store, run: Run, one: dict, two: dict) -> None:
+    def save(fields: dict, seed: int) -> Path:
+        return store.save("run", dataclasses.replace(run, plan=replace(run.plan, seed=seed, **fields)), [REFUTED])
+
+    first, second = save(one, 1), save(two, 2)
+    assert (first.name, second.name) == ("run", "run-2")
+    assert (save(two, 3), read_plan(first / "plan.json").seed) == (second, 1)
+    assert save(one, 4) == first
+
+
+def test_a_world_can_keep_runs_with_other_plans(store: Store) -> None:
+    def write(plan: bytes) -> str:
+        return store.write("s", "run", {"p": plan}, world="threads", plan_file="p", keeps_other_plans=True).name
+
+    assert [write(plan) for plan in (b"one", b"two", b"one")] == ["run", "run-2", "run"]
+
+
+@pytest.mark.parametrize("renames", range(5))
+def test_a_kill_while_a_run_is_replaced_leaves_a_plan_and_no_history_of_another(
+    store: Store, run: Run, monkeypatch: pytest.MonkeyPatch, renames: int
+) -> None:
+    smaller = run_plan(replace(run.plan, operations=run.plan.operations[:1]), COUNTERS)
+    folder = store.save("run", run, [REFUTED])
+    remaining = iter(range(renames))
+
+    def rename(source: Path, target: Path) -> None:
+        if next(remaining, None) is None:
+            raise KeyboardInterrupt
+        source.replace(target)
+
+    monkeypatch.setattr("upheld.harness.campaigns.store.replace_file", rename)
+    with pytest.raises(KeyboardInterrupt):
+        store.save("run", smaller, [REFUTED])
+    assert store.find("run") == folder
+    assert store.runs()[0].verdicts == {"counter.counts": "refuted"}
+    plan, history = read_plan(folder / "plan.json"), folder / "history.jsonl"
+    assert plan in (run.plan, smaller.plan)
+    assert not history.exists() or read_history(history) == run_plan(plan, COUNTERS).evidence.history
 
 
 def test_a_list_tells_verdicts_and_sizes(store: Store, run: Run) -> None:

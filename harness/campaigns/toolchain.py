@@ -1,0 +1,57 @@
+"""The Go toolchain and the processor on which a run of a Go package depends, besides its plan and its code.
+
+The compiler and the runtime decide the order of goroutines, and the runtime chooses its hash function by the processor.
+"""
+
+from __future__ import annotations
+
+import platform
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import cache
+from pathlib import Path
+from typing import Final
+
+from ...histories.text import escape
+from ..modules import ProgramOrigin
+from ..plan import Program
+from ..programs.go.build import read_go_variables
+from ..programs.go.package import GoPackage, find_package
+
+GO_VARIABLES: Final = ("GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT")
+
+
+def describe_toolchain(program: Program | ProgramOrigin | None) -> dict[str, str]:
+    """Return the settings of the toolchain and the name of the processor, or {} unless the program is a Go package."""
+    package = find_package(Program(program.command, "real", program.home)) if program else None
+    return {} if package is None else dict(_describe_package(package))
+
+
+def find_toolchain_changes(saved: Mapping[str, str], program: Program | ProgramOrigin | None) -> list[str]:
+    """Return a phrase such as `GOVERSION go1.24.4 (now go1.25.0)` for each saved setting that has changed."""
+    current = describe_toolchain(program) if saved else {}
+    return [
+        f"{name} {saved[name] or 'unset'} (now {value or 'unset'})"
+        for name, value in current.items()
+        if saved.get(name, value) != value
+    ]
+
+
+def explain_toolchain_changes(changes: Sequence[str], *, is_different: bool) -> str:
+    """Return the warning for a replay after these changes."""
+    outcome = "which may be why the replay differs" if is_different else "but the replay is the same"
+    return escape(f"the run was saved with {', '.join(changes)}, {outcome}")
+
+
+@cache
+def _describe_package(package: GoPackage) -> Mapping[str, str]:
+    return {**read_go_variables(package, GO_VARIABLES), "processor": _name_processor()}
+
+
+def _name_processor() -> str:
+    with suppress(OSError):  # Only Linux has this file.
+        text = Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace")
+        if model := re.search(r"(?m)^model name\s*: (.+)", text):
+            return model[1]
+    return platform.processor() or platform.machine()
