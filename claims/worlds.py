@@ -14,6 +14,7 @@ from ..harness.campaigns.checking import apply_checker
 from ..harness.campaigns.determinism import check_program
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
+from ..harness.campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
 from ..harness.modules import ProgramOrigin, origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
@@ -78,7 +79,9 @@ def _explain_program_replay(
     command, is_different = shell.join(program.command), result.expected not in {"", result.digest}
     if is_different:
         check_program(result.run.plan, system, str(program))
-    if result.is_same_code is False:
+    if changes := find_toolchain_changes(result.run.plan.expect.toolchain, program):
+        options.warn(explain_toolchain_changes(changes, is_different=is_different))
+    elif result.is_same_code is False:
         options.warn(escape(f"`{command}` or upheld has changed since the run was saved"))
     elif is_different and result.is_same_code is None and result.run.plan.expect.source:
         options.warn(

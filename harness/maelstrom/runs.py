@@ -22,6 +22,7 @@ from ...histories.files import write_history
 from ...histories.history import History, HistoryBuilder
 from ...histories.values import identity
 from ..campaigns.store import Store, write_atomically
+from ..campaigns.toolchain import describe_toolchain
 from ..plan import Plan, Program
 from ..simulator.run import Run, Simulator
 from ..simulator.triggers import Observer
@@ -194,6 +195,7 @@ def save_run(checked: ProgramRun, store: Store, name: str, *, world: str) -> Pat
         plan.expect,
         digest="" if program.time == "real" else checked.run.digest,
         anomaly={plan.workload: checked.anomaly} if checked.anomaly else {},
+        toolchain={} if program.time == "real" else describe_toolchain(program),
     )
     run = dataclasses.replace(checked.run, plan=replace(store.with_relative_program(plan, name), expect=expect))
     verdict = {"claim": plan.workload, **describe(checked.verdict), **checked.figures}

@@ -33,6 +33,7 @@ from ..campaigns.nearby import (
     variations,
 )
 from ..campaigns.store import Store
+from ..campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
 from ..faults import FAULTS, disks
 from ..plan import Phases, Plan, read_plan
 from ..programs.command import check_platform
@@ -159,6 +160,9 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             mode = time_mode_name(program.time)
             raise UsageError(f"{path}: time mode {mode!r} does not work for this program: {error}") from error
         repeats = checked.run.digest == plan.expect.digest if plan.expect.digest else None
+        if changes := find_toolchain_changes(plan.expect.toolchain, program):
+            options.warn(explain_toolchain_changes(changes, is_different=not repeats))
+            repeats = repeats or None  # A difference says nothing about the program.
         folder = path.parent
         if options.saves_copy:
             with options.saving():

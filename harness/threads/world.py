@@ -61,7 +61,14 @@ class ThreadsWorld(World[StressPlan, CheckedRun, StressResult]):
     def save(cls, checked: StressResult, store: Path, name: str, /) -> Path:
         files, verdicts = encode_files(checked, store / SYSTEM / name), [describe(checked.verdict)]
         return Store(store).write(
-            SYSTEM, name, files, world=cls.name, plan_file=PLAN_FILE, history=checked.history, verdicts=verdicts
+            SYSTEM,
+            name,
+            files,
+            world=cls.name,
+            plan_file=PLAN_FILE,
+            history=checked.history,
+            verdicts=verdicts,
+            keeps_other_plans=True,  # The usual name is a digest of the plan without the folders of its files.
         )
 
     @classmethod

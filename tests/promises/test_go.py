@@ -67,3 +67,32 @@ def test_a_saved_run_replays_with_its_digest(run: str, upheld: Callable[..., Any
         pytest.skip(f"the run replays, but its digest is compared only on {original}")
     assert replayed["verdict"] == "refuted"
     assert replayed["digest"] == digest
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        pytest.param(
+            ("conform", "linearizable-store", "--bin", "go/store unsynced", "--faults", "crash", "-x"), id="conform"
+        ),
+        pytest.param(("maelstrom", "-w", "unique-ids", "--bin", "go/ids", "--shrink-starts", "1"), id="maelstrom"),
+    ],
+)
+def test_a_replay_names_a_changed_processor_and_does_not_blame_the_code(
+    command: tuple[str, ...], upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("upheld.harness.campaigns.explainer.Explainer.shrink", lambda *_, **__: None)
+    done = upheld(*command)
+    assert done.status == 1, done
+    path = Path("runs/latest/plan.json").resolve()
+    assert "was saved with" not in upheld("replay", path, "--exact").err
+
+    plan = json.loads(path.read_text())
+    assert plan["expect"]["toolchain"]["GOVERSION"] == describe_toolchain()["GOVERSION"]
+    plan["expect"]["toolchain"]["processor"] = "Z80"
+    plan["expect"]["digest"] = "0" * 32
+    path.write_text(json.dumps(plan))
+    done = upheld("replay", path, "--exact")
+    assert done.status == 1, done
+    assert "the run was saved with processor Z80 (now " in done.err
+    assert not re.search("has changed|program changed|unchanged", done.out + done.err)
