@@ -68,28 +68,31 @@ class Explainer:
             return False
         return saved.expect.found is None or saved.expect.found.failure == failing.failure_id
 
-    def save_and_announce(self, failing: FailingRun, then: Callable[[], None] = lambda: None) -> None:
+    def save_and_announce(
+        self, failing: FailingRun, then: Callable[[], None] = lambda: None, *, is_shrinking: bool = True
+    ) -> None:
         """Save a failure as it was found, announce it, and call `then`. Usually this needs no job."""
+
+        def announce(folder: Path | None) -> None:
+            self.announce(failing, folder, is_shrinking=is_shrinking)
+            then()
 
         def save(progress: ShrinkProgress) -> None:
             self._save(failing, progress)
-            self.announce(failing, failing.shrunk.folder if failing.shrunk else None)
-            then()
+            announce(failing.shrunk.folder if failing.shrunk else None)
 
         store, original = self._options.store, failing.original
         failing.original = None  # Each job would send it to a worker.
         if store is None:
-            self.announce(failing, None)
-            then()
+            announce(None)
         elif failing.run.source == "saved" and failing.name == failing.run.name:
-            self.announce(failing, store.run_folder(failing.group.system.name, failing.name))
-            then()
+            announce(store.run_folder(failing.group.system.name, failing.name))  # It is there already.
         elif original is not None:
             save(name_original(failing, original))
         else:  # A results file has no originals.
             self._submit(failing, "saving", reproduce_failure, save)
 
-    def announce(self, failing: FailingRun, folder: Path | None) -> None:
+    def announce(self, failing: FailingRun, folder: Path | None, *, is_shrinking: bool) -> None:
         """Name a failure and its folder, if it is one that the user waits for.
 
         The explanation is left out, because the shrunk run will have other nodes and values.
@@ -105,7 +108,7 @@ class Explainer:
             return
         subject = claim if is_under_test else f"{claim} ({group.variant})"
         name = failing.failure_id or failing.kind
-        self._control.announce_failure(subject, failing.found_in, name, folder, is_shrinking=False)
+        self._control.announce_failure(subject, failing.found_in, name, folder, is_shrinking=is_shrinking)
 
     def shrink(self, failing: FailingRun, *, prints_result: bool = False) -> None:
         """Shrink a failure in slices, and save the result of each."""

@@ -154,7 +154,7 @@ class FailureReporter:
         is_first = not self._distinct
         self._distinct.append(failing)
         if not self._options.shrinks:
-            self._explainer.announce(failing, None)
+            self._explainer.announce(failing, None, is_shrinking=False)
             return
         self._explainer.report_distinct(failing)
         if not is_first:
@@ -163,7 +163,7 @@ class FailureReporter:
             then = partial(self._explainer.shrink, failing, prints_result=goes_on)
         else:
             then = partial(self._shrink_after_check, failing, prints_result=goes_on)
-        self._explainer.save_and_announce(failing, then)
+        self._explainer.save_and_announce(failing, then, is_shrinking=is_first and not failing.is_minimal)
 
     def _shrink_later_failures(self) -> None:
         unshrunk = [each for each in self._distinct[1:] if not each.is_minimal]

@@ -176,7 +176,7 @@ def test_a_failure_is_saved_if_the_stop_comes_before_shrinking(tmp_path: Path) -
     notes: list[str] = []
     engine, control = stopping_at("checking", 1, KeyboardInterrupt), RunControl(notify=notes.append)
     row = run(tmp_path, engine=engine, control=control, keeps_going=True)
-    assert notes[0].endswith(f"linearizable:not-linearizable; the run is saved in {Path(row.plan).parent}")
+    assert notes[0].endswith(f"linearizable:not-linearizable. Shrinking; the run is saved in {Path(row.plan).parent}")
     assert notes[1].startswith("stopped checking determinism")
     assert (row.verdict, row.evidence["seeds"], row.evidence["replays"]) == ("refuted", 1, 0)
     assert Path(row.plan).is_file()

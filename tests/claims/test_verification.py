@@ -71,7 +71,7 @@ def test_a_failure_is_told_before_all_is_done(counters: Registry) -> None:
     verify(counters.select(["counter.counts"]), counters, options, ("as-written",))
     (news,) = told
     assert news.startswith("counter.counts (as-written) was refuted in run ")
-    assert news.endswith(": count-repeats")
+    assert news.endswith(": count-repeats. Shrinking")
 
 
 def test_what_sometimes_happens_is_no_such_failure(counters: Registry) -> None:
