@@ -9,18 +9,13 @@ Encoding takes time, so the jobs of each round name the failures that have been 
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from ..plan import Expectation
-from .notes import recorded_kinds
 from .store import EncodedRun, Store
 from .violations import Refutation
-
-if TYPE_CHECKING:
-    from .run_group import RunGroup
 
 
 class OriginalRun(NamedTuple):
@@ -48,26 +43,10 @@ class OriginalsRequest(NamedTuple):
             return failure_id not in self.found_ids
         return (refutation.prop.claim, refutation.verdict.anomaly.kind) not in self.found_kinds
 
-
-def encode_originals(group: RunGroup, failures: Sequence[tuple[Refutation, str]]) -> dict[str, OriginalRun]:
-    """Return the originals that the group asks for, by claim. Each refutation has the id of its failure, or ""."""
-    request = group.originals
-    if request is None:
-        return {}
-    return {
-        refutation.prop.claim: _encode(group, request.store, refutation, failure_id)
-        for refutation, failure_id in failures
-        if request.is_new(refutation, failure_id)
-    }
-
-
-def _encode(group: RunGroup, store: Store, refutation: Refutation, failure_id: str) -> OriginalRun:
-    prop, run, verdict = refutation
-    expect = Expectation(run.digest, {prop.claim: verdict.anomaly.kind}, options=group.options_for(prop.claim))
-    if failure_id:
-        found = replace(group.describe_discovery(failure_id, run.plan), notes=recorded_kinds(run.evidence.trace))
-        expect = replace(expect, original_seed=run.plan.expect.original_seed, found=found)
-    plan = replace(run.plan, claims=(prop.claim,), expect=expect)
-    plan = store.with_source(plan, "unnamed", group.origin)  # The relative path of the module is the same for any name.
-    encoded = EncodedRun.of("", dataclasses.replace(run, plan=plan), {prop.claim: verdict})
-    return OriginalRun(encoded, verdict.anomaly.explanation)
+    def encode(self, refutation: Refutation, expect: Expectation, origin: str) -> OriginalRun:
+        """Return the original of a failure of the system at `origin`, with `expect` in its plan."""
+        prop, run, verdict = refutation
+        plan = replace(run.plan, claims=(prop.claim,), expect=expect)
+        plan = self.store.with_source(plan, "unnamed", origin)  # The module's relative path is the same for any name.
+        encoded = EncodedRun.of("", dataclasses.replace(run, plan=plan), {prop.claim: verdict})
+        return OriginalRun(encoded, verdict.anomaly.explanation)

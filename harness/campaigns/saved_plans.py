@@ -21,7 +21,6 @@ from ..world import PLAN_FILE
 from .checking import depends_on_heal
 from .nearby import is_replay_name
 from .notes import missing_kinds, recorded_kinds
-from .originals import encode_originals
 from .run_group import RunGroup, RunResult, VerdictSummary
 from .store import Store
 from .violations import Refutation, in_causal_order
@@ -84,7 +83,7 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], plan: Plan) -> RunRes
                 refutations.append(Refutation(prop, run, verdict))
     ordered = in_causal_order(refutations)
     violations = tuple(each.summarize(None if index else group.system) for index, each in enumerate(ordered))
-    originals = encode_originals(group, [(ordered[0], violations[0].failure)] if ordered else [])
+    originals = group.encode_originals([(ordered[0], violations[0].failure)] if ordered else [])
     unfinished = set(claims) - {each.prop.claim for each in refutations} if run.is_cut_off else ()
     judged = {claim: VerdictSummary("undecided", reason=run.findings[-1]) for claim in sorted(unfinished)}
     return RunResult(
