@@ -158,6 +158,7 @@ def test_workers_return_no_original_of_a_failure_that_has_been_found(tmp_path: P
     assert again.violations == first.violations
 
 
+@pytest.mark.slow
 def test_a_results_file_is_the_same_with_a_store_and_its_failures_are_saved_on_resuming(tmp_path: Path) -> None:
     options = {"keeps_going": True, "runs": 2}
     run(tmp_path / "unused", results=tmp_path / "bare.jsonl", shrinks=False, **options)
