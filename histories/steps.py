@@ -5,7 +5,7 @@ every field that refers to a step holds its number. Each step lists only what it
 `StepRecord.state_at` adds the changes up.
 
 The user's values are stored as text, so reading a record imports none of the user's code. Source lines and changes of
-memory are optional, because they are only known for nodes written in Python.
+memory are optional, because they are only known for some kinds of node.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ CALLS: Final = frozenset({"start", "message", "timer", "invoke", "timeout"})
 """The kinds of step that are handler calls. A `start` includes the constructor."""
 
 StepKind: TypeAlias = Literal[
-    "start", "message", "timer", "invoke", "timeout", "crash", "restart", "synced", "resume", "fault"
+    "start", "message", "timer", "invoke", "timeout", "crash", "restart", "synced", "resume", "fault", "hold"
 ]
 EffectKind: TypeAlias = Literal["send", "set_timer", "cancel_timer", "store", "erase", "sync", "note", "complete"]
 Fate: TypeAlias = Literal["delivered", "dropped", "discarded", "in-flight", "unsent"]
@@ -131,6 +131,7 @@ class Effect(msgspec.Struct, omit_defaults=True):
         message: For `send`, the index into `StepRecord.messages`.
         delay_ns: For `set_timer`, the delay on the node's own clock.
         note: For an applied `note`, its index in the saved trace, counting only notes that are not `is_transport`.
+        callers: For a Go node, the lines that led to `line`, the innermost first.
     """
 
     kind: EffectKind
@@ -142,6 +143,7 @@ class Effect(msgspec.Struct, omit_defaults=True):
     message: int | None = None
     delay_ns: int | None = None
     note: int | None = None
+    callers: tuple[Line, ...] = ()
 
 
 class SentMessage(msgspec.Struct, omit_defaults=True):
@@ -188,10 +190,11 @@ class Step(msgspec.Struct, omit_defaults=True):
         time: The virtual time in nanoseconds. In a record that is not timed, it is the position in the schedule.
         node: The address of the node or client, or "" for a fault that does not concern exactly one node.
         kind: One of `CALLS`, or else `crash`, `restart`, `synced` (a sync completed), `resume` (effects that waited for
-            a pause or a slow machine were applied) or `fault`. A client that is abandoned has a `crash`.
+            a pause or a slow machine were applied), `fault` or `hold` (a message arrived at a Go node, which handles it
+            in a later call). A client that is abandoned has a `crash`.
         name: The kind of message, the timer name, the action, the reason for the crash, or the kind of fault. The end
             of a fault has the prefix `undo-`.
-        detail: The invocation or the targets of the fault, as text.
+        detail: The invocation, the targets of the fault or the sender of the held message, as text.
         message: For a `message`, the index into `StepRecord.messages`.
         cause: The call that sent the message, set the timer, started the sync or raised the exception, or None.
         handler: The first line of the first of the user's functions that ran, or None.
@@ -202,6 +205,7 @@ class Step(msgspec.Struct, omit_defaults=True):
         synced, unsynced: The new value of each disk key that changed, or None if the key is no longer there.
         events: The indices of the history events that were recorded in this step.
         action: What the node does in the user's terms, such as `calls add(1)`, or "". It is set only for display.
+        other_messages: The indices of the held messages that a Go node handles together with `message`.
     """
 
     number: int
@@ -222,6 +226,7 @@ class Step(msgspec.Struct, omit_defaults=True):
     raised: Raised | None = None
     events: tuple[int, ...] = ()
     action: str = ""
+    other_messages: tuple[int, ...] = ()
 
     @property
     def is_call(self) -> bool:
@@ -401,7 +406,8 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
     def first_delivery(self, step: Step) -> Step | None:
         """Return the call that first handled the message of a step, or None unless the step handles a duplicate."""
         deliveries = () if step.message is None else self.messages[step.message].deliveries
-        return self.step(deliveries[0]) if step.number in deliveries[1:] else None
+        is_duplicate = step.number in deliveries and step.number != deliveries[0]
+        return self.step(deliveries[0]) if is_duplicate else None
 
     def location(self, line: Line) -> str:
         """Return a line's position as `file.py:17`."""
@@ -488,6 +494,7 @@ def _validate(record: StepRecord) -> None:
     effects = [effect for step in record.steps for effect in step.effects]
     keys = [key for selection in record.selections.values() for key in selection.steps]
     lines = [line for each in record.line_lists for line in each] + [effect.line for effect in effects]
+    lines += [line for effect in effects for line in effect.callers]
     steps = [step.cause for step in record.steps] + [each.violation for each in record.selections.values()]
     steps += [number for effect in effects for number in (effect.applied, effect.discarded)]
     steps += [number for key in keys for number in (key.step, key.related)]
@@ -498,6 +505,7 @@ def _validate(record: StepRecord) -> None:
     for step in record.steps:
         lines += [step.handler, step.raised.line if step.raised else None, *(change.line for change in step.changes)]
     messages = [step.message for step in record.steps] + [effect.message for effect in effects]
+    messages += [index for step in record.steps for index in step.other_messages]
     for name, references, valid in (
         ("step", steps, range(1, len(record.steps) + 1)),
         ("message", messages, range(len(record.messages))),

@@ -43,9 +43,13 @@ def filter_steps(
     if kinds:
         wanted = {*map(_fold, kinds)}
         matching = {at for at, message in messages if _fold(message.kind) in wanted}
-        steps = [step for step in steps if matching & {step.message, *(effect.message for effect in step.effects)}]
+        steps = [step for step in steps if matching & _messages_of(step)]
     until_ns = view.until_ns
     return [step for step in steps if (view.since_ns or 0) <= step.time and (until_ns is None or step.time <= until_ns)]
+
+
+def _messages_of(step: Step) -> set[int | None]:
+    return {step.message, *step.other_messages, *(effect.message for effect in step.effects)}
 
 
 def _fold(kind: str) -> str:
@@ -67,6 +71,8 @@ def listing_rows(record: StepRecord, steps: Sequence[Step], *, folds: bool = Fal
     """Yield the rows of these steps. With `folds`, consecutive idle steps share one row."""
     yield Row(f"{len(steps):,} of {len(record.steps):,} steps:")
     idle, advice = find_idle_steps(record) if folds else set(), "--time or --message lists them"
+    if folds:
+        idle |= {step.number for step in steps if step.kind == "hold"}
     for is_idle, consecutive in groupby(steps, lambda step: step.number in idle):
         group = list(consecutive)
         if is_idle and len(group) > 1:
@@ -108,22 +114,27 @@ def _state_rows(record: StepRecord, step: Step) -> Iterator[Row]:
 
 def _source_rows(record: StepRecord, step: Step) -> Iterator[Row]:
     ran = record.lines_of(step)
+    is_complete = bool(ran)
+    if not is_complete:  # of a Go node, only the stacks at its effects are known
+        ran = tuple(line for each in step.effects if each.line for line in (each.line, *each.callers))
     indices = [*dict.fromkeys(line.function for line in ran)]
     own = [index for index in indices if not record.functions[index].file.startswith(HELPERS)] or indices
     for index in own:
-        yield from _function_rows(record.functions[index], {line.number for line in ran if line.function == index})
+        numbers = {line.number for line in ran if line.function == index}
+        yield from _function_rows(record.functions[index], numbers, is_complete=is_complete)
     if helpers := [record.functions[index].name for index in indices if index not in own]:
         yield from (Row(""), Row(f"Not shown: upheld's {', '.join(helpers)}", style="dim"))
 
 
-def _function_rows(function: Function, ran: Collection[int]) -> Iterator[Row]:
-    """Yield the source of a function, in which long stretches of lines that did not run are folded."""
+def _function_rows(function: Function, ran: Collection[int], *, is_complete: bool) -> Iterator[Row]:
+    """Yield the source of a function. If `ran` is complete, long stretches of lines that did not run are folded."""
     place = f"{function.file}:{function.first_line}"
-    yield from (Row(""), Row(f"{function.name} (> marks a line that ran)", place=place, style="bold"))
+    marked = "ran" if is_complete else "led to an effect"
+    yield from (Row(""), Row(f"{function.name} (> marks a line that {marked})", place=place, style="bold"))
     lines = enumerate(function.source.rstrip().split("\n"), function.first_line)
     for has_run, group in groupby(lines, lambda line: line[0] in ran):
         mark, style = (">", "") if has_run else (" ", "dim")
         rows = [Row(f"{mark}{number:>{len(INDENT) - 2}} {text.expandtabs()}", style=style) for number, text in group]
-        if not has_run and len(rows) > UNFOLDED_MAX:
+        if is_complete and not has_run and len(rows) > UNFOLDED_MAX:
             rows[1:-1] = [Row(f"{INDENT}... {len(rows) - 2} lines that did not run", style=style)]
         yield from rows

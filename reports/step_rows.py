@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ..histories.steps import Change, Effect, Line, Raised, Step, StepRecord, find_subtree
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 INDENT: Final = " " * 7
 WIDTH_MAX: Final = 100
 """The width of shortened rows on a wide terminal, and in a file or pipe."""
+CALLERS_MAX: Final = 2
 
 
 class Row(NamedTuple):
@@ -72,11 +74,23 @@ def place_of(record: StepRecord, line: Line | None) -> str:
     return "" if line is None else record.location(line)
 
 
+def place_with_callers(record: StepRecord, effect: Effect) -> str:
+    """Return the position of an effect and of its callers, such as `raft.go:113 < 176 < vote.go:20`."""
+    if effect.line is None:
+        return ""
+    places = [record.location(effect.line)]
+    for line, caller in pairwise((effect.line, *effect.callers[:CALLERS_MAX])):
+        is_same_file = record.functions[line.function].file == record.functions[caller.function].file
+        places.append(str(caller.number) if is_same_file else record.location(caller))
+    return " < ".join(places)
+
+
 def heading_row(record: StepRecord, step: Step, *, is_compact: bool = False) -> Row:
     """Return the row with a step's number, time, node and input."""
     text = format_step(record, step, is_compact=is_compact)
     style = "bold" if step.is_call else "magenta"
-    return Row(f"{step.number:>5}  {format_time(record, step.time)}  {text}", style=style)
+    place = place_of(record, step.handler) if step.ran is None else ""  # few details of a Go node's call have a line
+    return Row(f"{step.number:>5}  {format_time(record, step.time)}  {text}", place=place, style=style)
 
 
 def change_row(record: StepRecord, change: Change, *, is_compact: bool = False) -> Row:
@@ -90,7 +104,7 @@ def effect_row(record: StepRecord, effect: Effect, *, is_compact: bool = False) 
     if applied and not applied.is_call and (effect.kind in {"note", "set_timer"} or not is_compact):
         wait = "after a sync" if applied.kind == "synced" else "delayed"
         delay = f"{wait}, at {format_time(record, applied.time)}"
-    return Row(INDENT + text, format_outcome(record, effect), place_of(record, effect.line), aside=delay)
+    return Row(INDENT + text, format_outcome(record, effect), place_with_callers(record, effect), aside=delay)
 
 
 def exception_row(record: StepRecord, raised: Raised) -> Row:
@@ -98,8 +112,10 @@ def exception_row(record: StepRecord, raised: Raised) -> Row:
 
 
 def detail_rows(record: StepRecord, step: Step) -> list[Row]:
-    """Return a row for each change of memory, effect and exception of a step."""
-    rows = [change_row(record, change) for change in step.changes if change.path]
+    """Return a row for each further message, change of memory, effect and exception of a step."""
+    others = (record.messages[index] for index in step.other_messages)
+    rows = [Row(f"{INDENT}also receives from {each.sender}: {each.text}") for each in others]
+    rows += [change_row(record, change) for change in step.changes if change.path]
     rows += [effect_row(record, effect) for effect in step.effects]
     rows += [exception_row(record, step.raised)] if step.raised else []
     return [*rows, *(row for _, row in loss_rows(record, step))] if step.kind == "crash" else rows

@@ -7,6 +7,7 @@ from typing import Final
 
 from ..checkers.runs.notes import milliseconds
 from ..histories.steps import Change, Effect, KeyStep, SentMessage, Step, StepRecord, format_tree
+from ..histories.text import counted
 from ..histories.trace import format_crash
 from .compact_values import PARSED_WIDTH_MAX, changed_fields, compact
 from .faults import ShownFault
@@ -43,6 +44,8 @@ def format_step(record: StepRecord, step: Step, *, has_fields: bool = True, is_c
     if step.message is not None:
         message, first = record.messages[step.message], record.first_delivery(step)
         sender = f"{message.sender} (again; first in step {first.number})" if first else message.sender
+        if step.other_messages:
+            sender += f" (with {counted(len(step.other_messages), 'other message')})"
         if is_compact:
             return f"{step.node} ← {sender} {compact(message.text)}"
         if has_fields:
@@ -60,6 +63,7 @@ def format_step(record: StepRecord, step: Step, *, has_fields: bool = True, is_c
         "restart": "restarts",
         "synced": "completes a sync",
         "resume": "resumes",
+        "hold": f"holds {step.name} from {step.detail} for a moment",
     }
     return f"{step.node} {action.get(step.kind, step.kind)}"
 

@@ -16,7 +16,9 @@ from ...impl.node import Context, Message, NodeId, Outbox, Reply
 from ..plan import Plan
 from ..programs.bridge.arguments import Parameters
 from ..programs.bridge.connection import Connection, ProgramError, show_json
+from ..programs.bridge.goroutines import GoroutineConnection
 from ..programs.bridge.packets import Packet, StoredJson, packet_class
+from ..system import Variant
 from .node_errors import MESSAGE_MAX, ReportedError
 from .routes import CLIENT_ADDRESS
 
@@ -68,8 +70,10 @@ class ProgramNodes:
         return ProgramNode(self, context, self._handles[context.id])
 
     @contextmanager
-    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
+    def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:
         """Span one run."""
+        if isinstance(self.connection, GoroutineConnection) and self.connection.inspection:
+            self.connection.inspection.now = now
         with self.connection.running(plan.seed):
             yield
 
@@ -126,6 +130,12 @@ class ProgramNodes:
         kind, parameters = self._replies[message["type"]]
         fields = parameters.check({name: value for name, value in message.items() if name != "type"})
         return kind(**{name: freeze(value) for name, value in fields.items()})  # type: ignore[arg-type]
+
+
+def find_goroutine_connection(variant: Variant) -> GoroutineConnection | None:
+    """Return the connection to the nodes of a variant if they are Go nodes with goroutines, or else None."""
+    connection = variant.host.connection if isinstance(variant.host, ProgramNodes) else None
+    return connection if isinstance(connection, GoroutineConnection) else None
 
 
 class ProgramNode:

@@ -92,6 +92,8 @@ class Dependencies:
                 yield Candidate(STRONG, KeyStep(step.cause, "sent", step.name, step.number), sent)
             else:
                 yield Candidate(WEAK, KeyStep(step.cause, "set-timer", step.name, step.number))
+        for message in (self._record.messages[index] for index in step.other_messages):
+            yield Candidate(STRONG, KeyStep(message.step, "sent", message.kind, step.number))
         if first := self._record.first_delivery(step):
             yield Candidate(STRONG, KeyStep(first.number, "duplicated", step.name, step.number))
         distances, words = self._reads(step, line), self._words(step)

@@ -31,6 +31,7 @@ from ..simulator.node_errors import ReportedError
 from ..simulator.program_nodes import ProgramNode
 from ..simulator.stored_values import Freezer
 from ..system import Variant
+from .go_lines import GoSteps
 from .memory import TEXT_WIDTH, describe
 from .tracer import Position, Sources, Tracer, TracingSuspended
 
@@ -66,6 +67,7 @@ class Recorder:
 
     Args:
         stop: If given, no lines and no memory are recorded, because the debugger needs the trace function.
+        go: For Go nodes with goroutines, what finds their lines. No lines of Python are recorded then.
 
     Attributes:
         now: Returns the time of a new step.
@@ -74,8 +76,11 @@ class Recorder:
         partly_traced: The numbers of the calls that were not traced to their end.
     """
 
-    def __init__(self, variant: Variant, stop: Breakpoint | None = None, *, is_timed: bool = True) -> None:
+    def __init__(
+        self, variant: Variant, stop: Breakpoint | None = None, *, is_timed: bool = True, go: GoSteps | None = None
+    ) -> None:
         self.sources = Sources(variant)
+        self.go = go
         self.breakpoint, self._is_timed = stop, is_timed
         self.stop_run: Callable[[], None] = lambda: None
         self.now: Callable[[], int] = lambda: 0
@@ -146,11 +151,13 @@ class Recorder:
         indices = (index for index, note in enumerate(notes) if note.is_own or note.kind not in LIFECYCLE)
         for effect, index in zip(self.notes, indices, strict=False):
             effect.note = index
+        if self.go:
+            self.go.finish_run(self.steps, self.messages)
         return StepRecord(
             is_timed=self._is_timed,
             steps=tuple(self.steps),
             messages=tuple(self.messages),
-            functions=self.sources.functions(),
+            functions=tuple(self.go.functions.indices) if self.go else self.sources.functions(),
             line_lists=tuple(tuple(map(Line._make, lines)) for lines in self.line_lists),
         )
 
@@ -195,7 +202,7 @@ class RecordedCode:
         if stop and stop.incarnation and stop.incarnation == _incarnation_of(self.address, self._recorder.steps):
             factory = partial(stop.enter, factory)
         try:
-            with self._tracer if stop is None else nullcontext():
+            with self._tracer if stop is None and not self._recorder.go else nullcontext():
                 self._instance = factory(context)
         except BaseException as error:
             self._finish(self._recorder.add(self.address, "start", raised=self._describe(error)))
@@ -241,7 +248,7 @@ class RecordedCode:
         self._tracer.handler = None
         try:
             if recorder.breakpoint is None:
-                with nullcontext() if isinstance(self._instance, ProgramNode) else self._tracer:
+                with nullcontext() if recorder.go or isinstance(self._instance, ProgramNode) else self._tracer:
                     handler(*arguments, self._outbox)
             elif recorder.breakpoint.step == step.number:
                 recorder.breakpoint.enter(handler, *arguments, self._outbox)
@@ -264,6 +271,8 @@ class RecordedCode:
         step.handler = self._tracer.handler
         step.ran = recorder.line_lists.setdefault(lines, len(recorder.line_lists)) if lines else None
         recorder.changes += len(step.changes)
+        if recorder.go and self.has_disk:
+            recorder.go.finish_call(step)
         if self._crash is not None:  # a fault was triggered during the call
             self._lose_memory(self._crash)
 
@@ -285,6 +294,8 @@ class RecordedCode:
         step = self._recorder.call or self._latest
         assert step is not None, "only a handler has an outbox"
         effect = Effect(kind, printable(name), line=self._tracer.current_line(sent), **fields)
+        if self._recorder.go and self.has_disk:
+            self._recorder.go.locate(effect, message_kind(sent) if sent else "")
         step.effects += (effect,)
         self.waiting.append(WaitingEffect(effect, step))
         if self._crash is None:

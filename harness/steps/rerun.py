@@ -16,6 +16,7 @@ from ...histories.steps import StepRecord
 from ...histories.text import counted
 from ...usercode.blame import format_exception, is_stop
 from ..simulator.run import Run
+from .go_lines import with_suspected_line
 from .recorder import Recorder, printable
 from .selection import select_steps
 
@@ -41,6 +42,8 @@ def record_by_rerun(
             for claim, verdict in verdicts.items()
             if isinstance(verdict, Refuted) and record.steps and not is_cut
         }
+        if recorder.go:
+            selections = {claim: with_suspected_line(record, each) for claim, each in selections.items()}
     except Exception as error:  # the failure must be saved even without its steps
         if is_stop(error):
             raise

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from collections.abc import Mapping
 from functools import partial
-from typing import Any
+from typing import Any, Final
+
+from msgspec.structs import replace
 
 from ...checkers.verdict import Verdict
 from ...histories.event import Kind, Process
@@ -13,15 +15,20 @@ from ...histories.history import HistoryBuilder
 from ...histories.steps import Step, StepRecord
 from ...impl.node import Context
 from ..plan import Plan
+from ..programs.bridge.inspection import EffectStacks, Inspection
 from ..simulator.disk import NodeDisk
 from ..simulator.incarnation import Incarnation
 from ..simulator.kernel import Kernel
 from ..simulator.node_incarnation import NodeIncarnation
+from ..simulator.program_nodes import find_goroutine_connection
 from ..simulator.routes import InFlight
 from ..simulator.run import Run, Simulator
 from ..system import System
+from .go_lines import GoSteps
 from .recorder import Breakpoint, RecordedCode, Recorder, printable
 from .rerun import record_by_rerun
+
+NO_GO_LINES: Final = "Go lines are missing, because a second build of the node did not repeat the run."
 
 
 def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> StepRecord | None:
@@ -29,8 +36,23 @@ def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> S
     if run.plan.python or run.plan.program:
         return None
     variant = system.variant(run.plan.variant, run.plan.mutants)
-    recorder, events = Recorder(variant), len(run.order) // 2
-    return record_by_rerun(run, verdicts, recorder, partial(_run, run.plan, system, recorder, events))
+
+    def record_with(recorder: Recorder) -> StepRecord:
+        return record_by_rerun(run, verdicts, recorder, partial(_run, run.plan, system, recorder, len(run.order) // 2))
+
+    connection = find_goroutine_connection(variant)
+    if connection is None:
+        return record_with(Recorder(variant))
+
+    def record_go(inspection: Inspection) -> StepRecord:
+        with connection.inspecting(inspection):
+            return record_with(Recorder(variant, go=GoSteps(connection.executable, inspection)))
+
+    record = record_go(EffectStacks())
+    if record.steps:
+        return record
+    record = record_go(Inspection())
+    return replace(record, limitation=f"{record.limitation} {NO_GO_LINES}".lstrip()) if record.steps else record
 
 
 def run_to_step(plan: Plan, system: System, stop: Breakpoint) -> Run:

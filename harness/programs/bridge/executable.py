@@ -41,6 +41,7 @@ class Executable:
         version: The size and modification time of `main` when it was found.
         is_self_contained: Whether `files` are all of the program's code. A script may load other files.
         has_goroutines: Whether it is one Go node on the patched runtime, rather than a host of many nodes.
+        package: Its source if it is built from Go, and otherwise None.
         lab_folder: Its source if it is a solution of the Raft lab (`programs.labs`), and otherwise None.
     """
 
@@ -53,6 +54,7 @@ class Executable:
     version: tuple[int, int]
     is_self_contained: bool
     has_goroutines: bool
+    package: GoPackage | None = None
     lab_folder: Path | None = None
 
     @cached_property
@@ -64,6 +66,14 @@ class Executable:
             with path.open("rb") as file:
                 digest.update(file_digest(file, "blake2b").digest())
         return digest.hexdigest()
+
+    @cached_property
+    def twin(self) -> Path:
+        """A build of a node with goroutines that has the same schedule, and can report its stacks."""
+        assert self.package is not None
+        if self.lab_folder:
+            return build_lab(self.lab_folder, twin_of=self.main)
+        return build_goroutine_node(self.package, twin_of=self.main)
 
     def require_unchanged(self) -> None:
         """Raise `UsageError` if the program has been edited or built again."""
@@ -105,6 +115,7 @@ def find_executable(origin: ProgramOrigin) -> Executable:
         version=_version_of(main),
         is_self_contained=package is not None or (is_binary and is_local),
         has_goroutines=goroutine_build is not None,
+        package=package,
         lab_folder=package.folder if package and is_lab(package) else None,
     )
 

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import Any, Final
 
 import msgspec
@@ -25,9 +26,13 @@ from ..go.tracebacks import find_traceback
 from ..lines import Exited, quote_output
 from ..memory import find_out_of_memory
 from .connection import STARTUP_TIMEOUT_S, Connection, Environment, ProgramError, ProtocolError
+from .inspection import Inspection
 
 WAKE: Final = "wake"
 STALL_NS: Final = 1_000_000
+
+WALL_CLOCK_GAP: Final = "wall_clock_gap_ns"
+"""The setting by which the wall clock of each node is ahead of that of the previous one."""
 
 
 class _Answer(msgspec.Struct):
@@ -40,12 +45,17 @@ _DECODER: Final = msgspec.json.Decoder(_Answer)
 
 
 class GoroutineConnection(Connection):
-    """A Go node with goroutines, which has one process for each handle."""
+    """A Go node with goroutines, which has one process for each handle.
+
+    Attributes:
+        inspection: What follows the steps of the runs in an `inspecting` block, or None.
+    """
 
     def __init__(self, origin: ProgramOrigin, environment: Environment = ()) -> None:
         self._nodes: dict[int, NodeProcess] = {}
         self._current: NodeProcess | None = None
         self._timeout_s = STARTUP_TIMEOUT_S
+        self.inspection: Inspection | None = None
         super().__init__(origin, environment)
 
     # --- processes
@@ -58,15 +68,20 @@ class GoroutineConnection(Connection):
         finally:
             self.close()
 
-    def _start_node(self, handle: int, seed: int) -> None:
-        self._current = self._nodes[handle] = node = NodeProcess(seed, self._timeout_s)
-        node.launch(self.executable.command, self.executable.home)
+    def _start_node(self, handle: int, seed: int, address: str = "", wall_offset_ns: int = 0) -> None:
+        program, *arguments = self.executable.command
+        if self.inspection and self.inspection.needs_twin:
+            program = str(self.executable.twin)
+        self._current = self._nodes[handle] = node = NodeProcess(seed, self._timeout_s, address, wall_offset_ns)
+        node.launch([program, *arguments], self.executable.home)
 
     def free(self, handle: int) -> None:
         """Kill the process of a handle."""
         self._live.pop(handle, None)
         if node := self._nodes.pop(handle, None):
             node.end()
+            if self.inspection:
+                self.inspection.after_crash(node.address)
 
     def close(self) -> None:
         """Kill all processes."""
@@ -78,8 +93,27 @@ class GoroutineConnection(Connection):
         with super().running(seed), on_one_processor():
             try:
                 yield
+                if self.inspection:
+                    for node in self._nodes.values():
+                        self.inspection.after_run(node.address, partial(self._query, node))
             finally:
                 self.close()
+
+    # --- inspection
+
+    @contextmanager
+    def inspecting(self, inspection: Inspection) -> Iterator[None]:
+        """Span a run that `inspection` follows."""
+        self.inspection = inspection
+        try:
+            yield
+        finally:
+            self.inspection = None
+
+    def _query(self, node: NodeProcess, name: str) -> str:
+        node.send([_ENCODER.encode({"event": name})])
+        answer = self._parse(self._receive(node, self._timeout_s)).ok
+        return answer if isinstance(answer, str) else ""  # the fork has failed
 
     # --- events
 
@@ -89,7 +123,9 @@ class GoroutineConnection(Connection):
     def ask(self, event: dict[str, Any], *, may_vary: bool = False) -> Any:  # noqa: ARG002  # only replicas may vary
         kind, handle = event["event"], event.pop("handle")
         if kind == "start":
-            self._start_node(handle, event["seed"])
+            gap_ns = event["settings"].get(WALL_CLOCK_GAP, 0)
+            wall_offset_ns = gap_ns and gap_ns * event["peers"].index(event["id"])
+            self._start_node(handle, event["seed"], event["id"], wall_offset_ns)
         self._current = node = self._nodes[handle]
         if kind == "state":
             return self._parse(self._exchange(_ENCODER.encode(event), self._timeout_s)).ok
@@ -99,15 +135,21 @@ class GoroutineConnection(Connection):
             stalls = kind == "message" and node.stalls()
             node.held.append(self._request)
             if stalls:
+                if self.inspection:
+                    self.inspection.held[node.address] = len(node.held)
                 end_ns = now_ns + STALL_NS
                 return _set_wake(node, end_ns if node.due_ns is None else min(node.due_ns, end_ns), now_ns)
             node.begin_step(now_ns, wall_ns)
+        if self.inspection:
+            self.inspection.held[node.address] = 0
         line = b""
         try:
             line = self._receive(node, self._timeout_s)
         finally:
             self.transcript.append((self._request, line))
         answer = self._parse(line)
+        if self.inspection:
+            self.inspection.after_step(node.address, answer.ok, partial(self._query, node))
         due_ns = None if answer.wake_after_ns < 0 else node.monotonic_ns + answer.wake_after_ns
         return _set_wake(node, due_ns, now_ns) + answer.ok  # the timer comes first, because a sync would delay it
 

@@ -2,6 +2,10 @@
 
 Go's own build cache keeps the compiled packages, and notices any change to the source, the toolchain or the overlay.
 Only the linker runs again. Each executable is private to this process, so another build cannot replace it mid-run.
+
+Any change to a node's executable can change its schedule, and so the digests of saved runs. Even addresses matter:
+`sync.Map` hashes those of types, and each of its atomic operations may switch goroutines. The code that reports stacks
+is therefore only in a second build, the *twin*, which is linked so that its types have the addresses of the first.
 """
 
 from __future__ import annotations
@@ -9,17 +13,23 @@ from __future__ import annotations
 import atexit
 import os
 import shutil
+import struct
 import subprocess
 from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 from tempfile import mkdtemp
+from typing import Final
 
 from ....histories.errors import UsageError
 from ...platform_support import Feature, require_platform
 from ..time_control import UncontrolledTime
-from .overlay import HOSTING, INTERLEAVING, PLAIN, OverlayMismatch, Runtime, write_overlay
+from .overlay import HOSTING, INSPECTING, INTERLEAVING, PLAIN, OverlayMismatch, Runtime, name_originals, write_overlay
 from .package import HOST_PACKAGE, GoPackage
+
+ELF_HEADER_BYTES: Final = 4096
+"""The space that Go's linker reserves in the first segment, before the code."""
+PT_LOAD: Final = 1
 
 
 @cache
@@ -51,7 +61,11 @@ def build_virtual(package: GoPackage, *, interleaves: bool) -> Path:
 
 
 def build_goroutine_node(
-    package: GoPackage, files: Mapping[Path, str | None] | None = None, environment: Mapping[str, str] | None = None
+    package: GoPackage,
+    files: Mapping[Path, str | None] | None = None,
+    environment: Mapping[str, str] | None = None,
+    *,
+    twin_of: Path | None = None,
 ) -> Path:
     """Return the executable of a node that imports the host, for a conformance suite.
 
@@ -59,6 +73,7 @@ def build_goroutine_node(
         package: The main package. It may exist only in `files`, but its `folder` must be on the disk.
         files: The texts of files that the build adds or replaces, and None for those that it hides. The disk does not change.
         environment: Further variables for the `go` command.
+        twin_of: An earlier build of the same node. The result has its schedule, and can report its stacks.
 
     Raises:
         GoBuildError: The package does not compile.
@@ -66,8 +81,9 @@ def build_goroutine_node(
     """
     require_platform(Feature.GOROUTINES)
     without_c = {"CGO_ENABLED": os.getenv("CGO_ENABLED", "0")}  # a static executable starts faster
+    runtime = HOSTING if twin_of is None else INSPECTING
     try:
-        return _build_patched(package, HOSTING, files or {}, {**without_c, **(environment or {})})
+        return _build_patched(package, runtime, files or {}, {**without_c, **(environment or {})}, twin_of)
     except GoBuildError as error:
         if error.output.startswith("# runtime\n"):
             raise _cannot_patch(package, error.output.splitlines()[1]) from error
@@ -75,13 +91,17 @@ def build_goroutine_node(
 
 
 def _build_patched(
-    package: GoPackage, runtime: Runtime, files: Mapping[Path, str | None], environment: Mapping[str, str]
+    package: GoPackage,
+    runtime: Runtime,
+    files: Mapping[Path, str | None],
+    environment: Mapping[str, str],
+    twin_of: Path | None = None,
 ) -> Path:
-    folder = _make_folder()
+    folder = _make_folder(twin_of.parent if twin_of else None)  # a worker may be killed before it cleans up
     goroot, executable = folder / "goroot", folder / "node"
     original = Path(_run_go(package, "env", "GOROOT", environment=environment).strip())
     # Go refuses to overlay files in its module cache, where it keeps downloaded toolchains. A link avoids that path.
-    if runtime is HOSTING:
+    if runtime in (HOSTING, INSPECTING):
         _link_with_host(goroot, original)
     else:
         goroot.symlink_to(original)
@@ -95,8 +115,29 @@ def _build_patched(
         "GOTOOLCHAIN": "local",
         "PATH": os.pathsep.join((str(goroot / "bin"), *os.get_exec_path())),
     }
-    _run_go(package, "build", *flags, *runtime.flags, *package.targets, environment={**environment, **toolchain})
+
+    def build(*more_flags: str) -> None:
+        arguments = (*flags, *runtime.flags, *more_flags, *package.targets)
+        try:
+            _run_go(package, "build", *arguments, environment={**environment, **toolchain})
+        except GoBuildError as error:
+            raise GoBuildError(package, name_originals(error.output, overlay, package.folder)) from None
+
+    build()
+    if twin_of is not None:
+        code, constants = _read_segment_addresses(executable)[:2]
+        if shift := constants - _read_segment_addresses(twin_of)[1]:  # the types follow the code, which has grown
+            build(f"-ldflags=-w -T {code + ELF_HEADER_BYTES - shift}")
     return executable
+
+
+def _read_segment_addresses(executable: Path) -> list[int]:
+    """Return the addresses at which a 64-bit ELF file is loaded. Go's linker puts the code first, and then the constants."""
+    with executable.open("rb") as file:
+        header = file.read(ELF_HEADER_BYTES)
+    table, entry_bytes, entries = struct.unpack_from("=32xQ14xHH", header)
+    segments = (struct.unpack_from("=I12xQ", header, table + index * entry_bytes) for index in range(entries))
+    return [address for kind, address in segments if kind == PT_LOAD]
 
 
 def _link_with_host(goroot: Path, original: Path) -> None:
@@ -157,8 +198,8 @@ def _run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] 
     return process.stdout
 
 
-def _make_folder() -> Path:
+def _make_folder(parent: Path | None = None) -> Path:
     """Create a folder that is removed when this process exits."""
-    folder = mkdtemp(prefix="upheld-go-")
+    folder = mkdtemp(prefix="upheld-go-", dir=parent)
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     return Path(folder)

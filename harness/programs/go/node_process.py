@@ -30,15 +30,21 @@ IDLE_ANSWER_BYTES_MAX: Final = 64
 class NodeProcess(LineProcess):
     """A process on the hosting runtime.
 
+    Args:
+        wall_offset_ns: What to add to the simulator's wall clock.
+
     Attributes:
+        address: The node's address.
         monotonic_ns: Its clock at the latest step.
         due_ns: The reading of that clock at which the simulator will wake it, or None.
         held: The events for its next step.
         is_hung: Whether a wake-up has exceeded `timeout_s`.
     """
 
-    def __init__(self, seed: int, timeout_s: float) -> None:
+    def __init__(self, seed: int, timeout_s: float, address: str = "", wall_offset_ns: int = 0) -> None:
         super().__init__()
+        self.address = address
+        self._wall_offset_ns = wall_offset_ns
         self.log = ErrorLog()
         self.closing.callback(self.log.close)
         self.monotonic_ns = self._wall_ns = 0
@@ -65,7 +71,7 @@ class NodeProcess(LineProcess):
 
     def begin_step(self, monotonic_ns: int, wall_ns: int) -> None:
         """Set the clocks, and send the held events."""
-        self.monotonic_ns, self._wall_ns = monotonic_ns, wall_ns
+        self.monotonic_ns, self._wall_ns = monotonic_ns, wall_ns + self._wall_offset_ns
         self.send(self.held)
         self.held.clear()
 

@@ -11,6 +11,7 @@ suite have a third runtime (see `hosting.go`).
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterator, Mapping
 from itertools import product
 from pathlib import Path
@@ -148,6 +149,17 @@ HOSTING: Final = Runtime(
     INTERLEAVING.patches + HOSTING_PATCHES,
     (*INTERLEAVING_FLAGS, "-ldflags=-w"),  # debugging information would double the time to link
 )
+INSPECTING: Final = Runtime(
+    {**HOSTING.added, "upheld/sim/inspection.go": "inspection.go", "upheld/sim/inspection.s": "inspection.s"},
+    (
+        *HOSTING.patches,
+        # Each call goes to a function of the same type, so the machine code of its caller stays as it is.
+        Patch("upheld/sim/driver.go", "addHolds(1)", "holdAndRecord(1)"),
+        Patch("upheld/sim/driver.go", "input := nextInput()", "input := nextInputAfterQueries()"),
+        Patch("upheld/sim/driver.go", "input = nextInput()", "input = nextInputAfterQueries()"),
+    ),
+    HOSTING.flags,
+)
 
 
 def write_overlay(goroot: Path, folder: Path, runtime: Runtime, files: Mapping[Path, str | None]) -> Path:
@@ -171,6 +183,15 @@ def write_overlay(goroot: Path, folder: Path, runtime: Runtime, files: Mapping[P
     overlay = folder / "overlay.json"
     overlay.write_text(json.dumps({"Replace": replacements}), encoding="utf-8")
     return overlay
+
+
+def name_originals(output: str, overlay: Path, directory: Path) -> str:
+    """Return the output of `go build` in `directory` with the paths of the overlaid files in place of their copies."""
+    for original, copy in json.loads(overlay.read_text(encoding="utf-8"))["Replace"].items():
+        if copy:
+            for path in (os.path.relpath(copy, directory), copy):  # Go prints the shorter one
+                output = output.replace(f"{path}:", f"./{os.path.relpath(original, directory)}:")
+    return output
 
 
 def _patch_files(source: Path, runtime: Runtime) -> dict[str, str]:

@@ -1,12 +1,15 @@
-"""Reads the cause and the location of a failure from the standard error of a Go node."""
+"""Reads the stacks that a Go node prints: those of a failure on its standard error, and those of its goroutines."""
 
 from __future__ import annotations
 
 import re
-from typing import Final, NamedTuple
+from collections.abc import Iterator
+from typing import Final, NamedTuple, TypeAlias
 
 HEADING: Final = re.compile(r"(?:(?<!\t)panic|fatal error|^SIGQUIT): (.*)", re.MULTILINE)
 FRAME: Final = re.compile(r"^\t(\S.*\.go:\d+)(?: |$)", re.MULTILINE)
+CALL: Final = re.compile(r"^(?!created by )(\S.*)\(.*\)\n\t(\S.*\.go):(\d+)", re.MULTILINE)
+GOROUTINE: Final = re.compile(r"^goroutine (\d+) \[([^],]+).*\n((?:.+\n)+)", re.MULTILINE)
 
 STANDARD_PACKAGE: Final = re.compile(
     r"(bufio|bytes|container|context|encoding|fmt|internal|io|log|maps|math|os|reflect|runtime|slices|sort|strconv"
@@ -32,6 +35,48 @@ def find_traceback(stderr: str) -> Traceback | None:
             lines = (frame.rpartition("/")[2] for frame in frames if _is_users(frame))
             return Traceback(heading[1], next(lines, None))
     return None
+
+
+class Frame(NamedTuple):
+    """A call in progress. `function` and `file` begin with the import path of their package."""
+
+    function: str
+    file: str
+    line: int
+
+    @property
+    def name(self) -> str:
+        """The name of the function, or of the one that contains it, such as `Raft.Start`."""
+        name = self.function.rpartition("/")[2].partition(".")[2]
+        return re.sub(r"[(*)]|\[.*\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm).*", "", name)
+
+
+Stack: TypeAlias = tuple[Frame, ...]
+"""Frames, the innermost first."""
+
+
+class Goroutine(NamedTuple):
+    """A goroutine. `state` is the runtime's name for it, such as `chan send`."""
+
+    number: int
+    state: str
+    stack: Stack
+
+
+def parse_stack(text: str) -> Stack:
+    """Return the frames in the text of one stack."""
+    return tuple(Frame(function, file, int(line)) for function, file, line in CALL.findall(text))
+
+
+def parse_goroutines(text: str) -> Iterator[Goroutine]:
+    """Yield the goroutines in the result of `runtime.Stack`."""
+    for number, state, stack in GOROUTINE.findall(text):
+        yield Goroutine(int(number), state, parse_stack(stack))
+
+
+def select_users(stack: Stack) -> Stack:
+    """Return the frames of the user's or a library's code."""
+    return tuple(frame for frame in stack if _is_users(frame.file))
 
 
 def _is_users(path: str) -> bool:
