@@ -27,6 +27,7 @@ from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..programs.bridge.pool import connect
 from ..shrinking.shrink import ShrinkResult
 from ..simulator.run import Run
+from ..steps.blocked import describe_blocked
 from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from ..witnesses import describe_verdicts
@@ -270,7 +271,7 @@ def rerun_unrefuted(group: RunGroup, run_id: RunId, undecided: str | None, store
 
 def with_hints(group: RunGroup, prop: Property, run: Run, verdict: Refuted) -> Refuted:
     """Append each hint whose rerun passes its check to the explanation. This costs runs, so it is only for reports."""
-    lines = list(verdict.anomaly.parts)
+    lines = [*verdict.anomaly.parts, *describe_blocked(run, group.system, verdict)]
     for hint in prop.hints(run, verdict.anomaly) if prop.hints else ():
         changed = replace(group, system=hint.system or group.system, store=None)
         with suppress(UpheldError):  # an error in the rerun must not hide the failure
