@@ -61,8 +61,8 @@ def build_for_program(suite: Suite, name: str, connection: Connection) -> tuple[
         return suite.build(name, suite.from_program(connection))
     nodes = ProgramNodes(connection, (*_replies(Reply), Error), suite.notes)
     build = partial(_build_hosted, suite, name, nodes)
-    if folder := connection.executable.lab_folder:
-        return build_for_lab(build, _describe(nodes), folder, connection.executable.command[1:])
+    if connection.executable.lab_folder:
+        return build_for_lab(build, _describe(nodes), connection.executable)
     return build(_describe(nodes))
 
 

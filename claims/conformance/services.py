@@ -108,6 +108,7 @@ def build_for_service(
     )
     has_experiment = suite.name in CAP_SUITES and "partition" in system.budget.faults and max(system.sizes) > 1
     system = replace(system, variants={"reference": variant}, experiment=EXPERIMENT if has_experiment else None)
+    planner.tested_system = system
     return system, tuple(map(_for_service, with_exception_claim(claims)))
 
 

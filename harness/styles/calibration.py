@@ -2,6 +2,9 @@
 
 The runs use no mutants, so a mutant gets the plans of its reference. They are limited by their number of events and
 never by time, so the result is the same on every machine.
+
+A command makes these runs once, and hands the results to its other processes with each pickled `RunGroup`. The probe
+runs of labs and services travel in the same cache; see `measure_once`.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 from statistics import median_high
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, TypeAlias, TypeVar
 from weakref import finalize
 
 from msgspec.structs import replace
@@ -24,6 +27,8 @@ from ..simulator.run import Run, Simulator
 from ..simulator.triggers import Observer
 from ..system import System
 from ..timing import UNIT_NS, PlanningWorkload
+
+T = TypeVar("T")
 
 UNIT_MAX_NS: Final = 10 * SECOND
 
@@ -75,16 +80,31 @@ class Calibration:
         return {kind: count for kind, count in sent.items() if f"message:{kind}" in self.counts}
 
 
-_CALIBRATIONS: Final[dict[int, dict[str, Calibration]]] = {}
+_CALIBRATIONS: Final[dict[int, dict[str, Any]]] = {id(None): {}}
 """The results by the identity of the system, which is not hashable, and by the options."""
 
 
-def known_calibrations(system: System) -> dict[str, Calibration]:
-    """Return this process's cache for a system, by the options of the plans. Add the results of other processes to it."""
+def known_calibrations(system: System | None) -> dict[str, Any]:
+    """Return this process's cache for a system, by the options of the plans. Add the results of other processes to it.
+
+    The cache for None has the measurements from which systems are built. Add to it before you load the system.
+    """
     if id(system) not in _CALIBRATIONS:
         _CALIBRATIONS[id(system)] = {}
         finalize(system, _CALIBRATIONS.pop, id(system))
     return _CALIBRATIONS[id(system)]
+
+
+def measure_once(system: System | None, key: str, measure: Callable[[], T]) -> T:
+    """Return the result of `measure`, which must be picklable, from `known_calibrations` if it is there.
+
+    Without a system, the key must identify the code that is measured.
+    """
+    known = known_calibrations(system)
+    if key not in known:
+        known[key] = measure()
+    result: T = known[key]
+    return result
 
 
 def calibrate(
@@ -112,7 +132,8 @@ def calibrate(
         run = partial(_run, system, on_run)
         unit_ns = _measure_unit(system, default(), run)
         known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
-    return known[key]
+    calibration: Calibration = known[key]
+    return calibration
 
 
 def _measure_unit(system: System, plan: Plan, run: Callable[..., None]) -> int:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -13,10 +14,14 @@ import pytest
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.loading import program_origin, suite_module
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
+from upheld.harness.programs.bridge.inspection import Wait, Waits
 from upheld.harness.programs.bridge.pool import forget_programs
-from upheld.harness.programs.go.tracebacks import find_traceback
+from upheld.harness.programs.go.tracebacks import Frame, Goroutine, find_traceback, parse_goroutines
 from upheld.harness.simulator.run import run_plan
+from upheld.harness.steps.blocked import format_waits
+from upheld.harness.steps.simulated import NO_GO_LINES, record_steps
 from upheld.impl.node import MS, SECOND
+from upheld.reports.step_text import format_step
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "hosts" / "goroutines"
 SUITE = "linearizable-store"
@@ -49,8 +54,19 @@ def run_command(*arguments, **environment):
     return json.loads(done.stdout)
 
 
+def load():
+    return suite_module(program_origin(suite_named(SUITE), "./store")).SYSTEM
+
+
+def record_writes():
+    system = load()
+    operations = tuple(PlannedOperation(n % 3, n // 3 * 100 * MS, "put", "x", n, "n1") for n in range(12))
+    plan = Plan(system=system.name, nodes=5, operations=operations, phases=Phases(*[SECOND] * 4))
+    return record_steps(run_plan(plan, system), system, {})
+
+
 def run_once(operations=(), faults=()):
-    system = suite_module(program_origin(suite_named(SUITE), "./store")).SYSTEM
+    system = load()
     plan = Plan(system=system.name, operations=operations, faults=faults, phases=Phases(*[2 * SECOND] * 4))
     return run_plan(plan, system, trace="full")
 
@@ -75,6 +91,51 @@ def test_other_platforms_are_told_to_use_linux(upheld, monkeypatch):
 )
 def test_traceback_names_the_users_line(stderr, expected):
     assert find_traceback(stderr) == expected
+
+
+STACKS = """goroutine 7 [sync.Mutex.Lock, 2 minutes]:
+sync.(*Mutex).Lock(...)
+\tsync/mutex.go:46
+kv.(*Store).put.func1({0x1, 0x2})
+\tkv/a.go:7 +0x2
+created by kv.start in goroutine 1
+\tkv/a.go:3 +0x1
+
+"""
+
+
+def test_stacks_of_goroutines_are_parsed():
+    (goroutine,) = parse_goroutines(STACKS)
+    assert (goroutine.number, goroutine.state) == (7, "sync.Mutex.Lock")
+    assert [(frame.name, frame.line) for frame in goroutine.stack] == [("Mutex.Lock", 46), ("Store.put", 7)]
+
+
+def test_wait_begins_at_the_first_sample_at_its_place():
+    waits = Waits(period=1)
+    for now_ns, stacks in enumerate((STACKS, STACKS.replace("a.go:7", "a.go:8"), STACKS, STACKS)):
+        waits.now = lambda now_ns=now_ns: now_ns
+        waits.after_step("n1", [], lambda _, stacks=stacks: stacks)
+    waits.after_run("n1", lambda _: STACKS)
+    assert [wait.since_ns for wait in waits.final] == [2]
+
+
+def test_longest_waits_for_a_lock_are_listed_first():
+    def wait(state, line, since_ms, file="kv/a.go"):
+        return Wait("n1", Goroutine(1, state, (Frame("kv.f", file, line),)), since_ms * MS)
+
+    waits = [
+        wait("chan receive", 1, 0),
+        wait("sync.Mutex.Lock", 2, 30),
+        wait("sync.Mutex.Lock", 2, 20),
+        wait("sync.RWMutex.RLock", 3, 10),
+        wait("sleep", 4, 0),
+        wait("sync.Mutex.Lock", 5, 0, file="upheld/sim/sim.go"),
+    ]
+    assert format_waits(waits)[1:] == [
+        "  n1 waits for a lock since 10 ms: f a.go:3",
+        "  n1 waits for a lock since 20 ms: f a.go:2 (and 1 other)",
+        "  n1 waits for a channel since 0 ms: f a.go:1",
+    ]
 
 
 @pytest.mark.long
@@ -109,6 +170,40 @@ class TestBuiltNodes:
         steps = upheld("show", plan.parent, "--all").out
         assert "records['" in steps
         assert "sends to n2: Write(" in steps
+
+    def test_steps_have_the_lines_of_saves_and_sends(self):
+        record = record_writes()
+        assert record.limitation == ""
+        assert {function.file for function in record.functions} == {"main.go"}
+        effects = [effect for step in record.steps if step.node.startswith("n") for effect in step.effects]
+        for kind, calls in (("store", ("sim.Store(",)), ("sync", ("sim.Sync(",)), ("send", ("sim.Call(", ".Reply("))):
+            sources = {record.source(effect.line) for effect in effects if effect.kind == kind}
+            assert sources
+            assert all(any(call in source for call in calls) for source in sources), sources
+
+    def test_held_message_appears_in_the_step_that_handles_it(self):
+        record = record_writes()
+        assert any(" holds Write from n1" in format_step(record, step) for step in record.steps)
+        assert any(step.other_messages for step in record.steps)
+        assert not any(step.kind == "timer" and step.node.startswith("n") for step in record.steps)
+        for index, message in enumerate(record.messages):
+            for step in map(record.step, message.deliveries):
+                assert index in {step.message, *step.other_messages}
+                assert message.kind != "Write" or any(effect.kind == "send" for effect in step.effects)
+
+    def test_steps_are_recorded_without_lines_if_the_second_build_differs(self):
+        system = load()
+        run = run_plan(Plan(system=system.name, phases=Phases(*[SECOND] * 4)), system)
+        edit(LOOP, 'sim.Note("edited")\n' + LOOP)
+        record = record_steps(run, system, {})
+        assert record.steps
+        assert record.limitation == NO_GO_LINES
+
+    def test_liveness_failure_lists_blocked_goroutines(self, upheld):
+        where = edit(HANDLER, HANDLER + " mutex.Lock(); mutex.Lock()")
+        result = upheld(*CONFORM, "--faults=calm", "--nodes=3", "--runs=1", "-x")
+        assert result.status == 1
+        assert re.search(rf"waits for a lock since .*: handle {where}", result.out)
 
     def test_polling_keeps_exact_time_without_events(self):
         count = 'for range 100 { time.Sleep(10 * time.Millisecond); fmt.Println("tick") }; sim.Note("counted")\n'

@@ -3,22 +3,29 @@
 import json
 import re
 import socket
+import subprocess
+import sys
+from collections import defaultdict
 from pathlib import Path
 
 import pytest
 from lab_raft import BUGS, NO_LOG, NO_PERSISTENCE, NO_SNAPSHOTS, write_lab
 from rich.console import Console
 
+from upheld.checkers.verdict import Anomaly, Refuted
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.loading import program_origin, suite_module
 from upheld.claims.suite_runs import run_suite
 from upheld.harness.campaigns.options import Options
-from upheld.harness.plan import read_plan
+from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation, read_plan
 from upheld.harness.programs.bridge.pool import forget_programs
 from upheld.harness.programs.go.package import GoPackage
 from upheld.harness.programs.labs.build import is_lab
 from upheld.harness.simulator.run import run_plan
-from upheld.impl.node import MS
+from upheld.harness.steps.blocked import describe_blocked
+from upheld.harness.steps.simulated import record_steps
+from upheld.harness.swarm import generate_plan
+from upheld.impl.node import MS, SECOND
 from upheld.reports.conformance import render_suite
 
 pytestmark = [pytest.mark.slow, pytest.mark.linux("goroutine nodes need Linux")]
@@ -245,3 +252,87 @@ def test_solution_with_a_pprof_listener_runs():
         )
         imports = ('"sync"', '"sync"\n"net/http"\n_ "net/http/pprof"')
         assert ALL_FIELDS in load(write_lab(SOURCE, imports, ("type Entry ", f"{serve}\ntype Entry "))).remarks
+
+
+# --- explanations
+
+SEEDS_FROM_CLOCK = ("type Entry struct {", "func init() { rand.Seed(time.Now().Unix()) }\ntype Entry struct {")
+LOCKS_TWICE = ("\tif index > rf.lastIncludedIndex {\n", "\tif index > rf.lastIncludedIndex {\n\t\trf.GetState()\n")
+
+
+def line_of(folder, text):
+    lines = (folder / "raft.go").read_text().split("\n")
+    return next(number for number, line in enumerate(lines, 1) if text in line)
+
+
+def run_writes(system, seed=0):
+    """Run three nodes with snapshots and a crash, for long enough that they collect garbage."""
+    drawn = generate_plan(system, workload="key-value", profile="calm", nodes=3, seed=seed)
+    plan = Plan(
+        system=system.name,
+        seed=seed,
+        settings={**drawn.settings, "snapshot_every": 4},
+        operations=tuple(PlannedOperation(n % 3, SECOND + n * 40 * MS, "put", "k", n, "n1") for n in range(50)),
+        faults=(Fault(fault="crash", at_ns=2 * SECOND, undo_after_ns=100 * MS, nodes=("n2",)),),
+        phases=Phases(*[4 * SECOND] * 4),
+    )
+    return run_plan(plan, system)
+
+
+def test_steps_have_the_lines_of_the_solution_and_the_digest_of_the_run():
+    folder = write_lab(SOURCE)
+    system = load(folder)
+    records = [record_steps(run_writes(system, seed), system, {}) for seed in range(2)]
+    assert [record.limitation for record in records] == ["", ""]  # it would say that a digest differs
+    assert {function.file for record in records for function in record.functions} == {"raft.go"}
+
+    record = records[0]
+    sources = defaultdict(set)
+    for effect in (effect for step in record.steps if step.node.startswith("n") for effect in step.effects):
+        if effect.kind == "store" and effect.name == "state":
+            sources["save"].add(record.source(effect.line))
+            sources["caller"].add(record.source(effect.callers[0]).partition(" //")[0])
+        elif effect.kind == "send" and effect.name.startswith("n"):
+            sources[record.messages[effect.message].kind].add(record.source(effect.line))
+    assert sources["save"] == {"rf.persister.Save(buffer.Bytes(), rf.snapshot)"}
+    assert sources["caller"] == {"rf.persist()"}
+    assert sources["RequestVote"] == {'if !rf.peers[peer].Call("Raft."+method, args, &reply) {'}
+    assert sources["RequestVoteReply"] == {"func (rf *Raft) RequestVote(args *VoteArgs, reply *Reply) {"}
+
+
+def test_deadlock_is_listed_first_and_only_for_liveness():
+    folder = write_lab(SOURCE, LOCKS_TWICE)
+    system = load(folder)
+    run = run_writes(system)
+    first = describe_blocked(run, system, Refuted(Anomaly("late", "text")))[1]
+    assert "waits for a lock" in first
+    assert f"< Raft.Snapshot raft.go:{line_of(folder, 'rf.GetState()')}" in first
+    assert describe_blocked(run, system, Refuted(Anomaly("stale-read", "text"))) == []
+
+
+def test_compile_error_names_the_solution(upheld):
+    folder = write_lab(SOURCE, ("rf.lastApplied++", "rf.lastAplied++"))
+    assert f" ./raft.go:{line_of(folder, 'lastAplied')}:" in upheld(*CONFORM).err
+
+
+def test_generator_that_is_seeded_from_the_clock_spoils_neither_measurements_nor_runs():
+    system = load(write_lab(SOURCE, SEEDS_FROM_CLOCK))
+    assert ALL_FIELDS in system.remarks
+    assert system.variants["reference"].settings["heartbeat_ns"] == pytest.approx(100 * MS, rel=0.15)
+    assert run_writes(system).evidence.trace.of_kind("applied")
+
+
+def test_other_processes_do_not_measure_again(tmp_path):
+    """Each process of a probe run leaves a line in a file."""
+    log = tmp_path / "probes.txt"
+    count = f"""var isProbe bool
+        if sim.Setting("lab_probe", &isProbe) {{
+            file, _ := os.OpenFile({json.dumps(str(log))}, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+            file.WriteString("started\\n")
+        }}
+        rf.restore()"""
+    write_lab(SOURCE, ('"sync"', '"sync"\n"os"\n"upheld/sim"'), ("rf.restore()", count))
+    options = "--claim no_exceptions --faults calm --nodes 3 --runs 1 --accept all --executor local"
+    done = subprocess.run([sys.executable, "-m", "upheld", *map(str, CONFORM), *options.split()], check=False)
+    assert done.returncode == 0
+    assert len(log.read_text().splitlines()) == 5 + 3 + 3  # the nodes of the three probes

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 import msgspec
 
 from ....harness.plan import LEADER, Fault, Phases, Plan, PlannedOperation
+from ....harness.programs.bridge.goroutines import WALL_CLOCK_GAP
 from ....harness.simulator.run import run_plan
 from ....harness.system import System
-from ....impl.node import MS
+from ....impl.node import MS, SECOND
 
 PERIOD_NS: Final = 5000 * MS
 """The time that the lab allows for an election."""
+
+SEPARATE_CLOCKS: Final = {WALL_CLOCK_GAP: 3600 * SECOND}
+"""The settings for a solution that seeds a generator with the second of its start.
+
+The course's tester runs all nodes in one process, where they share that generator. Here each has its own, so all would
+draw the same timeouts, and split every vote.
+"""
 
 SNAPSHOT_EVERY: Final = 4
 EVENTS_MAX: Final = 200_000
@@ -59,19 +67,29 @@ class Probe:
         self.accepted: set[tuple[Any, ...]] = {note.facts for note in notes("lab_accepted")}
         self.votes: set[tuple[Any, ...]] = {(note.node, *note.facts) for note in notes("lab_voted")}
         self.has_saved = any(notes("lab_saved"))
+        self.has_leader = any(sample.is_leader for sample in self.samples)
         self.takes_snapshots = bool(plan.settings.get("snapshot_every"))
 
 
-def probe_elections(system: System) -> Probe:
+def probe_elections(system: System) -> tuple[Probe, Mapping[str, int]]:
+    """Return a probe of the elections, and `SEPARATE_CLOCKS` if they succeed only with these, or else no settings."""
+    probe = _run_elections(system, {})
+    if probe.has_leader or probe.run.errors or not probe.run.sends:
+        return probe, {}
+    separate = _run_elections(system, SEPARATE_CLOCKS)
+    return (separate, SEPARATE_CLOCKS) if separate.has_leader else (probe, {})
+
+
+def _run_elections(system: System, settings: Mapping[str, int]) -> Probe:
     """Run five idle nodes for three periods, and connect them only in the second."""
     sides = tuple((f"n{number}",) for number in range(1, 6))
     faults = [
         Fault(fault="partition", at_ns=at_ns, undo_after_ns=PERIOD_NS, sides=sides) for at_ns in (0, 2 * PERIOD_NS)
     ]
-    return Probe(_plan(system, 3 * PERIOD_NS, faults, nodes=len(sides)), system)
+    return Probe(_plan(system, 3 * PERIOD_NS, faults, nodes=len(sides), **settings), system)
 
 
-def probe_log(system: System, timeout_ns: int, *, snapshot_every: int) -> Probe:
+def probe_log(system: System, timeout_ns: int, clocks: Mapping[str, int], *, snapshot_every: int) -> Probe:
     """Run three nodes with writes, and cut off two leaders in turn, so that terms differ and nodes must catch up."""
     faults = [
         Fault(fault="partition", at_ns=start * timeout_ns, undo_after_ns=4 * timeout_ns, sides=((LEADER,),))
@@ -80,7 +98,7 @@ def probe_log(system: System, timeout_ns: int, *, snapshot_every: int) -> Probe:
     writes = tuple(
         PlannedOperation(turn, (4 + turn) * timeout_ns // 2, "put", "k", turn, f"n{turn % 3 + 1}") for turn in range(30)
     )
-    plan = _plan(system, 20 * timeout_ns, faults, nodes=3, snapshot_every=snapshot_every, retry_ns=timeout_ns)
+    plan = _plan(system, 20 * timeout_ns, faults, nodes=3, snapshot_every=snapshot_every, retry_ns=timeout_ns, **clocks)
     return Probe(msgspec.structs.replace(plan, operations=writes, client_timeout_ns=timeout_ns), system)
 
 

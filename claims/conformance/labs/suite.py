@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Final, TypeAlias
 
 import msgspec
 
+from ....harness.programs.bridge.executable import Executable
 from ....harness.programs.labs.build import has_code
+from ....harness.styles.calibration import measure_once
 from ....harness.system import Budget, System
 from ....histories.errors import UsageError
-from ....impl.node import MS
+from ....impl.node import MS, Rng
 from ..implementation import Implementation
 from ..raft import TOLERATED_FAULTS
 from ..raft_claims import NEEDED_FEATURES
 from ..suite import SuiteClaim, needs_requests
-from .layout import LayoutSearch
+from .layout import Layout, LayoutSearch
 from .options import TIMEOUTS, LabOptions, parse_options
 from .probes import SNAPSHOT_EVERY, Probe, probe_elections, probe_log
 from .timeouts import measure_timeouts
@@ -31,62 +34,96 @@ NO_LOG: Final = "Start accepts no command yet (part B)"
 NO_PERSISTENCE: Final = "the solution saves nothing yet (part C), so no node was restarted"
 NO_SNAPSHOTS: Final = "Snapshot has no code yet (part D)"
 
+SEEDS_FROM_CLOCK: Final = "the nodes' wall clocks are an hour apart, because equal ones made them split every vote"
+
 SAVE_CALL: Final = r"\.Save(?:RaftState|StateAndSnapshot)?\("
 SNAPSHOT_BODY: Final = r"^func \(.*?\) Snapshot\([^)]+\)\s*\{(?!\s*(?:return\s*)?\})"
 
 
-def build_for_lab(
-    build: Callable[[Implementation], Built], core: Implementation, folder: Path, words: Sequence[str]
-) -> Built:
+@dataclass(frozen=True)
+class Measurement:
+    """The findings of the probe runs.
+
+    Attributes:
+        timeouts: The settings for the solution's timeouts.
+        clocks: The settings for its wall clocks, which most solutions do not need.
+        missing: The unfinished parts.
+        layout, found, problems: The results of a `LayoutSearch`.
+    """
+
+    timeouts: dict[str, int]
+    clocks: Mapping[str, int]
+    missing: Sequence[str]
+    layout: Layout
+    found: Mapping[str, str]
+    problems: Mapping[str, str]
+
+
+def build_for_lab(build: Callable[[Implementation], Built], core: Implementation, executable: Executable) -> Built:
     """Return the system and the claims for a solution.
 
     Args:
         build: Builds the suite `raft`.
         core: The solution, with default settings and no features.
-        folder: Its source.
-        words: Its options.
+        executable: Its build, whose arguments are its options.
 
     Raises:
         UsageError: An option is invalid, or the solution has no working part.
     """
+    assert executable.lab_folder is not None
+    folder, words = executable.lab_folder, executable.command[1:]
     options = parse_options(words)
-    system, _ = build(core)
-    elections = probe_elections(system)
+    measured = measure_once(None, repr((executable.digest, words)), lambda: _measure(build(core)[0], folder, options))
+    timeouts, missing = measured.timeouts, measured.missing
+    system, claims = build(
+        replace(
+            core,
+            settings={**timeouts, "lab_fields": msgspec.json.encode(measured.layout).decode()},
+            ranges={
+                "call_timeout_ns": lambda rng: rng.choice((1, 4)) * timeouts["election_max_ns"],
+                "service_delay_ns": lambda rng: rng.choice((0, timeouts["heartbeat_ns"] // 10)),
+                # A default setting would also change the plans that were saved without it.
+                **{name: partial(_constant, value) for name, value in measured.clocks.items()},
+            },
+            features=("snapshots",) if _has_snapshots(missing) else (),
+            budget=Budget(faults=TOLERATED_FAULTS - CRASHES) if NO_PERSISTENCE in missing else None,
+            remarks=(
+                *(f"unfinished: {part}" for part in missing),
+                _describe_timeouts(timeouts, options),
+                *((SEEDS_FROM_CLOCK,) if measured.clocks else ()),
+                *_describe_fields(measured),
+                *core.remarks,
+            ),
+        )
+    )
+    return system, [_adapt(claim, measured) for claim in claims if NEEDED_FEATURES.get(claim.id) not in OUTSIDE_THE_LAB]
+
+
+def _constant(value: int, _rng: Rng) -> int:
+    return value
+
+
+def _measure(system: System, folder: Path, options: LabOptions) -> Measurement:
+    elections, clocks = probe_elections(system)
     if not (elections.run.sends or elections.run.errors):
         raise UsageError(
             "no node of the solution made a call in 15 simulated seconds; implement elections (part A) first"
         )
     timeouts = measure_timeouts(elections, options.timeouts)
     timeout_ns = timeouts["election_max_ns"]
-    plain = probe_log(system, timeout_ns, snapshot_every=0)
+    plain = probe_log(system, timeout_ns, clocks, snapshot_every=0)
     probes, missing = [elections, plain], list(_missing_parts(folder, plain))
     if NO_LOG in missing:
         _require_elections(plain)
-    has_snapshots = not {NO_LOG, NO_SNAPSHOTS}.intersection(missing)
+    has_snapshots = _has_snapshots(missing)
     if has_snapshots:
-        probes.append(probe_log(system, timeout_ns, snapshot_every=SNAPSHOT_EVERY))
+        probes.append(probe_log(system, timeout_ns, clocks, snapshot_every=SNAPSHOT_EVERY))
     search = LayoutSearch(probes, options.fields, has_log=NO_LOG not in missing, has_snapshots=has_snapshots)
-    system, claims = build(
-        replace(
-            core,
-            settings={**timeouts, "lab_fields": msgspec.json.encode(search.layout).decode()},
-            ranges={
-                "call_timeout_ns": lambda rng: rng.choice((1, 4)) * timeout_ns,
-                "service_delay_ns": lambda rng: rng.choice((0, timeouts["heartbeat_ns"] // 10)),
-            },
-            features=("snapshots",) if has_snapshots else (),
-            budget=Budget(faults=TOLERATED_FAULTS - CRASHES) if NO_PERSISTENCE in missing else None,
-            remarks=(
-                *(f"unfinished: {part}" for part in missing),
-                _describe_timeouts(timeouts, options),
-                *_describe_fields(search),
-                *core.remarks,
-            ),
-        )
-    )
-    return system, [
-        _adapt(claim, missing, search) for claim in claims if NEEDED_FEATURES.get(claim.id) not in OUTSIDE_THE_LAB
-    ]
+    return Measurement(timeouts, clocks, missing, search.layout, search.found, search.problems)
+
+
+def _has_snapshots(missing: Sequence[str]) -> bool:
+    return not {NO_LOG, NO_SNAPSHOTS}.intersection(missing)
 
 
 def _missing_parts(folder: Path, probe: Probe) -> Iterator[str]:
@@ -108,7 +145,8 @@ def _require_elections(probe: Probe) -> None:
         raise UsageError(f"GetState showed {problem}; finish elections (part A) first")
 
 
-def _adapt(claim: SuiteClaim, missing: Sequence[str], search: LayoutSearch) -> SuiteClaim:
+def _adapt(claim: SuiteClaim, measured: Measurement) -> SuiteClaim:
+    missing = measured.missing
     if NO_LOG in missing and needs_requests(claim):
         return replace(claim, not_applicable=NO_LOG)
     if NO_PERSISTENCE in missing and claim.id in {"raft.durable", "raft.remembers_votes", "raft.reelection"}:
@@ -117,7 +155,7 @@ def _adapt(claim: SuiteClaim, missing: Sequence[str], search: LayoutSearch) -> S
         return replace(claim, not_applicable=NO_SNAPSHOTS)
     reason = (
         "it needs a field that is not read"
-        if search.problems
+        if measured.problems
         else "the first runs never reached the state that it checks"
     )
     return replace(claim, describe_missing=lambda _: reason, has_no_requests=NO_LOG in missing)
@@ -131,14 +169,14 @@ def _describe_timeouts(timeouts: dict[str, int], options: LabOptions) -> str:
     return f"timeouts measured: {', '.join(values)}"
 
 
-def _describe_fields(search: LayoutSearch) -> Iterator[str]:
-    if search.found:
+def _describe_fields(measured: Measurement) -> Iterator[str]:
+    if measured.found:
         yield "fields read: " + ", ".join(
-            name if name == path else f"{name}={path}" for name, path in search.found.items()
+            name if name == path else f"{name}={path}" for name, path in measured.found.items()
         )
     else:
         yield "no field is read, so the verdict rests on the black-box tier and on what applyCh delivered"
-    for name, problem in search.problems.items():
+    for name, problem in measured.problems.items():
         unread = (
             f"{name} is not read, nor therefore the log" if name.startswith("lastIncluded") else f"{name} is not read"
         )

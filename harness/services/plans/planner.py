@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from operator import attrgetter
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -19,6 +19,7 @@ from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...simulator.run import Run, run_plan
+from ...styles.calibration import measure_once
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, Service, kills_clients, must_finish, targets_among
@@ -44,11 +45,20 @@ def _has_edge_cases(seed: int) -> bool:
     return seed % EDGE_CASES_EVERY == EDGE_CASES_EVERY - 1
 
 
+class _Measurement(NamedTuple):
+    """All that a planner learns from the probe runs, so that one in another process need not repeat them."""
+
+    timing: ServiceTiming
+    packages: frozenset[str]
+    failing_probes: tuple[Plan, ...]
+
+
 class Planner:
     """The workload of a service. It implements `timing.PlanningWorkload`, since operations depend on the faults.
 
     Attributes:
         system: The system that runs the service at `reference`.
+        tested_system: The system whose plans it adjusts, with whose calibrations its measurements are kept.
         given_workload: The service's own workload, or None if it uses that of its model.
         failing_probes: The plans that measured the timing, and showed a mistake in the service.
     """
@@ -65,7 +75,6 @@ class Planner:
         has_final_writes: bool = False,
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
-        self._measured: dict[bytes, ServiceTiming] = {}
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
         self.failing_probes: list[Plan] = []
@@ -89,6 +98,7 @@ class Planner:
         )
         budget = Budget(faults=frozenset(SUPPORTED), crashed_max=service.crashed_max)
         self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
+        self.tested_system = self.system
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # `adjust` adds them
         return ()
@@ -182,10 +192,16 @@ class Planner:
 
     def _timing(self, plan: Plan) -> ServiceTiming:
         empty = self._empty_plan(plan.nodes, plan.settings, Interpreter(self._service.hash_seed, extended_sharing=True))
-        if (key := write_plan(empty)) not in self._measured:
+
+        def measure() -> _Measurement:
             crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
-            self._measured[key] = self._measure(self._probe(empty), crashable)
-        return self._measured[key]
+            timing = self._measure(self._probe(empty), crashable)
+            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes))
+
+        measured = measure_once(self.tested_system, write_plan(empty).decode(), measure)
+        self._host.packages.update(measured.packages)
+        self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
+        return measured.timing
 
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
         return probe.measure(crashable)

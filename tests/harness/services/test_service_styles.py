@@ -1,16 +1,20 @@
 """Plan styles on a service."""
 
+import pickle
 from pathlib import Path
 
 import pytest
 
 from upheld import Refuted
+from upheld.claims.claim import Trials
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import load, open_registry
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import parse_plan, write_plan
+from upheld.harness.services.plans.probing import Probe
 from upheld.harness.styles import ROTATION, STYLES, draw_plan
+from upheld.harness.styles.calibration import known_calibrations
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
@@ -42,3 +46,22 @@ def test_a_failure_in_a_short_run_replays_and_shrinks():
     shrunk = shrink_failure(group, claim.claim, group.check(claim, run).anomaly.kind, None, run.plan.seed)
     assert shrunk.operations <= 3
     assert shrunk.faults == 1
+
+
+@pytest.mark.parametrize(
+    "origin",
+    [
+        pytest.param(f"{FILE}:FORGETFUL", id="service"),
+        pytest.param(f"{FILE.parents[3]}/conformance/service_stores.py:SERVICE@linearizable-store", id="suite"),
+    ],
+)
+def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatch):
+    registry = open_registry([origin])
+    group, *_ = run_groups([each for each in load(origin).claims if isinstance(each.by, Trials)], registry, Options())
+    plan, pickled = group.plan(0), pickle.dumps(group)
+    known_calibrations(group.system).clear()
+    monkeypatch.setattr(Probe, "measure", lambda *_: pytest.fail("measured again"))
+    assert pickle.loads(pickled).plan(0) == plan
+    known_calibrations(group.system).clear()
+    with pytest.raises(pytest.fail.Exception):
+        group.plan(0)
