@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import gc
 import os
+import pickle
 import subprocess
 import sys
 from array import array
@@ -26,6 +27,7 @@ from ..plan import Plan, label_system, parse_plan, write_plan
 from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
 from ..simulator.run import Run, run_plan
+from ..styles.calibration import known_calibrations
 from ..system import System
 
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
@@ -256,7 +258,7 @@ def _from_fresh_process(
     )  # its toolchain may need the real home
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],
-        input=msgspec.msgpack.encode([write_plan(plan) for plan, _ in cases]),
+        input=pickle.dumps(([write_plan(plan) for plan, _ in cases], known_calibrations(None))),
         capture_output=True,
         env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},
         check=False,
@@ -277,7 +279,9 @@ def main() -> None:
     with os.fdopen(os.dup(1), "wb") as output:
         os.dup2(2, 1)
         request, *references = sys.argv[1:]
-        plans = map(parse_plan, msgspec.msgpack.decode(sys.stdin.buffer.read(), type=list[bytes]))
+        texts, measurements = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
+        known_calibrations(None).update(measurements)
+        plans = map(parse_plan, texts)
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
         result: Any = (
             take_snapshot(run_plan(*cases[0], trace="full"))
