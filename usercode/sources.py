@@ -47,6 +47,11 @@ def sources_on_disk() -> dict[str, bytes]:
     return sources
 
 
+def sources_in_use() -> dict[str, bytes]:
+    """Return the sources that this process has imported or pinned, so that another one can run the same code."""
+    return {**_PINNED, **IMPORTED}
+
+
 def record_imports(pinned: Mapping[str, bytes] | None = None) -> None:
     """Import the user's modules with `RecordingLoader` from now on. `pinned` overrides the contents of files."""
     _PINNED.update(pinned or {})

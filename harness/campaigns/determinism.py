@@ -8,6 +8,7 @@ from __future__ import annotations
 import gc
 import os
 import pickle
+import signal
 import subprocess
 import sys
 from array import array
@@ -21,11 +22,13 @@ import msgspec
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.values import to_json
+from ...usercode.sources import record_imports, sources_in_use
 from ..guards.garbage import collector_paused
 from ..modules import import_origin, names_built_in, program_of
 from ..plan import Plan, label_system, parse_plan, write_plan
 from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
+from ..programs.child import ProgramKilled
 from ..simulator.run import Run, run_plan
 from ..styles.calibration import known_calibrations
 from ..system import System
@@ -37,6 +40,10 @@ PlanWithSystem: TypeAlias = tuple[Plan, str]
 """A plan and a `load_system` reference to its system, which a fresh process can import."""
 
 HASH_SEEDS: Final = ("1", "2", "3")
+
+OUT_OF_MEMORY: Final = 112
+PROGRAM_KILLED: Final = 113
+"""The exit statuses of a fresh process whose run has no result."""
 
 OTHER_ENVIRONMENT: Final[Mapping[str, str]] = {
     "COMPUTERNAME": "another",
@@ -256,30 +263,38 @@ def _from_fresh_process(
     has_program = any(
         program_of(each.rpartition(":")[0]) for each in references
     )  # its toolchain may need the real home
+    texts = [write_plan(plan) for plan, _ in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],
-        input=pickle.dumps(([write_plan(plan) for plan, _ in cases], known_calibrations(None))),
+        input=pickle.dumps((texts, sources_in_use(), known_calibrations(None))),
         capture_output=True,
         env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},
         check=False,
     )
+    if process.returncode == OUT_OF_MEMORY:
+        raise MemoryError
+    if sys.platform != "win32" and process.returncode == -signal.SIGKILL:
+        raise ProgramKilled("the fresh process of the determinism check was ended by SIGKILL")
     if process.returncode:
         error_lines = process.stderr.decode(errors="replace").strip().splitlines() or [
             f"exit status {process.returncode}"
         ]
+        if process.returncode == PROGRAM_KILLED:
+            raise ProgramKilled(error_lines[-1])
         raise UsageError(f"a fresh process could not run {' and '.join(dict.fromkeys(references))}: {error_lines[-1]}")
     return process.stdout
 
 
 def main() -> None:
-    """Run the plans from standard input, and write the results to standard output.
+    """Run the plans from standard input with the sources that come with them, and write the results to standard output.
 
     Anything that the system under test prints is redirected to standard error.
     """
     with os.fdopen(os.dup(1), "wb") as output:
         os.dup2(2, 1)
         request, *references = sys.argv[1:]
-        texts, measurements = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
+        texts, sources, measurements = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
+        record_imports(sources)
         known_calibrations(None).update(measurements)
         plans = map(parse_plan, texts)
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
@@ -292,4 +307,10 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except MemoryError:
+        os._exit(OUT_OF_MEMORY)
+    except ProgramKilled as killed:
+        sys.stderr.write(f"\n{killed}\n")
+        sys.exit(PROGRAM_KILLED)

@@ -26,6 +26,10 @@ EXIT_TIMEOUT_S: Final = 5.0
 """The time that a process may take to exit after closing its output."""
 
 
+class ProgramKilled(UsageError):
+    """A program was ended by a SIGKILL that upheld did not send. That is no event of the run, which has no result."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Launch:
     """How to start a process. `folder` is its working directory, and `log` receives its standard error.
@@ -128,6 +132,11 @@ class Child:
         """The ID of the process and of its group."""
         assert self._process is not None
         return self._process.pid
+
+    @property
+    def was_killed(self) -> bool:
+        """Whether the process is known to have ended by SIGKILL, which upheld sends only in `end`."""
+        return sys.platform != "win32" and self._process is not None and self._process.returncode == -signal.SIGKILL
 
     def write(self, data: bytes = b"") -> bool:
         """Write as much pending input as the pipe accepts, and return whether anything was written."""

@@ -20,7 +20,7 @@ import msgspec
 from ....histories.errors import PlanError, UsageError
 from ....impl.node import Clock
 from ...modules import ProgramOrigin
-from ..child import Launch
+from ..child import Child, Launch, ProgramKilled
 from ..lines import ErrorLog, Exited, LineProcess, quote_output
 from ..memory import find_out_of_memory
 from .executable import find_executable
@@ -168,6 +168,7 @@ class Connection:
         Raises:
             ProgramError: The program reported an error or exited.
             ProtocolError: It hangs, or wrote something other than the answer.
+            ProgramKilled: It was ended by SIGKILL.
             MemoryError: It ran out of memory.
         """
         if self._process is None:
@@ -201,6 +202,7 @@ class Connection:
         try:
             line = self._process.exchange(request + b"\n", seconds)
         except Exited as end:
+            self._raise_if_killed(self._process)
             error = self._error("exit", f"the program {end}", None)
             self.close()
             if report := find_out_of_memory(error.stderr):
@@ -217,6 +219,13 @@ class Connection:
                 'if it is only slow, raise "timeout_s" in its answer to `hello`'
             )
         return line
+
+    def _raise_if_killed(self, process: Child) -> None:
+        if process.was_killed:
+            self.close()
+            raise ProgramKilled(
+                f"`{self.name}` was ended by a SIGKILL that upheld did not send; check whether memory ran out"
+            ) from None
 
     def _decode(self, line: bytes, number: int) -> Any:
         try:
@@ -266,6 +275,8 @@ class Connection:
         except msgspec.ValidationError as error:
             problem = self.mistake(f"gave an invalid answer to `hello`: {error}")
             raise UsageError(f"{problem}\n{ADVICE}") from None
+        except ProgramKilled:
+            raise
         except UsageError as error:
             raise UsageError(f"{error}\n{ADVICE}") from None
         if greeting.protocol != PROTOCOL:
