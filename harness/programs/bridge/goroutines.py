@@ -164,6 +164,7 @@ class GoroutineConnection(Connection):
         try:
             line = None if node.is_hung else node.exchange(b"", seconds)
         except Exited as end:
+            self._raise_if_killed(node)
             raise self._describe_exit(node, str(end)) from None
         if line is None:
             raise self._describe_hang(node, seconds)
