@@ -27,6 +27,7 @@ from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..ordered_links import with_ordered_links
 from ..plan import Plan, write_plan
+from ..plan_listeners import report_plan
 from ..programs.bridge.connection import ProtocolError
 from ..system import System
 from ..timing import plan_delays
@@ -204,6 +205,7 @@ class Simulator(PlanRunner[Plan, Run]):
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
         check_plan(plan, self.system)
+        report_plan(plan)
         self.check_faults(fault.fault for fault in plan.faults)
         variant = self.system.variant(plan.variant, plan.mutants)
         effective = with_ordered_links(plan) if variant.ordered_links else plan
