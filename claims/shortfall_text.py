@@ -6,6 +6,8 @@ from typing import Final, assert_never
 
 from ..harness.campaigns.requirements import count_required_runs
 from ..harness.modules import names_service
+from ..platforms import shell
+from ..usercode.ownership import display_path
 from .conformance.exceptions import exception_claim
 from .results import describe_policies
 from .run_coverage import RunAccount
@@ -94,6 +96,9 @@ def _describe_unresolved_runs(account: RunAccount) -> str:
             lines.append(f"{runs} {entry.name.removeprefix('corpus-')} and could hide a violation; {entry.reason}")
             if entry.remedy:
                 lines.append(f"To rerun that seed: {entry.remedy}")
+    folder = account.campaign.totals.killed_folder
+    if folder is not None:
+        lines.append(f"To repeat the killed run: {shell.join(['upheld', 'replay', display_path(folder)])}")
     lines.append(f"To count such runs as failures and decide on the rest, pass {ACCEPT_ALL_OPTION}")
     return "\n".join(lines)
 

@@ -7,7 +7,7 @@ not instances of `Exception`. All are handled alike, except those for which `is_
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from traceback import walk_tb
@@ -15,7 +15,7 @@ from types import FrameType
 from typing import Final, NamedTuple
 
 from ..histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
-from .ownership import PACKAGE, display_path, owner
+from .ownership import PACKAGE, display_path, library_name, owner
 from .time_limits import Stop
 
 OWN_PACKAGES: Final = frozenset(
@@ -113,6 +113,29 @@ def user_location(error: BaseException) -> str:
     """Return the result of `locate` as `path:line`, or "" if there is none."""
     found = locate(error)
     return "" if found is None else f"{display_path(found.file)}:{found.line}"
+
+
+def list_lines(error: BaseException | None) -> Iterator[tuple[str, int]]:
+    """Yield the file and line of each call through which an error and its context passed, innermost first.
+
+    The context comes first, because the cleanup after a `MemoryError` often raises another one.
+    """
+    if error is not None:
+        yield from list_lines(error.__context__ if isinstance(error.__context__, MemoryError) else None)
+        yield from reversed([(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)])
+
+
+def choose_line(lines: Iterable[tuple[str, int]]) -> str:
+    """Return the first line of the user's own files, or else of a library, as `path:line`. Return "" if there is none."""
+    in_library = ""
+    for file, line in lines:
+        if file.startswith("<"):
+            continue
+        if owner(file) == "user":
+            return f"{display_path(file)}:{line}"
+        if not in_library and owner(file) == "library" and library_name(file) not in OWN_PACKAGES:
+            in_library = f"{display_path(file)}:{line}"
+    return in_library
 
 
 def add_context(error: UpheldError, subject: str) -> None:

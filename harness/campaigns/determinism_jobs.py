@@ -38,6 +38,7 @@ class DeterminismChecks:
         self._seed = seed
         self._required: dict[str, Campaign] = {}  # by group name
         self._job_keys: dict[str, str] = {}  # by group name, once its check is submitted
+        self._skipped: set[str] = set()  # group names
         self._waiting: list[Callable[[], None]] = []
 
     @property
@@ -64,11 +65,15 @@ class DeterminismChecks:
                 self._required[group.name] = campaign
             implementations.add((group.origin, variant))
 
+    def skip(self, group: RunGroup) -> None:
+        """Submit no further check of a group whose first seed may hang. Its check stays unfinished."""
+        self._skipped.add(group.name)
+
     def start(self) -> None:
         """Submit the required checks, unless that has been done."""
         if self._job_keys:
             return
-        groups = [each.group for each in self._required.values()]
+        groups = [each.group for each in self._required.values() if each.group.name not in self._skipped]
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             self._submit(groups[at : at + GROUPS_PER_CHECK])
 
@@ -76,7 +81,8 @@ class DeterminismChecks:
         """Submit a check for each group whose check was killed, unless its first seed was killed too."""
         for campaign in self._required.values():
             is_seed_killed = campaign.totals.taken > 0 and not campaign.totals.first_digest
-            if self.why_killed(campaign.group) and not is_seed_killed:
+            is_skipped = campaign.group.name in self._skipped
+            if self.why_killed(campaign.group) and not is_seed_killed and not is_skipped:
                 self._submit([campaign.group], CHECK_TIMEOUT_FACTOR)
 
     def then(self, action: Callable[[], None]) -> None:

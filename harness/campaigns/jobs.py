@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from ...histories.errors import UsageError
 from ...usercode.stopping import RunControl
 from .executors import Executor, Job, SeedResult
+from .run_group import RunGroup
 
 
 class PendingJob(NamedTuple):
@@ -16,6 +17,7 @@ class PendingJob(NamedTuple):
     on_result: Callable[[Any], None]
     activity: str
     is_needed: bool
+    prepares: RunGroup | None = None
 
 
 class Jobs:
@@ -41,6 +43,7 @@ class Jobs:
         activity: str = "",
         timeout_factor: int = 1,
         is_needed: bool = False,
+        prepares: RunGroup | None = None,
     ) -> None:
         """Submit a job ahead of all others, in the current or next round.
 
@@ -52,8 +55,9 @@ class Jobs:
             activity: The text for the progress line. Default: the key.
             timeout_factor: The timeout, as a multiple of that of a run.
             is_needed: Whether the verdicts depend on the job. If they do not, its loss is only announced.
+            prepares: The group for which the job makes trial runs. If one of them hangs, so would its seeds.
         """
-        self.pending[key] = PendingJob(on_result, activity or key, is_needed)
+        self.pending[key] = PendingJob(on_result, activity or key, is_needed, prepares)
         self._executor.submit(Job(key, work, (number,), timeout_factor), first=True)
 
     def finish(self, result: SeedResult) -> None:
@@ -70,6 +74,13 @@ class Jobs:
         else:
             self.lost[result.key] = result.lost
             self._control.notify(f"stopped {result.key}: {result.lost}")
+
+    def drop_preparations(self, subject: str) -> None:
+        """Cancel the jobs that prepare the groups of a subject."""
+        for key, job in list(self.pending.items()):
+            if job.prepares is not None and job.prepares.subject == subject:
+                self._executor.cancel(key)
+                del self.pending[key]
 
     def drop(self) -> None:
         """Stop all work on the executor."""

@@ -169,7 +169,7 @@ class Schedule:
             key = f"calibrating {group.label}"
             activity = f"calibrating the fault schedules for {group.subject}"
             work = partial(group.calibrate, campaign.open_claims)
-            self.jobs.submit(key, work, seed, partial(_add_calibration, campaign), activity=activity)
+            self.jobs.submit(key, work, seed, partial(_add_calibration, campaign), activity=activity, prepares=group)
             self._calibrated.add(campaign)
             submitted.append((campaign, key, seed))
         if submitted:

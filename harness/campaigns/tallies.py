@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -162,6 +163,7 @@ class RunTotals:
         unproven: The number of runs that count for no claim, by reason. Includes lost runs and known failures.
         lines: The executed lines of the user's files, by the digest of the file.
         measured: The number of runs whose lines were recorded.
+        killed_folder: Where the plan of the first killed run was saved, or None.
     """
 
     def __init__(self, claims: Iterable[str]) -> None:
@@ -177,6 +179,7 @@ class RunTotals:
         self.unproven: Counter[str] = Counter()
         self.lines: dict[str, set[int]] = {}
         self.measured = 0
+        self.killed_folder: Path | None = None
 
     @property
     def completed(self) -> int:

@@ -38,6 +38,10 @@ def hangs_at(endless: int, seed: int) -> int:
     return seed
 
 
+def holds_the_gil(seed: int) -> int:
+    return sum(range(seed + 10**18))
+
+
 def raises(name: str, seed: int) -> int:
     if name == "NondeterministicRun":
         raise NondeterministicRun("no good", "a clock")

@@ -21,6 +21,7 @@ import pytest
 from upheld.harness.campaigns import executors as engines
 from upheld.harness.campaigns.executors import Executor, Inline, Job, Local, SeedResult
 from upheld.histories.errors import NondeterministicRun, UsageError
+from upheld.usercode.ownership import display_path
 
 HERE = Path(__file__).parent
 MB = 1 << 20
@@ -42,6 +43,13 @@ def started(engine: Executor) -> Iterator[Executor]:
         yield engine
     finally:
         engine.cancel()
+
+
+def line_of(text: str) -> str:
+    """Return the first line of `engine_works.py` that contains a text, as `path:line`."""
+    path = HERE / "engine_works.py"
+    number = next(number for number, line in enumerate(path.read_text().splitlines(), 1) if text in line)
+    return f"{display_path(path)}:{number}"
 
 
 def by_seed(done: list[SeedResult]) -> dict[tuple[str, int], object]:
@@ -130,7 +138,7 @@ def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lo
     with started(engines.create_executor(name, jobs=2, memory_max=512 * MB)) as engine:
         engine.submit(Job("greedy", partial(works.needs_memory, 4, 600 * MB), range(10)))
         results = by_seed(list(engine.completed()))
-    assert results.pop(("greedy", 4)) == "seed 4 needed more than 512 MB of memory"
+    assert results.pop(("greedy", 4)) == f"seed 4 needed more than 512 MB of memory at {line_of('len(bytes(size')}"
     assert results == {("greedy", n): n for n in range(10) if n != 4}
 
 
@@ -247,8 +255,39 @@ def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) ->
     with started(Local(2, hang_s=1.0)) as engine:
         engine.submit(Job("endless", partial(works.hangs_at, 3), range(8)))
         results = by_seed(list(engine.completed()))
-    assert results.pop(("endless", 3)) == "seed 3 hung for more than 1 s"
+    assert results.pop(("endless", 3)) == f"seed 3 hung for more than 1 s at {line_of('time.sleep(0.1)')}"
     assert results == {("endless", n): n for n in range(8) if n != 3}
+
+
+@pytest.mark.slow
+def test_the_line_is_named_although_native_code_holds_the_gil(works: ModuleType) -> None:
+    with started(Local(1, hang_s=2.0)) as engine:
+        engine.submit(Job("native", works.holds_the_gil, [0]))
+        (result,) = engine.completed()
+    assert result.lost == f"seed 0 hung for more than 2 s at {line_of('sum(range(')}"
+
+
+@pytest.mark.slow
+def test_a_slow_seed_is_announced_once_and_may_finish(works: ModuleType, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("upheld.harness.campaigns.executors.local.SLOW_S", 0.5)
+    notices: list[str] = []
+    engine = Local(1)
+    engine.notify = notices.append
+    with started(engine):
+        engine.submit(Job("slow", partial(works.sleep, 3), [7]))
+        assert by_seed(list(engine.completed())) == {("slow", 7): 7}
+    line = line_of("time.sleep(seconds)")
+    assert notices == [f"still running at {line} after 0.5 s; the run will be killed after 120 s"]
+
+
+@needs_dask
+@pytest.mark.slow
+def test_a_cluster_names_the_line_and_finishes_the_block(works: ModuleType) -> None:
+    with started(engines.create_executor("dask", jobs=1, hang_s=3.0)) as engine:
+        engine.submit(Job("endless", partial(works.hangs_at, 3), range(40)))
+        done = list(engine.completed())
+    assert [each.seed for each in done] == list(range(40))
+    assert done[3].lost == f"seed 3 hung for more than 3 s at {line_of('time.sleep(0.1)')}"
 
 
 @pytest.mark.slow

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import os
+import re
 import subprocess
 import sys
 import time
@@ -90,7 +91,8 @@ def test_the_parent_enforces_a_memory_limit_that_the_kernel_does_not(monkeypatch
     local.submit(Job("greedy", partial(works.holds_memory, 1, 250 << 20), range(3)))
     results = {each.seed: each.lost or each.result for each in local.completed()}
     local.cancel()
-    assert results == {0: 0, 1: "seed 1 needed more than 200 MB of memory", 2: 2}
+    assert re.fullmatch(r"seed 1 needed more than 200 MB of memory at .*engine_works\.py:\d+", results.pop(1))
+    assert results == {0: 0, 2: 2}
 
 
 @pytest.mark.parametrize(("memory_max", "reason"), [(1 << 40, ""), (0, "needed more than 0 MB of memory")])

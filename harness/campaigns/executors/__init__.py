@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 
 from ....histories.errors import UsageError, no_such
-from .contract import Executor, Job, NoWorkers, SeedResult
+from .contract import Executor, Job, Limits, NoWorkers, SeedResult
 from .inline import Inline
 from .local import Local
 from .work import HANG_TIMEOUT_S, MEMORY_MAX
@@ -21,6 +21,7 @@ __all__ = [
     "Executor",
     "Inline",
     "Job",
+    "Limits",
     "Local",
     "NoWorkers",
     "SeedResult",

@@ -6,11 +6,20 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+import msgspec
+
 from ....histories.errors import UpheldError
 
 
 class NoWorkers(UpheldError):
     """No workers remain and none will be started. Results that were already delivered remain valid."""
+
+
+class Limits(msgspec.Struct, frozen=True):
+    """The time in seconds and the memory in bytes that one run may use."""
+
+    hang_s: float
+    memory_max: int
 
 
 @dataclass(frozen=True)
@@ -38,16 +47,32 @@ class SeedResult:
         key, seed: The job's key and the seed.
         result: The return value of the job's function, or None if the seed was lost.
         lost: Why there is no result (the seed killed its process, hung or ran out of memory), or "".
+        plan: The JSON of the last plan that a lost seed ran, or empty.
+        is_stuck: Whether it was lost because it was still in the user's code at the timeout.
     """
 
     key: str
     seed: int
     result: Any
     lost: str = ""
+    plan: bytes = b""
+    is_stuck: bool = False
+
+    @property
+    def reason(self) -> str:
+        """`lost` without the seed, such as `hung for more than 120 s at node.py:15`."""
+        return self.lost.removeprefix(f"seed {self.seed} ")
+
+
+def add_line(reason: str, line: str) -> str:
+    """Return the reason for a loss with the user's line, if that is known."""
+    return f"{reason} at {line}" if line else reason
 
 
 class Executor(Protocol):
     """Runs jobs. The choice of executor may affect the order in which results arrive, but not the results."""
+
+    limits: Limits
 
     def submit(self, job: Job, *, first: bool = False) -> None:
         """Queue a job, at the front if `first` is true. May be called while iterating over `completed`."""

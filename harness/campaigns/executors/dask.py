@@ -13,12 +13,13 @@ import signal
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
 from ....histories.errors import UsageError
 from .backlog import Backlog
-from .contract import Job, NoWorkers, SeedResult
+from .contract import Job, Limits, NoWorkers, SeedResult
 from .remote import HOST, Session, loads, pack
 from .work import HANG_TIMEOUT_S, MEMORY_MAX, SINGLE_THREADED
 
@@ -67,6 +68,7 @@ class Dask:
         self._memory_max, self._hang_s, self._no_worker_s = memory_max, hang_s, no_worker_s
         self._backlog = Backlog(block_s=BLOCK_S, block_max=BLOCK_MAX)
         self._session = Session(memory_max, hang_s)
+        self.limits = Limits(hang_s, memory_max)
         self._in_flight: dict[Any, Job] = {}
         self._empty_since: float | None = None
         self._client: Any = None
@@ -146,6 +148,8 @@ class Dask:
                 except (TimeoutError, distributed.KilledWorker, distributed.CancelledError):
                     self._in_flight[future] = block  # the worker has died since; the future's next status decides
                     return
+                if results and results[-1].is_stuck:  # the worker has left the rest of the block
+                    self._backlog.add(replace(block, seeds=block.seeds[len(results) :]), first=True)
                 for each in results:
                     if each.lost:
                         yield each

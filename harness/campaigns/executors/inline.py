@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import os
 import threading
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NoReturn
 
-from ....usercode.blame import RunKilled
+from ....usercode.blame import RunKilled, choose_line, list_lines
 from ....usercode.time_limits import TimeUp, time_limit
+from ...plan import Plan, write_plan
+from ...plan_listeners import reporting_plans
 from .backlog import Backlog
-from .contract import Job, SeedResult
+from .contract import Job, Limits, SeedResult, add_line
+from .work import HANG_TIMEOUT_S, MEMORY_MAX, call_with_retry
 
 
 class Inline:
@@ -24,6 +28,7 @@ class Inline:
     def __init__(self, *, hang_s: float | None = None) -> None:
         self._backlog = Backlog(block_s=0, block_max=1)
         self._hang_s = hang_s
+        self.limits = Limits(hang_s or HANG_TIMEOUT_S, MEMORY_MAX)  # for the replay of a killed run
 
     def submit(self, job: Job, *, first: bool = False) -> None:
         """Queue a job, at the front if `first` is true."""
@@ -41,6 +46,8 @@ class Inline:
     def _run(self, job: Job, seed: int) -> SeedResult:
         """Run one seed. Once it has been killed it has no result, even if its code caught the exception."""
         reasons: list[str] = []
+        plans: deque[Plan] = deque(maxlen=1)
+        stuck_at = ""
 
         def kill(reason: str) -> NoReturn:
             reasons.append(reason)
@@ -48,16 +55,18 @@ class Inline:
 
         limit_s = job.timeout_factor * self._hang_s if self._hang_s else None
         try:
-            with _exits_intercepted(kill), time_limit(limit_s, clock="cpu"):
-                result = job.work(seed)
-        except TimeUp:
-            reasons.append(f"hung for more than {limit_s:g} s")
-        except MemoryError:
-            reasons.append("ran out of memory")
+            with _exits_intercepted(kill), reporting_plans(plans.append), time_limit(limit_s, clock="cpu"):
+                result = call_with_retry(job.work, seed)
+        except TimeUp as error:
+            stuck_at = choose_line(list_lines(error))
+            reasons.append(add_line(f"hung for more than {limit_s:g} s", stuck_at))
+        except MemoryError as error:
+            reasons.append(add_line("ran out of memory", choose_line(list_lines(error))))
         except RunKilled as reason:
             reasons.append(str(reason))
         if reasons:
-            return SeedResult(job.key, seed, None, lost=f"seed {seed} {reasons[0]}")
+            plan = write_plan(plans[0]) if plans else b""
+            return SeedResult(job.key, seed, None, f"seed {seed} {reasons[0]}", plan, is_stuck=bool(stuck_at))
         return SeedResult(job.key, seed, result)
 
 

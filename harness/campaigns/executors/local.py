@@ -13,7 +13,7 @@ from typing import Final
 from ....usercode.sources import record_imports, sources_on_disk
 from .. import hash_seeds
 from .backlog import Backlog
-from .contract import Job, SeedResult
+from .contract import Job, Limits, SeedResult, add_line
 from .processes import kill_tree, wait_for_message
 from .work import HANG_TIMEOUT_S, MEMORY_MAX
 from .worker import Worker
@@ -24,6 +24,11 @@ BLOCK_MAX: Final = 1_000
 
 START_TIMEOUT_S: Final = 120.0
 """Timeout for a worker's first message, long enough for a busy machine."""
+
+SLOW_S: Final = 10.0
+"""Time after which the user is told where a seed is. It may still finish."""
+NOTICES_MAX: Final = 3
+"""Number of such notices, beyond which the code is evidently slow throughout."""
 
 MEMORY_POLL_S: Final = 0.1
 """Interval at which we read the memory use of the workers that the kernel does not limit."""
@@ -38,6 +43,9 @@ class Local:
     If a seed kills its worker, a new worker continues the block. A seed is lost only if it hangs or also kills the new
     worker, so it is not blamed for state left by an earlier seed or for an external signal. Without `repeats_seeds`,
     it is lost the first time.
+
+    Attributes:
+        notify: Shows a message to the user.
     """
 
     repeats_seeds = True
@@ -64,6 +72,9 @@ class Local:
         self._workers: list[Worker] = []
         self._suspects: set[tuple[str, int]] = set()
         self._unexplained_exits = 0
+        self._slow_lines: set[str] = set()
+        self.limits = Limits(hang_s, memory_max)
+        self.notify: Callable[[str], None] = lambda _: None
 
     @classmethod
     def unrestricted(cls, jobs: int) -> Local:
@@ -86,16 +97,35 @@ class Local:
                 yield from self._collect(worker)
                 limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
                 if worker.waited_s() > limit_s:
-                    kill_tree(worker.process)
-                    yield from self._replace(worker, f"hung for more than {limit_s:g} s", is_certain=True)
+                    yield from self._kill_hung(worker, limit_s)
                 elif worker.seeds and (reason := worker.exit_reason()):
                     yield from self._replace(worker, reason)
+                else:
+                    self._notify_if_slow(worker, limit_s)
 
     def cancel(self, key: str | None = None) -> None:
         """Drop the seeds of a job that are not yet assigned to a worker, or stop everything if `key` is None."""
         self._backlog.discard(key)
         while key is None and self._workers:
             self._remove(self._workers[0])
+
+    def _kill_hung(self, worker: Worker, limit_s: float) -> Iterator[SeedResult]:
+        line = worker.sample_line()
+        yield from self._collect(worker)  # The seed may have finished meanwhile.
+        if worker.waited_s() > limit_s:
+            kill_tree(worker.process)
+            reason = add_line(f"hung for more than {limit_s:g} s", line)
+            yield from self._replace(worker, reason, is_certain=True, is_stuck=bool(line))
+
+    def _notify_if_slow(self, worker: Worker, limit_s: float) -> None:
+        slow_s = worker.block.timeout_factor * SLOW_S
+        if worker.is_sampled or worker.waited_s() < slow_s or len(self._slow_lines) >= NOTICES_MAX:
+            return
+        worker.is_sampled = True
+        line = worker.sample_line()
+        if line and line not in self._slow_lines:
+            self._slow_lines.add(line)
+            self.notify(f"still running at {line} after {slow_s:g} s; the run will be killed after {limit_s:g} s")
 
     def _dispatch(self) -> bool:
         """Give each idle worker a block, and return whether any worker is busy."""
@@ -111,7 +141,8 @@ class Local:
     def _start_worker(self) -> Worker:
         self._sources = self._sources or sources_on_disk()
         setup = self._setup or partial(_set_up, self._sources, self._environment)
-        return Worker.start(self._memory_max, self._hash_seed or hash_seeds.PINNED or "0", setup)
+        hash_seed = self._hash_seed or hash_seeds.PINNED or "0"
+        return Worker.start(self._memory_max, hash_seed, setup, is_watched=self._environment is None)
 
     def _collect(self, worker: Worker) -> Iterator[SeedResult]:
         """Yield the results that the worker has already sent."""
@@ -119,19 +150,24 @@ class Local:
             self._unexplained_exits = 0
             yield reply.to_result(worker.block.key, seed, self._backlog)
 
-    def _replace(self, worker: Worker, reason: str, *, is_certain: bool = False) -> Iterator[SeedResult]:
+    def _replace(
+        self, worker: Worker, reason: str, *, is_certain: bool = False, is_stuck: bool = False
+    ) -> Iterator[SeedResult]:
         """Replace a dead worker and continue its block, without the seed that certainly killed it, if any."""
         yield from self._collect(worker)  # results sent before it died
         culprit, remaining = worker.culprit(), list(worker.seeds)
+        plan = worker.monitor.read_plan() if worker.monitor else b""
         self._remove(worker)
         self._check_exit(worker, culprit, reason)
         if culprit is not None:
             remaining.remove(culprit)
             if is_certain or not self.repeats_seeds or (worker.block.key, culprit) in self._suspects:
-                yield SeedResult(worker.block.key, culprit, None, lost=f"seed {culprit} {reason}")
-            else:
-                self._suspects.add((worker.block.key, culprit))
-                remaining.insert(0, culprit)
+                # The rest of the block goes back first, so that the caller can cancel it.
+                self._backlog.add(replace(worker.block, seeds=remaining), first=True)
+                yield SeedResult(worker.block.key, culprit, None, f"seed {culprit} {reason}", plan, is_stuck)
+                return
+            self._suspects.add((worker.block.key, culprit))
+            remaining.insert(0, culprit)
         if remaining:
             replacement = self._start_worker()
             replacement.assign(replace(worker.block, seeds=remaining))

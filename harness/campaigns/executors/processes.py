@@ -110,6 +110,16 @@ def limit_memory(memory_max: int) -> bool:
     return False
 
 
+def lift_memory_limit() -> None:
+    """Undo `limit_memory`, so that a process that has reached the limit can still report where."""
+    if sys.platform != "win32":
+        with suppress(ImportError, ValueError, OSError):
+            import resource
+
+            hard = resource.getrlimit(resource.RLIMIT_DATA)[1]
+            resource.setrlimit(resource.RLIMIT_DATA, (hard, hard))
+
+
 def memory_of(process: subprocess.Popen[bytes]) -> int:
     """Return the bytes that a process has committed (Windows) or has resident (elsewhere), or 0 if it has ended."""
     import psutil

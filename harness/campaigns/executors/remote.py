@@ -26,7 +26,7 @@ from uuid import uuid4
 
 from ....histories.errors import UsageError
 from ....usercode.digests import UserCode, find_user_code
-from ....usercode.ownership import owner
+from ....usercode.ownership import display_path, owner
 from ....usercode.sources import record_imports
 from ...modules import ProgramOrigin, program_of, split_origin
 from ...programs.bridge.executable import find_executable
@@ -102,7 +102,7 @@ class Host:
         self._session: Session | None = None
 
     def run(self, job: Job, session: Session, name: str, scratch: str) -> list[SeedResult]:
-        """Return the results of a block, which hold pickled replies."""
+        """Return the results of a block, which hold pickled replies. They end at a seed that is stuck."""
         with self._lock:
             if session.id in _ENDED:
                 return []
@@ -113,7 +113,13 @@ class Host:
                 limits: dict[str, Any] = {"hang_s": session.hang_s, "memory_max": session.memory_max}
                 self._session, self._local = session, Local(1, hash_seed=session.hash_seed, setup=setup, **limits)
             self._local.submit(job)
-            return list(self._local.completed(lambda: session.id in _ENDED))
+            mirror = display_path(Path(self._folder.name).resolve())
+            results = []
+            for each in self._local.completed(lambda: session.id in _ENDED):
+                results.append(replace(each, lost=each.lost.replace(mirror, "")))
+                if each.is_stuck:
+                    self._local.cancel(job.key)
+            return results
 
     def end(self, session_id: str) -> None:
         """Stop the child of a session, even in the middle of a seed, and remove its mirror."""

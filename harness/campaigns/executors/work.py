@@ -7,11 +7,14 @@ import pickle
 import time
 import traceback
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Final
 
 from ....histories.errors import UpheldError, UsageError
 from ....usercode.blame import RunKilled, as_usage_error, format_exception, locate, message_of
+from ...programs.child import ProgramKilled
 from .backlog import Backlog
 from .contract import SeedResult
 
@@ -35,6 +38,7 @@ class WorkerReply:
         error: The exception that the function raised, if any.
         traceback: The formatted traceback of `error`.
         lost: The reason, if the function raised `RunKilled`.
+        plan: The JSON of the last plan that it ran before that, or empty.
     """
 
     result: Any = None
@@ -42,6 +46,7 @@ class WorkerReply:
     error: BaseException | None = None
     traceback: str = ""
     lost: str = ""
+    plan: bytes = b""
 
     def to_result(self, key: str, seed: int, backlog: Backlog) -> SeedResult:
         """Convert the reply to a result, and record its duration in the backlog.
@@ -53,7 +58,21 @@ class WorkerReply:
             self.error.add_note(f"while working on seed {seed} of {key}\n{self.traceback}")
             raise self.error
         backlog.record_duration(key, self.took_s)
-        return SeedResult(key, seed, self.result, self.lost)
+        return SeedResult(key, seed, self.result, self.lost, self.plan)
+
+
+def call_with_retry(work: Callable[[int], Any], seed: int) -> Any:
+    """Call `work`, and once more if a program was killed from outside, which may have nothing to do with the seed.
+
+    Raises:
+        RunKilled: That happened both times.
+    """
+    with suppress(ProgramKilled):
+        return work(seed)
+    try:
+        return work(seed)
+    except ProgramKilled as error:
+        raise RunKilled(f"lost its program twice: {error}") from None
 
 
 class SeedRunner:
@@ -71,10 +90,7 @@ class SeedRunner:
         """
         start, is_cached = time.perf_counter(), pickled in self._functions
         try:
-            if not is_cached:
-                self._functions[pickled] = self._load(pickled)
-                gc.freeze()  # a long first seed would otherwise scan the imported modules in every collection
-            result = self._functions[pickled](seed)
+            result = call_with_retry(partial(self._call, pickled), seed)
         except MemoryError:
             raise
         except RunKilled as reason:
@@ -85,6 +101,12 @@ class SeedRunner:
         if not is_cached:
             gc.freeze()  # objects created by imports are never garbage
         return WorkerReply(result, time.perf_counter() - start)
+
+    def _call(self, pickled: bytes, seed: int) -> Any:
+        if pickled not in self._functions:
+            self._functions[pickled] = self._load(pickled)
+            gc.freeze()  # a long first seed would otherwise scan the imported modules in every collection
+        return self._functions[pickled](seed)
 
 
 def _make_picklable(error: BaseException, *, is_users: bool) -> Exception:

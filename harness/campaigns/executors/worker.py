@@ -1,7 +1,7 @@
 """A worker process of the local executor: the parent's handle to it, and its main loop.
 
 The worker replies once per seed, in order. It publishes the position of its current seed in shared memory, so that
-after a crash the parent can determine which seed was running, if any.
+after a crash the parent can determine which seed was running, if any. A worker with limits also has a `watchdog`.
 
 The worker is a new interpreter, which receives its connection as standard input. It leads a process group, so that
 Ctrl-C reaches only the parent, and so that the processes that it starts end with it.
@@ -17,24 +17,27 @@ import sys
 import time
 from collections import deque
 from collections.abc import Callable, Iterator
-from contextlib import suppress
-from dataclasses import dataclass, field
+from contextlib import nullcontext, suppress
+from dataclasses import dataclass, field, replace
 from mmap import mmap
 from multiprocessing.connection import Connection
 from tempfile import NamedTemporaryFile
 from typing import IO, Final
 
-from .contract import Job
+from ...plan_listeners import reporting_plans
+from .contract import Job, add_line
 from .processes import (
     WorkerProcess,
     connect_to_parent,
     end_with_parent,
     kill_own_tree,
     kill_tree,
+    lift_memory_limit,
     limit_memory,
     memory_of,
     start_process,
 )
+from .watchdog import Watchdog, WorkerMonitor
 from .work import SINGLE_THREADED, SeedRunner, WorkerReply
 
 OUT_OF_MEMORY: Final = 112
@@ -64,6 +67,8 @@ class Worker:
         seeds: The seeds of that block that have no reply yet.
         has_started: Whether the worker has sent any message.
         needs_memory_checks: Whether the worker has reported that the kernel does not enforce its memory limit.
+        monitor: The connection to its watchdog, or None if it has none.
+        is_sampled: Whether the parent has checked where the current seed is, because it is slow.
     """
 
     process: WorkerProcess
@@ -76,18 +81,23 @@ class Worker:
     seeds: deque[int] = field(default_factory=deque)
     has_started: bool = False
     needs_memory_checks: bool = False
+    monitor: WorkerMonitor | None = None
+    is_sampled: bool = False
     _since: float = 0.0
     _is_disconnected: bool = False
 
     @classmethod
-    def start(cls, memory_max: int, hash_seed: str, setup: Callable[[], object]) -> Worker:
+    def start(cls, memory_max: int, hash_seed: str, setup: Callable[[], object], *, is_watched: bool) -> Worker:
         """Start an interpreter with our `sys.path` and single-threaded libraries. It calls `setup` before any seed."""
         overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
         shared = NamedTemporaryFile(prefix="upheld-", buffering=0)  # noqa: SIM115  # open until the worker has mapped it
         shared.write(bytes(POSITION_BYTES))
-        script = f"from {__name__} import serve; serve({os.getpid()}, {shared.name!r}, {memory_max})"
+        monitor = WorkerMonitor(shared) if is_watched else None
+        arguments = f"{os.getpid()}, {shared.name!r}, {memory_max}, is_watched={is_watched}"
+        script = f"from {__name__} import serve; serve({arguments})"
         process, connection = start_process(script, {**os.environ, **SINGLE_THREADED, **overrides})
-        return cls(process, connection, shared, mmap(shared.fileno(), POSITION_BYTES), memory_max, [setup])
+        position = mmap(shared.fileno(), POSITION_BYTES)
+        return cls(process, connection, shared, position, memory_max, [setup], monitor=monitor)
 
     def assign(self, block: Job) -> None:
         """Send a block to the worker. If it cannot be pickled, the worker stays idle."""
@@ -110,6 +120,7 @@ class Worker:
             while self.seeds and self.connection.poll():
                 reply = self.connection.recv()
                 self._since = time.monotonic()
+                self.is_sampled = False
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
                 else:  # sending only now keeps a large message from blocking us while the worker starts
@@ -130,12 +141,17 @@ class Worker:
         """Return the time spent on the current seed, or on startup if the worker has not sent a message yet."""
         return time.monotonic() - self._since if self.seeds else 0.0
 
+    def sample_line(self) -> str:
+        """Return the user's line that the worker is running, or "" if there is none."""
+        return self.monitor.sample_line() if self.monitor and self.has_started else ""
+
     def exit_reason(self) -> str:
         """Describe how the process exited, or return "" if it is still running. Kill it if it uses too much memory."""
         out_of_memory = f"needed more than {self.memory_max >> 20:,} MB of memory"
         if self.needs_memory_checks and memory_of(self.process) > self.memory_max:
+            line = self.sample_line()
             kill_tree(self.process)
-            return out_of_memory
+            return add_line(out_of_memory, line)
         if self.process.poll() is None and not self._is_disconnected:
             return ""
         try:
@@ -144,7 +160,7 @@ class Worker:
             kill_tree(self.process)
             status = self.process.wait()
         if status == OUT_OF_MEMORY:
-            return out_of_memory
+            return add_line(out_of_memory, self.monitor.read_line() if self.monitor else "")
         return f"killed its process ({_format_status(status)})"
 
     def close(self) -> None:
@@ -152,6 +168,8 @@ class Worker:
         kill_tree(self.process)
         self.connection.close()
         self.position.close()
+        if self.monitor:
+            self.monitor.close()
         self.shared.close()
 
 
@@ -161,17 +179,19 @@ def _format_status(status: int) -> str:
     return f"signal {signal.Signals(-status).name}" if status < 0 else f"exit status {status}"
 
 
-def serve(parent: int, shared: str, memory_max: int) -> None:
+def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> None:
     """Run the worker's main loop: process blocks from the parent until it closes the connection."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     end_with_parent(parent)
     is_limited = limit_memory(memory_max)
     try:
-        descriptor = os.open(shared, os.O_RDWR | getattr(os, "O_TEMPORARY", 0))
+        descriptor = os.open(shared, os.O_RDWR | os.O_APPEND | getattr(os, "O_TEMPORARY", 0))
     except FileNotFoundError:  # Windows deletes it when the parent is killed
         return
     runner = SeedRunner()
-    with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position:
+    watchdog = Watchdog(descriptor) if is_watched else None
+    recording = reporting_plans(watchdog.record_plan) if watchdog else nullcontext()
+    with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
         try:
             connection.send(is_limited)
             connection.recv()()  # the setup
@@ -179,10 +199,23 @@ def serve(parent: int, shared: str, memory_max: int) -> None:
                 pickled, seeds = connection.recv()
                 for number, seed in enumerate(seeds, start=1):
                     position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
-                    reply = runner.run(pickled, seed)
+                    reply = _run_seed(runner, watchdog, pickled, seed)
                     position[:] = bytes(POSITION_BYTES)
                     connection.send(reply)
         except (EOFError, BrokenPipeError, ConnectionResetError):
             kill_own_tree()  # the parent is gone
-        except MemoryError:
-            os._exit(OUT_OF_MEMORY)
+        except MemoryError as error:
+            try:
+                lift_memory_limit()
+                if watchdog:
+                    watchdog.record_error(error)
+            finally:
+                os._exit(OUT_OF_MEMORY)
+
+
+def _run_seed(runner: SeedRunner, watchdog: Watchdog | None, pickled: bytes, seed: int) -> WorkerReply:
+    if watchdog is None:
+        return runner.run(pickled, seed)
+    watchdog.record_plan(None)
+    reply = runner.run(pickled, seed)
+    return replace(reply, plan=watchdog.read_plan()) if reply.lost else reply
