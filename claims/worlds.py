@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from ..checkers.verdict import Verdict
 from ..harness.campaigns.checking import apply_checker
 from ..harness.campaigns.determinism import check_program
+from ..harness.campaigns.killed_runs import require_finishes
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
 from ..harness.campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
@@ -89,6 +90,10 @@ def _explain_program_replay(
         )
 
 
+def _replay_in_worker(path: Path, store: Path, modules: Sequence[str], _seed: int) -> None:
+    replay(path, open_plan_registry(path, ReplayOptions(store=store, modules=modules)))
+
+
 class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     """The deterministic simulator. A replay is exact."""
 
@@ -101,6 +106,7 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
         """Run the plan with a full trace, check its claims, and save the new run. Then search nearby plans."""
         registry = open_plan_registry(path, options)
+        require_finishes(path, partial(_replay_in_worker, path, options.store, options.modules), options.warn)
         result = replay(path, registry)
         plan, store = result.run.plan, Store(options.store)
         if plan.python and any(version_changes(plan.python.versions)):
