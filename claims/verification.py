@@ -111,6 +111,7 @@ def _run_campaigns(
 
     progress = SystemProgress(by_variant, registry, report)
     with running(campaigns, policy, options) as runner:
+        _make_trials(runner, groups)
         _check_timers(runner, groups)
         if policy.is_timed:  # the time of a search is for seeds only
             progress.start_examinations(runner)
@@ -146,11 +147,27 @@ def _open_results(
     return open_results_file(options.results, provenance(groups, registry, seeds), seeds)
 
 
+def _make_trials(runner: Runner, groups: Sequence[RunGroup]) -> None:
+    """Make the trial of each variant that has one, such as the adapter in a CRDT suite."""
+    tried = {each.subject: each for each in reversed(groups) if each.system.variant(each.variant).trial}
+    for group in tried.values():
+        runner.jobs.submit(f"trying {group.subject}", partial(_make_trial, group), 0, prepares=group)
+        runner.finish()
+
+
+def _make_trial(group: RunGroup, _seed: int) -> None:
+    trial = group.system.variant(group.variant).trial
+    assert trial is not None
+    trial(group.system)
+
+
 def _check_timers(runner: Runner, groups: Sequence[RunGroup]) -> None:
     """Compare the election timeouts of each implementation in a suite with its settings, by which plans are timed."""
     electing = {each.origin: each for each in reversed(groups) if each.traits.checks_timers and has_elections(each)}
     for group in electing.values():
-        runner.jobs.submit(f"measuring the timeouts of {group.subject}", partial(check_timers, group), 0)
+        runner.jobs.submit(
+            f"measuring the timeouts of {group.subject}", partial(check_timers, group), 0, prepares=group
+        )
         runner.finish()
 
 

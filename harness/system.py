@@ -154,6 +154,7 @@ class Variant:
         records_lines: Whether the user's code runs in the simulator's process, so that its executed lines can be recorded.
         layer: Creates a node from `nodes` and the context, if `nodes` creates only a part of it. The node's method
             `follow_state()` returns the object that the debugger shows.
+        trial: Makes a few runs of the system before a campaign, in a worker. It raises `UsageError` for a mistake.
     """
 
     nodes: NodeFactory
@@ -181,6 +182,7 @@ class Variant:
     short_recovery_ns: int = 0
     records_lines: bool = True
     layer: Callable[[Any, Context], Node] | None = None
+    trial: Callable[[System], None] | None = None
 
     @property
     def node_factory(self) -> NodeFactory:

@@ -39,7 +39,9 @@ def origin_of(kind: str, source: str, **hello: Any) -> str:
 
 
 def counter(name: str, **hello: Any) -> Any:
-    return suite_module(origin_of("counter", f"hosted_crdts.py:{name}", **hello))
+    suite = suite_module(origin_of("counter", f"hosted_crdts.py:{name}", **hello))
+    suite.SYSTEM.variant("reference").trial(suite.SYSTEM)
+    return suite
 
 
 @pytest.mark.parametrize(

@@ -48,6 +48,7 @@ def short_preflight(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def verdicts(adapter: type[Any], seeds: int, *mutants: str) -> Iterator[tuple[str, Verdict]]:
     system, claims = build(next(kind for kind in KINDS if issubclass(adapter, kind.base)), "library", adapter)
+    system.variant("reference").trial(system)
     for seed in range(seeds):
         evidence = run_plan(generate_plan(system, workload="rounds", seed=seed, mutants=mutants), system).evidence
         yield from (

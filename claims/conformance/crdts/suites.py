@@ -48,7 +48,7 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
     """Return the system and the claims for an adapter class.
 
     Raises:
-        UsageError: The adapter has a mistake.
+        UsageError: The adapter's methods or attributes are invalid.
     """
     profile = profile_of(kind, adapter)
     nodes, mutants = replica_classes(profile)
@@ -66,10 +66,10 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
         host=LibraryHost(adapter),
         drops_late=True,
         duplicates_requests=False,
+        trial=partial(try_adapter, profile),
     )
     faults = USUAL_FAULTS | {"delivery-after-restart"} if adapter.restarts else USUAL_FAULTS - {"crash"}
     system = System(name=name, variants={"reference": variant}, budget=Budget(faults=faults), sizes=(2, 3, 4))
-    try_adapter(profile, system)
     return system, tuple(_claims(system, profile))
 
 
