@@ -1,0 +1,142 @@
+"""Code that loops, allocates without end, is edited or is killed during a campaign."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld.harness.campaigns.executors import Inline, Job, SeedResult
+
+EXAMPLES = Path(__file__).parents[2] / "examples"
+CELL = (EXAMPLES / "cell.py").read_text()
+ON_START = '"""Do nothing until a request arrives."""'
+SMALL = ("--nodes", 1, "--faults", "crash", "--claim", "linearizable", "--runs", 1, "--jobs", 1)
+
+UNLUCKY_PROGRAM = """
+import os, signal, sys
+sys.path.insert(0, {folder!r})
+from primary import Store, serve
+
+class Unlucky(Store):
+    def on_message(self, sender, message, out):
+        if {is_always} or not os.path.exists("kills"):
+            with open("kills", "a") as file:
+                file.write("x")
+            os.kill(os.getpid(), signal.SIGKILL)
+        super().on_message(sender, message, out)
+
+serve(Unlucky)
+"""
+
+
+@pytest.fixture
+def command(start, tmp_path):
+    """Run the command with real workers, and return its status and its output on one line."""
+
+    def run(*arguments):
+        process = start(*arguments, cwd=tmp_path, stderr=subprocess.STDOUT, text=True)
+        output = process.communicate()[0]
+        return process.returncode, " ".join(output.split())
+
+    return run
+
+
+def write_changed(path: Path, source: str, old: str, new: str) -> str:
+    """Write a source file with one line replaced, and return that line as `file:line`."""
+    path.write_text(source.replace(old, new, 1))
+    number = source[: source.index(old)].count("\n") + 1
+    return f"{path.name}:{number}"
+
+
+@pytest.mark.parametrize(
+    ("options", "seeds"),
+    [
+        pytest.param((), [0], id="default"),
+        pytest.param(("--keep-going",), [0, 1, 2], id="keep going"),
+        pytest.param(("--accept", "killed"), [0, 1, 2], id="accepted"),
+    ],
+)
+def test_the_first_timeout_ends_the_test(upheld, monkeypatch, options, seeds):
+    hung: list[int] = []
+    others: list[str] = []
+    run = Inline._run
+
+    def hang(self: Inline, job: Job, seed: int) -> SeedResult:
+        if not job.key.startswith("cell "):
+            others.append(job.key)
+            return run(self, job, seed)
+        hung.append(seed)
+        return SeedResult(job.key, seed, None, lost=f"seed {seed} hung at cell.py:1", is_stuck=True)
+
+    monkeypatch.setattr(Inline, "_run", hang)
+    result = upheld("run", EXAMPLES / "cell.py", "--runs", 3, *options)
+    assert (result.status, hung) == (3, seeds), result
+    assert any("determinism" in key for key in others) == bool(options)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("executor", ["local", "inline"])
+def test_a_looping_handler_is_named_and_its_plan_can_be_replayed(command, tmp_path, executor):
+    line = write_changed(tmp_path / "node.py", CELL, ON_START, "while True: pass")
+    status, output = command("run", "node.py", "--jobs", 1, "--run-timeout", 6, "--executor", executor)
+    assert status == 3, output
+    assert "1 run was killed and could hide a violation" in output
+    assert f"hung for more than 6 s at {line}" in output
+    (folder,) = tmp_path.glob("runs/cell/reference-killed-*")
+    assert f"upheld replay {folder.relative_to(tmp_path)}" in output
+    if executor == "inline":
+        return
+
+    status, output = command("replay", folder)
+    assert (status, f"killed again: it hung for more than 6 s at {line}" in output) == (2, True), output
+    (tmp_path / "node.py").write_text(CELL)
+    status, output = command("replay", folder)
+    assert (status in {0, 3}, "killed again" in output) == (True, False), output
+
+
+@pytest.mark.slow
+def test_an_allocating_handler_is_named_and_its_replay_is_limited(command, tmp_path):
+    line = write_changed(tmp_path / "node.py", CELL, ON_START, "self.all = [[0] * 30 for _ in iter(int, 1)]")
+    status, output = command("run", "node.py", "--jobs", 1, "--runs", 1, "--memory", "250M")
+    assert (status, f"of memory at {line}" in output) == (3, True), output
+    status, output = command("replay", "runs/cell/reference-killed-0")
+    assert (status, f"of memory at {line}" in output) == (2, True), output
+
+
+@pytest.mark.slow
+def test_a_looping_crdt_adapter_is_killed_in_its_trial(command, tmp_path):
+    source = (EXAMPLES / "suites" / "crdts.py").read_text()
+    line = write_changed(tmp_path / "adapter.py", source, "self.log.append(amount)", "while True: pass")
+    status, output = command("conform", "crdt-counter", "adapter.py:Counter", "--jobs", 1, "--run-timeout", 6)
+    assert status == 3, output
+    assert f"1 run was killed and could hide a violation; a trial run hung for more than 6 s at {line}" in output
+    (plan,) = tmp_path.glob("runs/*/reference-killed-*/plan.json")
+    assert "add" in {each["action"] for each in json.loads(plan.read_text())["operations"]}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("executor", ["local", "inline"])
+def test_an_edit_does_not_reach_the_determinism_check(command, tmp_path, executor):
+    write_changed(tmp_path / "node.py", CELL, ON_START, "open(__file__, 'w').write('raise SystemExit(1)')")
+    _, output = command("run", "node.py", "--jobs", 1, "--runs", 2, "--executor", executor, "--json")
+    assert '"verdict":"upheld"' in output.replace(" ", ""), output
+
+
+@pytest.mark.slow
+@pytest.mark.posix("Windows has no SIGKILL")
+@pytest.mark.parametrize("is_always", [False, True], ids=["once", "always"])
+def test_a_killed_program_is_retried_once(command, tmp_path, is_always):
+    source = UNLUCKY_PROGRAM.format(folder=str(EXAMPLES / "hosts" / "python"), is_always=is_always)
+    (tmp_path / "node.py").write_text(source)
+    program = shlex.join([sys.executable, "node.py"])
+    status, output = command("conform", "linearizable-store", "--bin", program, *SMALL)
+    assert (tmp_path / "kills").exists()
+    assert "deterministic" not in output
+    assert status == (3 if is_always else 0), output
+    assert ("seed 0 lost its program twice" in output) == is_always
+    assert bool(list(tmp_path.glob("runs/*/reference-killed-*/plan.json"))) == is_always
