@@ -42,6 +42,18 @@ def holds_the_gil(seed: int) -> int:
     return sum(range(seed + 10**18))
 
 
+class SlowToLoad:
+    """A function that takes seconds to unpickle, like one with many imports."""
+
+    def __reduce__(self) -> tuple[object, tuple[()]]:
+        return load_slowly, ()
+
+
+def load_slowly() -> object:
+    time.sleep(2.5)
+    return square
+
+
 def raises(name: str, seed: int) -> int:
     if name == "NondeterministicRun":
         raise NondeterministicRun("no good", "a clock")

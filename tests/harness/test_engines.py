@@ -260,6 +260,13 @@ def test_the_seed_that_hangs_is_named_and_no_other_is_lost(works: ModuleType) ->
 
 
 @pytest.mark.slow
+def test_the_time_to_load_a_job_is_not_that_of_its_first_seed(works: ModuleType) -> None:
+    with started(Local(1, hang_s=1.0)) as engine:
+        engine.submit(Job("imports", works.SlowToLoad(), [3]))
+        assert by_seed(list(engine.completed())) == {("imports", 3): 9}
+
+
+@pytest.mark.slow
 def test_the_line_is_named_although_native_code_holds_the_gil(works: ModuleType) -> None:
     with started(Local(1, hang_s=2.0)) as engine:
         engine.submit(Job("native", works.holds_the_gil, [0]))

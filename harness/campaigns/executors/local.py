@@ -95,7 +95,7 @@ class Local:
             wait_for_message([worker.connection for worker in busy], poll_s)
             for worker in busy:
                 yield from self._collect(worker)
-                limit_s = worker.block.timeout_factor * self._hang_s if worker.has_started else START_TIMEOUT_S
+                limit_s = self._choose_timeout(worker)
                 if worker.waited_s() > limit_s:
                     yield from self._kill_hung(worker, limit_s)
                 elif worker.seeds and (reason := worker.exit_reason()):
@@ -108,6 +108,12 @@ class Local:
         self._backlog.discard(key)
         while key is None and self._workers:
             self._remove(self._workers[0])
+
+    def _choose_timeout(self, worker: Worker) -> float:
+        if not worker.has_started:
+            return START_TIMEOUT_S
+        limit_s = worker.block.timeout_factor * self._hang_s
+        return max(limit_s, START_TIMEOUT_S) if worker.is_loading else limit_s
 
     def _kill_hung(self, worker: Worker, limit_s: float) -> Iterator[SeedResult]:
         line = worker.sample_line()

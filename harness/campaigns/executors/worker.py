@@ -19,6 +19,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from mmap import mmap
 from multiprocessing.connection import Connection
 from tempfile import NamedTemporaryFile
@@ -51,6 +52,10 @@ ENDING_S: Final = 10.0
 
 EMPTY_JOB: Final = Job("", int, ())
 
+LOADING: Final = "loading"
+LOADED: Final = "loaded"
+"""The messages before and after a worker unpickles a job. The imports that this takes are not part of a run's time."""
+
 POSITION_BYTES: Final = 8
 """Size of the shared memory, which holds the 1-based position of the current seed in its block, or 0 between seeds."""
 
@@ -68,6 +73,7 @@ class Worker:
         has_started: Whether the worker has sent any message.
         needs_memory_checks: Whether the worker has reported that the kernel does not enforce its memory limit.
         monitor: The connection to its watchdog, or None if it has none.
+        is_loading: Whether the worker is unpickling a job.
         is_sampled: Whether the parent has checked where the current seed is, because it is slow.
     """
 
@@ -82,6 +88,7 @@ class Worker:
     has_started: bool = False
     needs_memory_checks: bool = False
     monitor: WorkerMonitor | None = None
+    is_loading: bool = False
     is_sampled: bool = False
     _since: float = 0.0
     _is_disconnected: bool = False
@@ -123,6 +130,8 @@ class Worker:
                 self.is_sampled = False
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
+                elif isinstance(reply, str):
+                    self.is_loading = reply == LOADING
                 else:  # sending only now keeps a large message from blocking us while the worker starts
                     self.has_started, self.needs_memory_checks = True, not reply
                     self.shared.close()
@@ -188,10 +197,10 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
         descriptor = os.open(shared, os.O_RDWR | os.O_APPEND | getattr(os, "O_TEMPORARY", 0))
     except FileNotFoundError:  # Windows deletes it when the parent is killed
         return
-    runner = SeedRunner()
     watchdog = Watchdog(descriptor) if is_watched else None
     recording = reporting_plans(watchdog.record_plan) if watchdog else nullcontext()
     with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
+        runner = SeedRunner(partial(_load, connection))
         try:
             connection.send(is_limited)
             connection.recv()()  # the setup
@@ -211,6 +220,14 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
                     watchdog.record_error(error)
             finally:
                 os._exit(OUT_OF_MEMORY)
+
+
+def _load(connection: Connection, pickled: bytes) -> object:
+    connection.send(LOADING)
+    try:
+        return pickle.loads(pickled)  # noqa: S301  # from our parent
+    finally:
+        connection.send(LOADED)
 
 
 def _run_seed(runner: SeedRunner, watchdog: Watchdog | None, pickled: bytes, seed: int) -> WorkerReply:
