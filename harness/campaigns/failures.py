@@ -322,7 +322,7 @@ def _rerun(
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
-    if step.is_final:
+    if step.is_final or is_last:
         verdict = with_hints(group, reproduction.prop, run, verdict)
     operations, faults = minimal.size
     failure = ShrunkFailure(
