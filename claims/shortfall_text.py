@@ -142,5 +142,5 @@ def _describe_exception(account: RunAccount, site: str) -> str:
     assert claim is not None, "only the claim about exceptions forbids them"
     return (
         f"a handler raised an exception: {site}\n"
-        f"`upheld conform` explains it if {claim.id} is also selected. To count it as a crash, pass --accept panic"
+        f"`upheld conform` explains it if {claim.id} is also selected. To count it as a crash, pass --accept exceptions"
     )

@@ -28,7 +28,7 @@ CAMPAIGN_USES: Final = {
     "jobs": Use("Default: one per core."),
     "faults": Use("A profile, or kinds. Default: each claim's own."),
     "accept": Use(
-        "These are undecided or killed runs, a panic, faults that never had an effect, and action:NAME or feature:NAME "
+        "These are undecided or killed runs, exceptions, faults that never had an effect, and action:NAME or feature:NAME "
         "if it never worked."
     ),
 }

@@ -255,7 +255,7 @@ def _find_unused(prop: Property, state: CampaignState, ending: Ending, *, is_wai
 def _find_exceptions(prop: Property, state: CampaignState) -> Iterator[Shortfall]:
     """Yield the exceptions that may not be mere crashes, and that no claim of the group has checked."""
     forbidden = state.group.forbidden_exceptions
-    is_accepted = state.policy.accepts("panic")
+    is_accepted = state.policy.accepts("exceptions") or state.policy.accepts("panic")  # They are synonyms.
 
     def forbids(*, is_mistake: bool) -> bool:
         return forbidden == "all" or (forbidden == "mistakes" and is_mistake)

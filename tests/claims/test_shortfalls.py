@@ -316,7 +316,7 @@ SHORTFALLS = {
     "exception: unchecked in a suite": Row(
         Scenario(nodes=tiny.Raises, selection={"only": ["holds"]}), "DeliberateError", "panic"
     ),
-    "exception: caught": Row(replace(CATCHES, selection={"only": ["holds"]}), "KeyError in `merge`", "panic"),
+    "exception: caught": Row(replace(CATCHES, selection={"only": ["holds"]}), "KeyError in `merge`", "exceptions"),
     "exception: mistake": Row(replace(FORBIDS_MISTAKES, nodes=tiny.MakesMistake), "NameError", "panic"),
     "exception: caught mistake": Row(
         replace(FORBIDS_MISTAKES, subject=claim(catches(MISTAKE))), "KeyError in `merge`", "panic"
@@ -387,6 +387,8 @@ def test_other_names_do_not_accept_a_shortfall(execute: Execute, name: str) -> N
     others = {"all"}
     if row.accept:
         others = {each.accept for each in SHORTFALLS.values()} - {row.accept, ""}
+    if row.accept in {"exceptions", "panic"}:
+        others -= {"exceptions", "panic"}  # They are synonyms.
     assert_verdict(execute(VERIFY, row.scenario, accept=sorted(others)), "undecided", row.reason)
 
 

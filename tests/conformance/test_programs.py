@@ -305,7 +305,7 @@ def test_a_failure_that_needs_earlier_runs_is_not_a_refutation(upheld: Command) 
 def test_a_panic_in_another_workload_is_no_pass(upheld: Command, options: list[str], status: int) -> None:
     result = upheld("conform", SUITE, "--bin", faulty("panic-after-idling"), "--faults=partition", "--runs=2", *options)
     assert result.status == status
-    assert ("--accept panic" in " ".join(result.out.split())) == (status == 3)
+    assert ("--accept exceptions" in " ".join(result.out.split())) == (status == 3)
     if status == 1:
         assert "the session has expired" in result.out
         assert upheld("replay", "latest").status == 1
