@@ -27,12 +27,15 @@ if TYPE_CHECKING:
     from .claims.claim import Claim, Derived, Examination, Trials
     from .claims.exhaustive.scope import Scope
     from .claims.running import generate_plan, run_plan
+    from .claims.scripts.calls import CallFailed, OutcomeUnknown, Refused
+    from .claims.scripts.cluster import SimulatedCluster
     from .harness.plan import Fault, Plan
     from .harness.servers.clients import Answer
     from .harness.servers.cluster import ServerCluster
     from .harness.servers.node import Server
     from .harness.servers.starting import cluster
     from .harness.services.definition import Service
+    from .harness.simulator.driver import NodeRaised
     from .harness.simulator.run import Run
     from .harness.system import Budget, Experiment, System, Variant
     from .harness.threads import Stressed, StressResult, exercise, stress
@@ -59,6 +62,7 @@ __all__ = [
     "Answer",
     "Budget",
     "Call",
+    "CallFailed",
     "CasRegister",
     "Claim",
     "Consistent",
@@ -85,13 +89,16 @@ __all__ = [
     "Map",
     "Message",
     "Model",
+    "NodeRaised",
     "NondeterministicRun",
     "Note",
     "Operation",
     "Outbox",
     "Outcome",
+    "OutcomeUnknown",
     "Plan",
     "Refines",
+    "Refused",
     "Refuted",
     "Register",
     "Reply",
@@ -103,6 +110,7 @@ __all__ = [
     "Server",
     "ServerCluster",
     "Service",
+    "SimulatedCluster",
     "StressResult",
     "Stressed",
     "System",
@@ -145,6 +153,9 @@ _MODULES = {
     "checkers.traces.refines": ("Refines",),
     "checkers.verdict": ("Anomaly", "Refuted", "Undecided", "Upheld", "Verdict", "on_history", "on_trace"),
     "claims.claim": ("Claim", "Derived", "Examination", "Trials"),
+    "claims.scripts.calls": ("CallFailed", "OutcomeUnknown", "Refused"),
+    "claims.scripts.cluster": ("SimulatedCluster",),
+    "harness.simulator.driver": ("NodeRaised",),
     "harness.plan": ("Fault", "Plan"),
     "harness.servers.clients": ("Answer",),
     "harness.servers.cluster": ("ServerCluster",),

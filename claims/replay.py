@@ -36,6 +36,7 @@ from .outcomes import result_of_replay
 from .registry import Registry, load
 from .results import ClaimResult
 from .run_coverage import error_entries
+from .scripts.checking import recheck_script, script_claim
 
 
 class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -129,6 +130,8 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
             f"as in `upheld replay {shell.quote(display_path(path))} {plan.system.replace('-', '_')}.py`"
         )
     system = registry.system(plan.system)
+    if plan.script:
+        return _replay_script(path, plan, registry, store)
     applicable = [each for each in registry.claims_of(system.name) if registry.is_about(each, plan.variant)]
     claims = [registry.claim(name) for name in plan.claims] or applicable
     groups = run_groups(claims, registry, Options(variant=plan.variant, mutants=plan.mutants))
@@ -164,6 +167,23 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
         return result
     folder = store.save(name_replay(run.digest), cited, describe_verdicts(verdicts, result.sometimes))
     return msgspec.structs.replace(result, folder=folder)
+
+
+def _replay_script(path: Path, plan: Plan, registry: Registry, store: Store | None) -> ReplayResult:
+    """Rerun a script, and repeat its checks. An exception in a node has failed its test, so it counts as refuted."""
+    run = run_plan(plan, registry.system(plan.system), trace="full")
+    verdicts = recheck_script(run, registry)
+    claims = {name: registry.claims.get(name) or script_claim(name, plan) for name in verdicts}
+    return ReplayResult(
+        run=run,
+        results=[result_of_replay(claims[name], plan, verdict, run.digest) for name, verdict in verdicts.items()],
+        verdicts=verdicts,
+        digest=run.digest,
+        expected=plan.expect.digest,
+        is_same_code=_is_same_code(plan, registry.origin_of(plan.system)),
+        differs_at=_first_difference(path.with_name("history.jsonl"), run.evidence.history),
+        folder=store.save(name_replay(run.digest), run, verdicts) if store else None,
+    )
 
 
 def _is_same_code(plan: Plan, origin: str) -> bool | None:

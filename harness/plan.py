@@ -37,6 +37,7 @@ __all__ = [
     "Plan",
     "PlannedOperation",
     "Program",
+    "Script",
     "Timing",
     "frozen",
     "module_of",
@@ -321,6 +322,23 @@ class Interpreter(msgspec.Struct, frozen=True):
     extended_sharing: bool = False
 
 
+class Script(msgspec.Struct, frozen=True, omit_defaults=True):
+    """Marks a plan that a test made step by step (`simulator.driver`). Such a run differs from others in three ways.
+
+    - It ends at `end_ns` as the test left it, without a heal or any later phase.
+    - The client of an operation is beside the operation's `node`, so a partition treats it as that node.
+    - Processes are numbered in the order in which they appear, because the number of clients was not known.
+
+    Attributes:
+        events: The number of simulator events that the test caused. It raises the event limit of a replay.
+        checks: The consistency models and claims that a replay checks, each with the name of a model or "". The
+            name "" stands for the safety claims of the system.
+    """
+
+    events: Annotated[int, msgspec.Meta(ge=0)] = 0
+    checks: dict[str, str] = {}
+
+
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """All inputs of one run.
 
@@ -352,6 +370,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             upheld finds the system by name.
         program: The program that each node runs, or None if the nodes are Python objects.
         python: The interpreter of a service, or None for any other system.
+        script: Set if a test made the plan step by step.
     """
 
     upheld: int = 1
@@ -381,6 +400,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     module: str = ""
     program: Program | None = None
     python: Interpreter | None = None
+    script: Script | None = None
 
     @property
     def node_ids(self) -> tuple[str, ...]:
@@ -422,12 +442,12 @@ def label_system(system: str, variant: str, mutants: Iterable[str] = ()) -> str:
 def write_plan(plan: Plan) -> bytes:
     """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 
-    `style`, `fences`, `all_clocks`, `program` and `python` are omitted if they have their default values.
+    `style`, `fences`, `all_clocks`, `program`, `python` and `script` are omitted if they have their default values.
     """
     fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del fields["fences"]
-    for optional in ("style", "all_clocks", "program", "python"):
+    for optional in ("style", "all_clocks", "program", "python", "script"):
         if not fields[optional]:
             del fields[optional]
     lines = []

@@ -8,14 +8,18 @@ from __future__ import annotations
 import os
 import re
 import tempfile
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
+from functools import partial
 from hashlib import blake2b
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
+from ..claims.scripts.tracking import Tracker, tracking
+
 if TYPE_CHECKING:
+    from ..claims.scripts.cluster import SimulatedCluster
     from .conforming import Conform
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
     from .model_based import SpecTest
@@ -29,13 +33,18 @@ __all__ = [
     "pytest_configure",
     "pytest_runtest_call",
     "pytest_runtest_makereport",
+    "pytest_runtest_protocol",
     "replay_all",
     "simulate",
+    "simulated_cluster",
     "spec_test",
     "stress",
 ]
 SIMULATED: Final = pytest.StashKey["Simulate"]()
 """Stash key of the test's `simulate` fixture."""
+
+TRACKER: Final = pytest.StashKey[Tracker]()
+"""Stash key of the record of the `SimulatedCluster` that the test used last."""
 
 FOLDER: Final = pytest.StashKey[Path]()
 """Stash key of the directory in which the test's runs are saved."""
@@ -164,6 +173,17 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
+    """Track the simulated clusters of a test and of its fixtures."""
+    with tracking() as tracker:
+        item.stash[TRACKER] = tracker
+        try:
+            return (yield)
+        finally:
+            del item.stash[TRACKER]
+
+
+@pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
     """Save the last simulated run of a failed test, add its replay command to the report, and record `latest`."""
     report = yield
@@ -177,6 +197,12 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         report.sections.append(
             ("upheld", "\n".join(filter(None, [replay, rerun_command(_absolute_node_id(item), seed=seed)])))
         )
+    tracker = item.stash.get(TRACKER, None)
+    if report.failed and tracker is not None and tracker.cluster is not None:
+        from ..claims.scripts.cluster import save_failure
+
+        report.sections.append(("upheld", save_failure(tracker.cluster, _folder(item))))
+        tracker.cluster = None
     if report.failed and FOLDER in item.stash:
         _record_latest(item, call.start)
     return report
@@ -199,6 +225,17 @@ def simulate(request: pytest.FixtureRequest) -> Simulate:
 
     fixture = request.node.stash[SIMULATED] = Simulate(request.path, _seed(request.config))
     return fixture
+
+
+@pytest.fixture
+def simulated_cluster(request: pytest.FixtureRequest) -> Callable[..., SimulatedCluster]:
+    """Create a cluster to drive step by step: `simulated_cluster("raft-kv")`. See `upheld.SimulatedCluster`.
+
+    A file is relative to the test's directory, and the default seed is `--upheld-seed`.
+    """
+    from ..claims.scripts.cluster import SimulatedCluster
+
+    return partial(SimulatedCluster, seed=_seed(request.config), folder=request.path.parent)
 
 
 @pytest.fixture

@@ -31,17 +31,20 @@ Guard = Callable[..., Any]
 
 
 @contextmanager
-def determinism_guards(plan: Plan, factories: Iterable[Any] = ()) -> Iterator[None]:
+def determinism_guards(
+    plan: Plan, factories: Iterable[Any] = (), rngs: dict[str, Random] | None = None
+) -> Iterator[None]:
     """Guard a run of `plan` on the current thread.
 
     Args:
         plan: The plan, whose fields `fences` and `all_clocks` select the mode.
         factories: The node and client factories. Guarded functions that their modules imported by name are patched too.
+        rngs: The generators of the virtual mode by address, for a run that is guarded one step at a time.
 
     Raises:
         NondeterministicRun: A node or client made a forbidden call, even if it caught the exception.
     """
-    scope = _Scope(plan)
+    scope = _Scope(plan, {} if rngs is None else rngs)
     with _activate(scope, modules_of(factories), all_clocks=plan.all_clocks):
         yield
     if scope.caught is not None:
@@ -55,10 +58,10 @@ class _Scope:
         caught: The error for the first forbidden call, if any.
     """
 
-    def __init__(self, plan: Plan) -> None:
+    def __init__(self, plan: Plan, rngs: dict[str, Random]) -> None:
         self.caught: NondeterministicRun | None = None
         self._plan = plan
-        self._rngs: dict[str, Random] = {}
+        self._rngs = rngs
 
     def intercept(self, target: Guarded, original: Guard, call: CallSite) -> Guard:
         """Return the function to call instead of `original`.

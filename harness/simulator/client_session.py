@@ -40,6 +40,7 @@ class ClientSession(Session):
         operations: This client's operations, in time order.
         clients: The total number of clients.
         finished: Called when this client has no operations left.
+        processes: In a script, the process number of each client and incarnation so far. All sessions share it.
     """
 
     def __init__(
@@ -49,7 +50,9 @@ class ClientSession(Session):
         operations: Sequence[PlannedOperation],
         clients: int,
         finished: Callable[[], None],
+        processes: dict[tuple[int, int], int] | None = None,
     ) -> None:
+        self._processes = processes
         self._number = operations[0].client
         super().__init__(network, f"c{self._number}", network.kernel.variant.client)
         self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
@@ -64,6 +67,8 @@ class ClientSession(Session):
     @property
     def process(self) -> int:
         """The process number in the history, which is unique to each incarnation of each client."""
+        if self._processes is not None:
+            return self._processes.setdefault((self._number, self._incarnations), len(self._processes))
         return self._number + (self._incarnations - 1) * self._clients
 
     @property
@@ -81,6 +86,13 @@ class ClientSession(Session):
         if self._operations:
             self._kernel.at(max(self._kernel.now, self._operations[0].at_ns), self._begin)
 
+    def add(self, operation: PlannedOperation) -> None:
+        """Perform one more operation after the others."""
+        was_done = self.done
+        self._operations.append(operation)
+        if was_done:
+            self.plan_next()
+
     def _begin(self, _: None, __: None) -> None:
         kernel = self._kernel
         planned = self._operations.popleft()
@@ -96,6 +108,8 @@ class ClientSession(Session):
                 self._advance()
                 return
             self._successes[planned.undoes] -= 1
+        if kernel.plan.script:
+            self._network.place((self._front or self).name, planned.node)
         key = freeze(planned.key)
         argument = resolve(planned.argument, self._observed.get(identity(key)))
         follows_fault = self._instant_faults < kernel.instant_faults and kernel.now < kernel.plan.phases.heal_ns

@@ -89,6 +89,8 @@ class Kernel:
         self.stopped = self.is_cut_off = False
         self._watch = watch
         self._events_max = events_max or (plan.program.events_max if plan.program else EVENTS_MAX)
+        if plan.script and not events_max:
+            self._events_max += 2 * plan.script.events  # with a margin for code that has changed since
 
     # --- time
 
@@ -112,6 +114,17 @@ class Kernel:
         self.findings.append(
             f"the run was cut off at {self.now} ns, after {events_max} events: does each message cause more messages?"
         )
+
+    def run_instant(self, events_max: int) -> None:
+        """Process the events of the earliest instant in the queue, including those that they add, up to a limit."""
+        queue = self.event_queue
+        self.now = queue[0][0]
+        for _ in range(events_max):
+            time, sequence, step, a, b = heappop(queue)
+            self.order.extend((time, sequence))
+            step(a, b)
+            if not queue or queue[0][0] > time:
+                return
 
     def stop(self) -> None:
         """End the run after the current event."""

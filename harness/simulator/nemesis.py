@@ -42,7 +42,15 @@ class Nemesis:
         plan = self._kernel.plan
         for number, fault in enumerate(plan.faults):
             if fault.at_ns is not None and fault.at_ns < plan.phases.heal_ns:
-                self._kernel.at(fault.at_ns, self._begin, number, fault)
+                self.schedule_start(fault.at_ns, number, fault)
+
+    def schedule_start(self, time: int, number: int, fault: Fault) -> None:
+        """Schedule the start of the fault with this index in the plan."""
+        self._kernel.at(time, self._begin, number, fault)
+
+    def schedule_end(self, time: int, number: int) -> None:
+        """Schedule the end of the fault with this index in the plan."""
+        self._kernel.at(time, self._end, number)
 
     def _begin_at(self, number: int, fault: Fault, node: str) -> None:
         """Start a fault whose trigger occurred at `node`. If the fault names no nodes, it targets that one."""
@@ -66,7 +74,7 @@ class Nemesis:
             self._kernel.instant_faults += resolved.undo_after_ns == 0
         self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
         if resolved.undo_after_ns is not None:
-            self._kernel.at(self._kernel.now + resolved.undo_after_ns, self._end, number)
+            self.schedule_end(self._kernel.now + resolved.undo_after_ns, number)
 
     def _end(self, number: int, _: None) -> None:
         entry = self._undo.pop(number, None)

@@ -39,6 +39,7 @@ class Network:
         self._routes: dict[tuple[str, str], Route] = {}
         self._endpoints: dict[str, Endpoint] = {}
         self._rules: list[Rule] = []
+        self._places: dict[str, str] = {}
         self._message_ids = self._traced_max = 0
 
     @property
@@ -102,6 +103,20 @@ class Network:
             self._set_rules(route, (*route.rules, rule))
         return lambda: self._end(rule)
 
+    def place(self, client: str, node: str) -> None:
+        """Put a client beside a node, so that partitions treat it as that node. With "", they treat it as a client."""
+        place = node or client
+        if self._places.get(client, client) == place:
+            return
+        self._places[client] = place
+        if not self._rules:
+            return
+        for route in self._routes.values():
+            if client in {route.sender.name, route.receiver.name}:
+                permanent = [rule for rule in route.rules if rule not in self._rules]
+                active = [rule for rule in self._rules if self._hits(rule, route)]
+                self._set_rules(route, (*permanent, *active))
+
     def _end(self, rule: Rule) -> None:
         self._rules.remove(rule)
         for route in self._routes_hit_by(rule):
@@ -115,6 +130,8 @@ class Network:
         ends = route.sender.name, route.receiver.name
         if self.kernel.variant.spares_clients and not set(ends).issubset(self._plan.node_ids):
             return False
+        if self._places and rule.kind == "partition":
+            return rule.hits(*(self._places.get(name, name) for name in ends))
         return rule.hits(*ends)
 
     def _set_rules(self, route: Route, rules: Sequence[Rule]) -> None:

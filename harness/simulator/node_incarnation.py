@@ -136,6 +136,11 @@ class SlowedCode:
     def __init__(self, code: Any) -> None:
         self._code = code
 
+    @property
+    def wrapped(self) -> Any:
+        """The node's own code."""
+        return self._code
+
     def on_start(self, incarnation: NodeIncarnation, /) -> None:
         self._code.on_start(incarnation)
         self._work(incarnation)

@@ -26,7 +26,7 @@ from ...usercode.time_limits import Stop
 from ..guards import determinism_guards
 from ..guards.garbage import collector_paused
 from ..ordered_links import with_ordered_links
-from ..plan import Plan, write_plan
+from ..plan import Plan, PlannedOperation, write_plan
 from ..plan_listeners import report_plan
 from ..programs.bridge.connection import ProtocolError
 from ..system import System
@@ -57,25 +57,49 @@ class Simulation:
         for address, factory in kernel.variant.services.items():
             network.join(ServiceIncarnation(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
-        sorted_operations = sorted(kernel.plan.operations, key=attrgetter("client", "at_ns"))
+        self._front = front
+        self._script_sessions: dict[int, ClientSession] = {}
+        self._processes: dict[tuple[int, int], int] = {}
+        operations_known = () if kernel.plan.script else kernel.plan.operations
+        sorted_operations = sorted(operations_known, key=attrgetter("client", "at_ns"))
         clients = sorted_operations[-1].client + 1 if sorted_operations else 0
         self._sessions = [
             ClientSession(network, front, tuple(operations), clients, self._stop_if_finished)
             for _, operations in groupby(sorted_operations, attrgetter("client"))
         ]
 
+    def boot(self) -> None:
+        """Begin the first phase, and start the nodes."""
+        self._kernel.at(0, self._phase, "storm")
+        for machine in self.cluster.machines.values():
+            machine.boot()
+
+    def schedule_operation(self, operation: PlannedOperation) -> None:
+        """Schedule an operation of a script. A client is created at its first operation."""
+        self._kernel.at(operation.at_ns, self._invoke, operation)
+
+    def _invoke(self, operation: PlannedOperation, _: None) -> None:
+        if operation.client in self._script_sessions:
+            self._script_sessions[operation.client].add(operation)
+            return
+        session = ClientSession(self.cluster.network, self._front, [operation], 0, lambda: None, self._processes)
+        self._script_sessions[operation.client] = session
+        session.plan_next()
+
     def run(self) -> None:
         """Run until the plan ends, or until all operations have completed after the final phase began."""
         kernel, phases = self._kernel, self._kernel.plan.phases
-        kernel.at(0, self._phase, "storm")
-        for machine in self.cluster.machines.values():
-            machine.boot()
+        self.boot()
         for session in self._sessions:
             session.plan_next()
         self.nemesis.prepare()
-        kernel.at(phases.heal_ns, self._heal)
-        kernel.at(phases.quiet_ns, self._phase, "quiet")
-        kernel.at(phases.final_ns, self._final)
+        if kernel.plan.script:
+            for operation in kernel.plan.operations:
+                self.schedule_operation(operation)
+        else:
+            kernel.at(phases.heal_ns, self._heal)
+            kernel.at(phases.quiet_ns, self._phase, "quiet")
+            kernel.at(phases.final_ns, self._final)
         kernel.at(phases.end_ns, self._end)
         kernel.run()
 
@@ -241,10 +265,7 @@ class Simulator(PlanRunner[Plan, Run]):
         return replace(run, sends=sends) if self.records_sends else run
 
     def _result(self, plan: Plan, effective: Plan, kernel: Kernel, simulation: Simulation) -> Run:
-        header = header_of(msgspec.structs.replace(effective, settings=kernel.settings))
-        exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
-        history, trace = kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids)
-        evidence = Evidence(history, trace, exceptions, tuple(kernel.raised), tuple(kernel.diagnostics))
+        evidence = evidence_of(kernel, effective)
         servers = frozenset((*plan.node_ids, *kernel.variant.services))
         return Run(
             plan=plan,
@@ -262,6 +283,14 @@ class Simulator(PlanRunner[Plan, Run]):
             errors=tuple(kernel.errors.values()),
             is_cut_off=kernel.is_cut_off,
         )
+
+
+def evidence_of(kernel: Kernel, plan: Plan) -> Evidence:
+    """Return what the kernel has recorded so far in a run of `plan`."""
+    header = header_of(msgspec.structs.replace(plan, settings=kernel.settings))
+    exceptions = tuple(kernel.findings[:-1] if kernel.is_cut_off else kernel.findings)
+    history, trace = kernel.history.build(header=header), Trace(kernel.notes, nodes=plan.node_ids)
+    return Evidence(history, trace, exceptions, tuple(kernel.raised), tuple(kernel.diagnostics))
 
 
 def header_of(plan: Plan) -> Header:

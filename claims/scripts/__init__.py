@@ -1,0 +1,1 @@
+"""Scripts: tests that drive a simulated cluster step by step. See `cluster.SimulatedCluster`."""

@@ -1,0 +1,145 @@
+"""The actions of a system, and the form of their keys and arguments.
+
+A system does not declare its actions, and many clients take an unknown one for another, or wait forever. Its workloads
+plan every action that its claims cover, so a sample of their operations shows what a valid call looks like.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Final
+
+from ...harness.plan import Plan, PlannedOperation
+from ...harness.randomness import SeededRng, stream
+from ...harness.simulator.client_session import resolve
+from ...harness.system import Stage, Variant
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.values import Value, freeze, thaw
+from ...impl.node import SECOND
+
+SAMPLED_RUNS: Final = 24
+"""The number of runs drawn from each workload. A run may leave out some actions."""
+
+
+@dataclass(frozen=True)
+class Action:
+    """What the sampled operations of one action have in common.
+
+    Attributes:
+        example: A call of the action, as Python source.
+        key_types, argument_types: The types that occur, including that of None.
+        lengths: The lengths of the arguments that are tuples of several fields.
+        fields: The keys that all arguments have, if they are mappings.
+    """
+
+    example: str
+    key_types: frozenset[type]
+    argument_types: frozenset[type]
+    lengths: frozenset[int]
+    fields: frozenset[str]
+
+    def bind(self, values: Sequence[Value]) -> tuple[Value, Value]:
+        """Return the key and the argument for the values that follow the action in a call.
+
+        Raises:
+            UsageError: They do not have the form of the samples.
+        """
+        key: Value = None
+        if self.key_types != {type(None)}:
+            key, values = (values[0], values[1:]) if values else (None, ())
+        elif len(values) == 2 and values[0] is None:  # noqa: PLR2004  # the form of a plan
+            values = values[1:]
+        if len(values) > 1 and not self.lengths:
+            raise self._error("has too many arguments")
+        if not values and type(None) not in self.argument_types:
+            raise self._error("lacks an argument")
+        argument = tuple(values) if len(values) > 1 else next(iter(values), None)
+        if problem := self._check_key(key) or self._check_argument(argument):
+            raise self._error(problem)
+        return key, argument
+
+    def _check_key(self, key: Value) -> str:
+        if type(key) in self.key_types:
+            return ""
+        if key is None:
+            return "lacks a key"
+        return f"needs a key of type {' or '.join(sorted(each.__name__ for each in self.key_types))}, got {key!r}"
+
+    def _check_argument(self, argument: Value) -> str:
+        if self.argument_types == {type(None)} and argument is not None:
+            return "has too many arguments"
+        if self.argument_types == {str} and not isinstance(argument, str):
+            return f"needs a string as its argument, got {argument!r}"
+        if self.argument_types == {tuple}:
+            if self.lengths and not (isinstance(argument, tuple) and len(argument) in self.lengths):
+                return f"needs {min(self.lengths)} values as its argument"
+            if not self.lengths and not _is_nested(argument):
+                return "needs a list of steps as its argument"
+        if self.fields and not (isinstance(argument, Mapping) and self.fields.issubset(argument)):
+            return f"needs a dictionary with {', '.join(sorted(self.fields))} as its argument"
+        return ""
+
+    def _error(self, problem: str) -> UsageError:
+        return UsageError(f"the call {problem}; write it like {self.example}")
+
+
+_recent: Final[deque[tuple[object, dict[str, Action]]]] = deque(maxlen=32)
+"""The last results of `actions_of`, which costs more than a short script. A variant is not hashable."""
+
+
+def freeze_all(values: Sequence[Any]) -> list[Value]:
+    """Return the arguments of a call as a history holds them, or raise `UsageError`."""
+    try:
+        return [freeze(value) for value in values]
+    except MalformedHistory as error:
+        raise UsageError(f"the key and argument of a call must be JSON values: {error}") from None
+
+
+def actions_of(variant: Variant, plan: Plan) -> dict[str, Action]:
+    """Return the actions of a variant's workloads with the nodes and settings of a plan, sorted by name."""
+    setup = (variant, plan.nodes, plan.settings)
+    for known_setup, actions in _recent:
+        if known_setup == setup:
+            return actions
+    samples: defaultdict[str, list[PlannedOperation]] = defaultdict(list)
+    for operation in _sample(variant, plan.node_ids, plan.settings):
+        samples[operation.action].append(operation)
+    actions = {name: _describe(name, samples[name]) for name in sorted(samples)}
+    _recent.appendleft((setup, actions))
+    return actions
+
+
+def _sample(variant: Variant, nodes: tuple[str, ...], settings: Mapping[str, Any]) -> Iterator[PlannedOperation]:
+    stage = Stage(
+        nodes=nodes,
+        clients=2,
+        begin_ns=0,
+        heal_ns=3 * SECOND,
+        quiet_ns=5 * SECOND,
+        final_ns=6 * SECOND,
+        settings=settings,
+    )
+    for workload in variant.workloads.values():
+        for seed in range(SAMPLED_RUNS):
+            yield from workload.operations(stage, SeededRng(stream(seed, "actions")))
+
+
+def _describe(name: str, samples: Sequence[PlannedOperation]) -> Action:
+    arguments = [resolve(each.argument, 0) for each in samples]
+    mappings = [set(each) if isinstance(each, Mapping) else set() for each in arguments]
+    key = next((each.key for each in samples if each.key not in (None, "")), None)
+    shown = [name, *(thaw(each) for each in (freeze(key), arguments[0]) if each is not None)]
+    return Action(
+        example=f"call({', '.join(map(repr, shown))})",
+        key_types=frozenset(type(freeze(each.key)) for each in samples),
+        argument_types=frozenset(map(type, arguments)),
+        lengths=frozenset(len(each) for each in arguments if isinstance(each, tuple) and not _is_nested(each)),
+        fields=frozenset(set.intersection(*mappings)),
+    )
+
+
+def _is_nested(argument: Value) -> bool:
+    """Return whether the argument is a list of steps, as that of a transaction is."""
+    return isinstance(argument, tuple) and all(isinstance(each, tuple) for each in argument)

@@ -1,0 +1,126 @@
+"""Turns the arguments of `SimulatedCluster` into a system, and a plan without operations or faults."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Mapping
+from functools import lru_cache
+from numbers import Real
+from pathlib import Path
+from typing import Any, Final
+
+from ...harness.modules import origin_of_file
+from ...harness.plan import Fences, Plan
+from ...harness.randomness import SeededRng, stream
+from ...harness.simulator.checks import check_definition, check_generated
+from ...histories.errors import UsageError, no_such
+from ...impl.node import SECOND
+from ...usercode.naming import source_of
+from ..conformance.catalog import suite_named
+from ..conformance.loading import suite_origin
+from ..naming import FoundSystem, find_system
+
+TIMEOUT_NS: Final = 2 * SECOND
+"""The default timeout of a call. It covers an election in the built-in systems."""
+
+SECONDS_MAX: Final = 10**7
+"""The longest duration. A larger number is probably meant as nanoseconds."""
+
+
+def to_ns(seconds: object, name: str, *, may_be_negative: bool = False) -> int:
+    """Return a duration in nanoseconds, or raise `UsageError`. `name` is that of the argument."""
+    if not isinstance(seconds, Real) or not math.isfinite(seconds) or abs(float(seconds)) > SECONDS_MAX:
+        raise UsageError(f"{name} must be a number of seconds up to {SECONDS_MAX:,}, such as 2.5; got {seconds!r}")
+    if seconds < 0 and not may_be_negative:
+        raise UsageError(f"{name} must not be negative, got {seconds!r}")
+    return round(float(seconds) * SECOND)
+
+
+def to_timeout_ns(seconds: object) -> int:
+    """Return a timeout in nanoseconds, or raise `UsageError`."""
+    if timeout_ns := to_ns(seconds, "timeout"):
+        return timeout_ns
+    raise UsageError("timeout must be above 0; to go on without waiting for a call, use start()")
+
+
+def locate_system(system: Any, suite: str | None, folder: Path) -> FoundSystem:
+    """Return the system that the argument names or, with `suite`, the one around this implementation."""
+    if suite is not None:
+        source = os.fsdecode(system) if isinstance(system, str | os.PathLike) else source_of(system)
+        if not source:
+            raise UsageError(
+                "the implementation must have a name at the top level of a module, so that a failure can be replayed; "
+                "define it outside the test function"
+            )
+        system = suite_origin(suite_named(suite), source, folder)
+    elif isinstance(system, type):
+        raise UsageError(
+            f"{system.__name__} is a class, so name the suite whose protocol it speaks, as in "
+            'suite="linearizable-store" (see `upheld list suites`), or pass an upheld.System'
+        )
+    return (
+        _find_named(origin_of_file(system, folder) or system)
+        if isinstance(system, str)
+        else find_system(system, folder)
+    )
+
+
+@lru_cache(maxsize=32)
+def _find_named(name: str) -> FoundSystem:
+    """Opening a registry costs more than a short script, and Hypothesis creates a cluster for each example."""
+    return find_system(name)
+
+
+def empty_plan(
+    found: FoundSystem,
+    *,
+    nodes: int | None,
+    seed: int,
+    variant: str,
+    mutants: tuple[str, ...],
+    settings: Mapping[str, Any],
+    timeout: float | None,
+    determinism: Fences,
+) -> Plan:
+    """Return the plan from which a script starts, or raise `UsageError`. The arguments are those of the cluster."""
+    system = found.system
+    check_definition(system, variant)
+    implementation = system.variant(variant, mutants)
+    if implementation.host is not None:
+        raise UsageError(
+            f"the nodes of {system.name} are processes, and a script can drive only Python node classes; "
+            "test a service with `upheld run` or the fixture check_service, and a program with `upheld conform --bin`"
+        )
+    if nodes is None:
+        nodes = min(system.sizes, key=lambda size: abs(size - 3))
+    if nodes not in system.sizes or type(nodes) is not int:
+        raise UsageError(f"nodes must be one of {', '.join(map(str, system.sizes))} for {system.name}, got {nodes!r}")
+    if type(seed) is not int:
+        raise UsageError(f"seed must be an int, got {seed!r}")
+    if determinism not in {"strict", "virtual"}:
+        raise no_such("determinism", str(determinism), ("strict", "virtual"))
+    drawn = {name: draw(SeededRng(stream(seed, "setting", name))) for name, draw in implementation.ranges.items()}
+    defaults = {**drawn, **implementation.settings}
+    if not isinstance(settings, Mapping):
+        raise UsageError(f"settings must be a dictionary, with some of {', '.join(defaults)}; got {settings!r}")
+    for name in settings:
+        # The user's own nodes may read a setting that has no default.
+        if name not in defaults and found.origin and not found.module:
+            raise no_such("setting", name, defaults, of=system.name)
+    settings = {**defaults, **settings}
+    default_timeout_ns = max(TIMEOUT_NS, settings.get("client_timeout_ns") or 0)
+    plan = Plan(
+        system=system.name,
+        variant=variant,
+        mutants=mutants,
+        seed=seed,
+        nodes=nodes,
+        front="one" if implementation.front == "one" else "per_client",
+        client_timeout_ns=default_timeout_ns if timeout is None else to_timeout_ns(timeout),
+        settings=dict(settings),
+        fences=determinism,
+        all_clocks=True,
+    )
+    check_generated(plan)
+    return plan

@@ -1,0 +1,199 @@
+"""Checks the run of a script. `SimulatedCluster.check` and `upheld replay` both do so here.
+
+A script has no heal and no final reads, and its faults are arbitrary. So of a system's claims, only the *safety claims*
+apply by default: those of the kind *always* that its campaigns test under any fault, with the settings of the script.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from ...checkers.assess import assess
+from ...checkers.evidence import vacuity_reason, vacuous
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, most_severe_name, verdict_name
+from ...harness.campaigns.checking import apply_checker, count_at_risk
+from ...harness.campaigns.notes import missing_kinds, recorded_kinds
+from ...harness.plan import Plan
+from ...harness.simulator.driver import NodeRaised
+from ...harness.simulator.run import Run
+from ...histories.errors import UsageError
+from ...histories.event import Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.truth import require_upheld
+from ...specs.consistency.lattice import family
+from ...specs.model import Model
+from ..claim import Claim, Trials, ids_matching
+from ..conformance.exceptions import exception_claim
+from ..conformance.suite import needed_notes
+from ..registry import Registry
+
+NO_EXCEPTIONS: Final = "no-exceptions"
+SCRIPT: Final = "script"
+"""The names of the verdicts on a saved script that come from none of its checks."""
+
+
+@dataclass(frozen=True, repr=False)
+class ClusterCheckResult:
+    """The result of `SimulatedCluster.check`. It is true if it is upheld, and otherwise `bool` raises `TypeError`.
+
+    Attributes:
+        verdicts: The verdict on each consistency model or claim.
+    """
+
+    verdicts: Mapping[str, Verdict]
+
+    @property
+    def verdict(self) -> str:
+        """`upheld`, `refuted` or `undecided`. What the script never put at risk counts only if there is nothing else."""
+        return most_severe_name(verdict_name(each) for each in self.verdicts.values() if not is_vacuous(each))
+
+    @property
+    def is_vacuous(self) -> bool:
+        """Whether it is undecided because nothing could have been refuted."""
+        return all(map(is_vacuous, self.verdicts.values()))
+
+    @property
+    def anomaly(self) -> Anomaly | None:
+        """The counterexample of the first refutation, or None."""
+        return next((each.anomaly for each in self.verdicts.values() if isinstance(each, Refuted)), None)
+
+    def __bool__(self) -> bool:
+        __tracebackhide__ = True
+        return require_upheld(self.verdict, str(self))
+
+    def __str__(self) -> str:
+        """Return the verdicts that decide the result, with their explanations. Equal ones appear once."""
+        names: dict[tuple[str, ...], list[str]] = {}
+        for name, verdict in self.verdicts.items():
+            if verdict_name(verdict) == self.verdict and (self.is_vacuous or not is_vacuous(verdict)):
+                names.setdefault(_explain(verdict), []).append(name)
+        return "\n".join("\n    ".join((f"{self.verdict}: {', '.join(names[lines])}", *lines)) for lines in names)
+
+    __repr__ = __str__
+
+
+def _explain(verdict: Verdict) -> tuple[str, ...]:
+    if isinstance(verdict, Refuted):
+        return verdict.anomaly.explanation
+    return (verdict.reason,) if isinstance(verdict, Undecided) else ()
+
+
+def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Mapping[str, str]) -> dict[str, Verdict]:
+    """Return the verdicts on the run of a script, by consistency model or claim.
+
+    Args:
+        plan: The script.
+        evidence: Its history and trace.
+        registry: The registry of its system.
+        checks: As in `Script.checks`.
+
+    Raises:
+        UsageError: A name is neither a consistency model nor a safety claim.
+    """
+    verdicts: dict[str, Verdict] = {}
+    for name, model in checks.items():
+        if name and _is_consistency(name):
+            verdicts[name] = _check_consistency(name, model or _model_of(plan, registry), evidence)
+        else:
+            verdicts |= {claim.id: _check_claim(claim, evidence) for claim in _select_claims(name, plan, registry)}
+    return verdicts
+
+
+def recheck_script(run: Run, registry: Registry) -> dict[str, Verdict]:
+    """Return the verdicts to save or print for a run of a script's plan: its exceptions, or else its checks."""
+    assert run.plan.script is not None
+    if run.errors:
+        lines = tuple(str(NodeRaised(error)) for error in run.errors)
+        return {NO_EXCEPTIONS: Refuted(Anomaly("exception", lines), checker=NO_EXCEPTIONS)}
+    if run.is_cut_off:
+        return {SCRIPT: Undecided(run.findings[-1], checker=SCRIPT)}
+    if not run.plan.script.checks:
+        reason = (
+            "the script checked no consistency model or claim, and its own assertions are not saved; rerun its test"
+        )
+        return {SCRIPT: Undecided(reason, checker=SCRIPT)}
+    verdicts = check_script(run.plan, run.evidence, registry, run.plan.script.checks)
+    return {name: each for name, each in verdicts.items() if not is_vacuous(each)} or verdicts
+
+
+def script_claim(name: str, plan: Plan) -> Claim:
+    """Return a claim that stands for a verdict of `recheck_script` which is not about one of the system's claims."""
+    statements = {NO_EXCEPTIONS: "No node raises an exception.", SCRIPT: "The script passes."}
+    by = Trials(lambda _: Undecided("only a script checks it"), system=plan.system, workload="", faults="")
+    return Claim(id=name, statement=statements.get(name, f"The history satisfies {name}."), by=by)
+
+
+def _is_consistency(name: str) -> bool:
+    try:
+        family(name)
+    except UsageError:
+        return False
+    return True
+
+
+def _model_of(plan: Plan, registry: Registry) -> Model[object] | None:
+    """Return the system's own model if it has one for all actions of the script, or None to infer one."""
+    experiment = registry.system(plan.system).experiment
+    if experiment and all(each.action in experiment.model.actions for each in plan.operations):
+        return experiment.model
+    return None
+
+
+def _calls(evidence: Evidence) -> list[Operation]:
+    return [each for each in evidence.history.operations if isinstance(each.process, int)]
+
+
+def _check_consistency(name: str, model: Model[object] | str | None, evidence: Evidence) -> Verdict:
+    calls = _calls(evidence)
+    if not any(each.outcome is Kind.OK for each in calls):
+        return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
+    return assess(evidence.history, model=model, consistency=name).verdict
+
+
+def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
+    """Return the claims with this name, or the safety claims for ""."""
+    claims = {
+        claim.id: claim
+        for claim in registry.claims_of(plan.system)
+        if claim.kind == "always" and isinstance(claim.by, Trials)
+    }
+    if name:
+        if named := ids_matching(name, claims):
+            return [claims[each] for each in named]
+        raise UsageError(
+            f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
+            f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
+        )
+    if selected := [claim for claim in claims.values() if _is_safety_claim(claim, plan)]:
+        return selected
+    raise UsageError(f'{plan.system} has no safety claims; name a consistency model, as in check("linearizable")')
+
+
+def _is_safety_claim(claim: Claim, plan: Plan) -> bool:
+    by = claim.by
+    assert isinstance(by, Trials)
+    has_settings = all(plan.settings.get(name) == value for name, value in by.settings.items())
+    is_about_script = plan.variant in claim.variants and by.nodes in {None, plan.nodes} and has_settings
+    return claim.required and by.faults == "storm" and is_about_script
+
+
+def _check_claim(claim: Claim, evidence: Evidence) -> Verdict:
+    """Return the verdict on a claim. It is upheld only if the script put it at risk."""
+    assert isinstance(claim.by, Trials)
+    if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
+        return Undecided(f"the nodes recorded no note {' or '.join(missing)}", is_vacuous=True, checker=claim.id)
+    verdict = apply_checker(claim.id, claim.by.checker, evidence)
+    if not isinstance(verdict, Upheld):
+        return verdict
+    calls = _calls(evidence)
+    # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
+    needs_calls = bool(calls) or claim.antecedent is None
+    if needs_calls and not any(each.outcome is Kind.OK for each in calls):
+        return vacuous(verdict, vacuity_reason(calls))
+    if exception_claim([claim]):
+        return vacuous(verdict, "no node raised an exception, which alone proves nothing")
+    if not count_at_risk(claim.id, claim.antecedent, evidence):
+        return vacuous(verdict, "the script never put the claim at risk")
+    return verdict

@@ -1,0 +1,113 @@
+"""Turns the arguments of `SimulatedCluster.inject` into a fault of a plan."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
+from typing import Any, NamedTuple
+
+import msgspec
+
+from ...harness.faults import FAULTS
+from ...harness.guards import modules_of
+from ...harness.plan import Fault
+from ...harness.system import Variant
+from ...histories.errors import UsageError, no_such
+from ...impl.node import Message
+from .arguments import to_ns
+
+
+class InjectedFault(NamedTuple):
+    """A fault that a script has begun, and its index in the plan. Pass it to `heal` to end it alone."""
+
+    number: int
+    fault: Fault
+
+
+def build_fault(
+    kind: str, groups: Sequence[tuple[str, ...]], given: Mapping[str, Any], nodes: Sequence[str], variant: Variant
+) -> Fault:
+    """Return the fault, without its times, or raise `UsageError`.
+
+    Args:
+        kind: The kind of fault.
+        groups: The affected nodes, or the sides of a partition.
+        given: The other fields, as the user wrote them.
+        nodes: All nodes of the cluster.
+        variant: The implementation under test.
+    """
+    if not isinstance(kind, str) or kind not in FAULTS:
+        raise no_such("fault", str(kind), FAULTS)
+    reads = FAULTS[kind].reads
+    accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides"}]
+    for name in given:
+        if name not in accepted:
+            advice = f"it takes {', '.join(accepted)}" if accepted else "it takes only nodes"
+            raise UsageError(f"the fault {kind} has no field {name!r}; {advice}")
+    fields = {**given, "fault": kind}
+    if "amount" in fields:
+        fields["amount_ns"] = to_ns(fields.pop("amount"), "amount", may_be_negative=kind.startswith("clock-"))
+    for name in ("cut", "messages"):
+        if isinstance(fields.get(name), str):
+            fields[name] = [fields[name]]
+    if kind == "partition":
+        fields["sides"] = groups
+    elif "nodes" in reads:
+        fields["nodes"] = list(dict.fromkeys(chain(*groups))) if groups else nodes
+    elif groups:
+        raise UsageError(f"the fault {kind} takes no nodes, only {', '.join(accepted)}")
+    try:
+        fault = msgspec.convert(fields, Fault)
+    except msgspec.ValidationError as error:
+        raise UsageError(f"the fault {kind} has an invalid field: {str(error).replace('$.', '')}") from None
+    if problem := FAULTS[kind].problem(fault) or _find_missing_field(fault, given):
+        raise UsageError(f"the fault {kind} {problem.replace('`amount_ns`', '`amount` in seconds')}")
+    if not all(groups):
+        raise UsageError(f"the fault {kind} has an empty list of nodes; the nodes are {', '.join(nodes)}")
+    if kind == "partition":
+        _check_sides(fault, nodes)
+        _check_message_kinds(fault.messages, variant)
+    return fault
+
+
+def _find_missing_field(fault: Fault, given: Mapping[str, Any]) -> str:
+    """Return the problem of a fault that is valid in a plan, but has no effect with the default of a field."""
+    if "rate" in FAULTS[fault.fault].reads and "rate" not in given:
+        return "needs a `rate`, such as rate=1 for always"
+    if fault.fault in {"delay", "reordering"} and not fault.amount_ns:
+        return "needs an `amount_ns`"
+    return ""
+
+
+def _check_sides(fault: Fault, nodes: Sequence[str]) -> None:
+    named = list(chain(*fault.sides))
+    if repeated := [name for name in nodes if named.count(name) > 1]:
+        raise UsageError(
+            f'{repeated[0]} is on two sides of the partition; for a bridge, name the links, as in cut=["n1>n3", "n3>n1"]'
+        )
+    has_one_side = not fault.sides or len(fault.sides[0]) == len(nodes)
+    if has_one_side and not fault.cut:
+        raise UsageError(
+            f'a partition needs two sides, as in partition("n1") or partition(["n1", "n2"], ["n3"]); '
+            f"the nodes are {', '.join(nodes)}"
+        )
+
+
+def _check_message_kinds(kinds: Sequence[str], variant: Variant) -> None:
+    """Raise `UsageError` for a kind that no message class has, unless the kinds are known only at run time."""
+    if not kinds or variant.layer:
+        return
+    members = (each for module in modules_of([variant.nodes, variant.client]) for each in vars(module).values())
+    imported = [each for each in members if isinstance(each, type) and issubclass(each, Message)]
+    if any(hasattr(each, "wrapped_kind") for each in imported):
+        return
+    known = {each.__struct_config__.tag for each in _subclasses(Message)}
+    for kind in kinds:
+        if kind not in known:
+            raise no_such("kind of message", kind, sorted({str(each.__struct_config__.tag) for each in imported}))
+
+
+def _subclasses(base: type[Message]) -> Iterator[type[Message]]:
+    for subclass in base.__subclasses__():
+        yield subclass
+        yield from _subclasses(subclass)

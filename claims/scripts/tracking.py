@@ -1,0 +1,47 @@
+"""Remembers the cluster that a test used last, so that the pytest plugin can save it if the test fails.
+
+That covers a cluster from any fixture. It also covers Hypothesis, which runs the shrunk example last.
+Every pytest run imports this module, so it imports nothing else from upheld.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .cluster import SimulatedCluster
+
+
+@dataclass
+class Tracker:
+    """The cluster that one test used last, if any."""
+
+    cluster: SimulatedCluster | None = None
+
+
+_trackers: list[Tracker] = []
+"""A stack, because a test may run pytest."""
+
+
+@contextmanager
+def tracking() -> Iterator[Tracker]:
+    """Track the clusters that are used in the block."""
+    _trackers.append(Tracker())
+    try:
+        yield _trackers[-1]
+    finally:
+        _trackers.pop()
+
+
+def is_tracking() -> bool:
+    """Return whether the plugin will save the run if the test fails."""
+    return bool(_trackers)
+
+
+def track(cluster: SimulatedCluster | None) -> None:
+    """Record the cluster to save, or with None that there is none."""
+    if _trackers:
+        _trackers[-1].cluster = cluster
