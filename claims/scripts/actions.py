@@ -6,15 +6,15 @@ plan every action that its claims cover, so a sample of their operations shows w
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter, defaultdict, deque
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.client_session import resolve
-from ...harness.system import Stage, Variant
+from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.values import Value, freeze, thaw
 from ...impl.node import SECOND
@@ -49,7 +49,7 @@ class Action:
         key: Value = None
         if self.key_types != {type(None)}:
             key, values = (values[0], values[1:]) if values else (None, ())
-        elif len(values) == 2 and values[0] is None:  # noqa: PLR2004  # the form of a plan
+        elif len(values) == 2 and values[0] is None:  # the form of a plan
             values = values[1:]
         if len(values) > 1 and not self.lengths:
             raise self._error("has too many arguments")
@@ -104,40 +104,73 @@ def actions_of(variant: Variant, plan: Plan) -> dict[str, Action]:
         if known_setup == setup:
             return actions
     samples: defaultdict[str, list[PlannedOperation]] = defaultdict(list)
-    for operation in _sample(variant, plan.node_ids, plan.settings):
+    for operation in sample_operations(variant.workloads.values(), plan):
         samples[operation.action].append(operation)
     actions = {name: _describe(name, samples[name]) for name in sorted(samples)}
     _recent.appendleft((setup, actions))
     return actions
 
 
-def _sample(variant: Variant, nodes: tuple[str, ...], settings: Mapping[str, Any]) -> Iterator[PlannedOperation]:
+def plans_all_calls(workload: Workload, plan: Plan) -> bool:
+    """Return whether a workload has all actions of a plan, and all kinds of step in its transactions."""
+    return _kinds_of(plan.operations) <= _kinds_of(sample_operations([workload], plan))
+
+
+def _kinds_of(operations: Iterable[PlannedOperation]) -> set[Value]:
+    kinds: set[Value] = set()
+    for operation in operations:
+        kinds.add(operation.action)
+        steps: Any = freeze(operation.argument)
+        if _is_nested(steps):
+            kinds.update(step[:1] for step in steps)
+    return kinds
+
+
+def sample_operations(workloads: Iterable[Workload], plan: Plan) -> Iterator[PlannedOperation]:
+    """Yield the operations of some runs of each workload, for the nodes and settings of a plan."""
     stage = Stage(
-        nodes=nodes,
+        nodes=plan.node_ids,
         clients=2,
         begin_ns=0,
         heal_ns=3 * SECOND,
         quiet_ns=5 * SECOND,
         final_ns=6 * SECOND,
-        settings=settings,
+        settings=plan.settings,
     )
-    for workload in variant.workloads.values():
+    for workload in workloads:
         for seed in range(SAMPLED_RUNS):
             yield from workload.operations(stage, SeededRng(stream(seed, "actions")))
 
 
 def _describe(name: str, samples: Sequence[PlannedOperation]) -> Action:
+    """Describe an action. A workload may plan some malformed calls, so the majority decides whether it has a key."""
+    keyed = [each for each in samples if each.key is not None]
+    samples = keyed if 2 * len(keyed) > len(samples) else [each for each in samples if each.key is None]
+    keys = [freeze(each.key) for each in samples]
     arguments = [resolve(each.argument, 0) for each in samples]
     mappings = [set(each) if isinstance(each, Mapping) else set() for each in arguments]
-    key = next((each.key for each in samples if each.key not in (None, "")), None)
-    shown = [name, *(thaw(each) for each in (freeze(key), arguments[0]) if each is not None)]
+    example = (next((each for each in keys if each != ""), keys[0]), _most_typical(arguments))
+    shown = [name, *(thaw(each) for each in example if each is not None)]
     return Action(
         example=f"call({', '.join(map(repr, shown))})",
-        key_types=frozenset(type(freeze(each.key)) for each in samples),
+        key_types=frozenset(map(type, keys)),
         argument_types=frozenset(map(type, arguments)),
         lengths=frozenset(len(each) for each in arguments if isinstance(each, tuple) and not _is_nested(each)),
         fields=frozenset(set.intersection(*mappings)),
     )
+
+
+def _most_typical(arguments: Sequence[Value]) -> Value:
+    """Return the first argument of the most common type or, among mappings, the one whose fields are most common."""
+    if all(isinstance(each, Mapping) for each in arguments):
+        mappings: Any = arguments
+        counts = Counter(item for each in mappings for item in each.items())
+        typical: Value = max(
+            mappings, key=lambda each: (len(set(each.values())), sum(map(counts.__getitem__, each.items())))
+        )
+        return typical
+    types = Counter(map(type, arguments))
+    return max(arguments, key=lambda each: types[type(each)])
 
 
 def _is_nested(argument: Value) -> bool:

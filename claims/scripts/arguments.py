@@ -12,8 +12,9 @@ from typing import Any, Final
 
 from ...harness.modules import origin_of_file
 from ...harness.plan import Fences, Plan
-from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.checks import check_definition, check_generated
+from ...harness.swarm import generate_plan
+from ...harness.system import System
 from ...histories.errors import UsageError, no_such
 from ...impl.node import SECOND
 from ...usercode.naming import source_of
@@ -100,15 +101,15 @@ def empty_plan(
         raise UsageError(f"seed must be an int, got {seed!r}")
     if determinism not in {"strict", "virtual"}:
         raise no_such("determinism", str(determinism), ("strict", "virtual"))
-    drawn = {name: draw(SeededRng(stream(seed, "setting", name))) for name, draw in implementation.ranges.items()}
-    defaults = {**drawn, **implementation.settings}
     if not isinstance(settings, Mapping):
-        raise UsageError(f"settings must be a dictionary, with some of {', '.join(defaults)}; got {settings!r}")
+        raise UsageError(f'settings must be a dictionary, such as {{"retry_ns": 50_000_000}}; got {settings!r}')
+    is_built_in = found.origin and not found.module  # the user's own nodes may read a setting that has no default
     for name in settings:
-        # The user's own nodes may read a setting that has no default.
-        if name not in defaults and found.origin and not found.module:
-            raise no_such("setting", name, defaults, of=system.name)
-    settings = {**defaults, **settings}
+        if is_built_in and name not in implementation.settings:
+            known = _complete_settings(system, variant, nodes, {})
+            if name not in known:
+                raise no_such("setting", name, known, of=system.name)
+    settings = _complete_settings(system, variant, nodes, settings)
     default_timeout_ns = max(TIMEOUT_NS, settings.get("client_timeout_ns") or 0)
     plan = Plan(
         system=system.name,
@@ -124,3 +125,16 @@ def empty_plan(
     )
     check_generated(plan)
     return plan
+
+
+def _complete_settings(system: System, variant: str, nodes: int, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Add the defaults, and the settings that only a generated plan has, such as quorums that depend on the size."""
+    implementation = system.variant(variant)
+    settings = {**implementation.settings, **given}
+    workload = next(iter(implementation.workloads), None)
+    if workload is None:
+        return settings
+    generated = generate_plan(
+        system, variant=variant, workload=workload, profile="calm", seed=0, nodes=nodes, settings=settings
+    )
+    return {**generated.settings, **settings}

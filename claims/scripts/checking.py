@@ -1,33 +1,39 @@
 """Checks the run of a script. `SimulatedCluster.check` and `upheld replay` both do so here.
 
 A script has no heal and no final reads, and its faults are arbitrary. So of a system's claims, only the *safety claims*
-apply by default: those of the kind *always* that its campaigns test under any fault, with the settings of the script.
+apply by default: those of the kind *always* that its campaigns test under all usual faults, with the settings of the script.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
+from msgspec.structs import replace
+
 from ...checkers.assess import assess
-from ...checkers.evidence import vacuity_reason, vacuous
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, most_severe_name, verdict_name
+from ...checkers.evidence import vacuity_reason
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, is_vacuous, most_severe_name, verdict_name
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
+from ...harness.faults import kinds_of
 from ...harness.plan import Plan
 from ...harness.simulator.driver import NodeRaised
 from ...harness.simulator.run import Run
-from ...histories.errors import UsageError
-from ...histories.event import Kind, Operation
+from ...harness.system import System
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.event import PHASES, Event, Kind, Operation
 from ...histories.evidence import Evidence
+from ...histories.history import History
 from ...histories.truth import require_upheld
 from ...specs.consistency.lattice import family
-from ...specs.model import Model
 from ..claim import Claim, Trials, ids_matching
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
 from ..registry import Registry
+from .actions import plans_all_calls
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
@@ -95,9 +101,10 @@ def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Map
     verdicts: dict[str, Verdict] = {}
     for name, model in checks.items():
         if name and _is_consistency(name):
-            verdicts[name] = _check_consistency(name, model or _model_of(plan, registry), evidence)
+            verdicts[name] = _check_consistency(name, model, evidence, registry.system(plan.system))
         else:
-            verdicts |= {claim.id: _check_claim(claim, evidence) for claim in _select_claims(name, plan, registry)}
+            for claim in _select_claims(name, plan, registry):
+                verdicts[claim.id] = _check_claim(claim, plan, evidence, registry)
     return verdicts
 
 
@@ -133,23 +140,30 @@ def _is_consistency(name: str) -> bool:
     return True
 
 
-def _model_of(plan: Plan, registry: Registry) -> Model[object] | None:
-    """Return the system's own model if it has one for all actions of the script, or None to infer one."""
-    experiment = registry.system(plan.system).experiment
-    if experiment and all(each.action in experiment.model.actions for each in plan.operations):
-        return experiment.model
-    return None
-
-
 def _calls(evidence: Evidence) -> list[Operation]:
     return [each for each in evidence.history.operations if isinstance(each.process, int)]
 
 
-def _check_consistency(name: str, model: Model[object] | str | None, evidence: Evidence) -> Verdict:
+def _check_consistency(name: str, model: str, evidence: Evidence, system: System) -> Verdict:
+    """Check with the named model, or else with the system's own if it has all actions, or else with an inferred one."""
     calls = _calls(evidence)
     if not any(each.outcome is Kind.OK for each in calls):
         return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
-    return assess(evidence.history, model=model, consistency=name).verdict
+    if model or system.experiment is None:
+        return assess(evidence.history, model=model or None, consistency=name).verdict
+    own = system.experiment.model
+    others = sorted({each.action for each in calls}.difference(own.actions))
+    if not others:
+        return assess(evidence.history, model=own, consistency=name).verdict
+    with suppress(MalformedHistory):  # the names of the actions suggested a model with other results
+        verdict = assess(evidence.history, consistency=name).verdict
+        if verdict.model or not isinstance(verdict, Undecided):
+            return verdict
+    reason = (
+        f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}; "
+        "call check() without a name to check its claims"
+    )
+    return Undecided(reason, checker=name)
 
 
 def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
@@ -166,34 +180,70 @@ def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
             f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
             f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
         )
-    if selected := [claim for claim in claims.values() if _is_safety_claim(claim, plan)]:
+    system = registry.system(plan.system)
+    if selected := [claim for claim in claims.values() if _is_safety_claim(claim, plan, system)]:
         return selected
     raise UsageError(f'{plan.system} has no safety claims; name a consistency model, as in check("linearizable")')
 
 
-def _is_safety_claim(claim: Claim, plan: Plan) -> bool:
+def _is_safety_claim(claim: Claim, plan: Plan, system: System) -> bool:
     by = claim.by
     assert isinstance(by, Trials)
     has_settings = all(plan.settings.get(name) == value for name, value in by.settings.items())
-    is_about_script = plan.variant in claim.variants and by.nodes in {None, plan.nodes} and has_settings
-    return claim.required and by.faults == "storm" and is_about_script
+    if not (claim.required and plan.variant in claim.variants and by.nodes in {None, plan.nodes} and has_settings):
+        return False
+    if by.faults == "storm":
+        return True
+    # A claim with its own workload or with fewer faults assumes something, such as a node that stays reachable.
+    main_workload = next(iter(system.variant(plan.variant).workloads), "")
+    tolerated = system.budget.faults & {"crash", "partition"}
+    return by.workload == main_workload and tolerated.issubset(kinds_of(by.faults))
 
 
-def _check_claim(claim: Claim, evidence: Evidence) -> Verdict:
+def _check_claim(claim: Claim, plan: Plan, evidence: Evidence, registry: Registry) -> Verdict:
     """Return the verdict on a claim. It is upheld only if the script put it at risk."""
     assert isinstance(claim.by, Trials)
     if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
-        return Undecided(f"the nodes recorded no note {' or '.join(missing)}", is_vacuous=True, checker=claim.id)
-    verdict = apply_checker(claim.id, claim.by.checker, evidence)
-    if not isinstance(verdict, Upheld):
+        return _vacuous(claim, f"the nodes recorded no note {' or '.join(missing)}")
+    try:
+        verdict = apply_checker(claim.id, claim.by.checker, evidence)
+    except MalformedHistory:
+        workload = registry.system(plan.system).variant(plan.variant).workloads.get(claim.by.workload)
+        if workload is None or plans_all_calls(workload, plan):
+            raise
+        return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
+    if isinstance(verdict, Refuted) or is_vacuous(verdict):
         return verdict
+    reason = _why_not_at_risk(claim, evidence)
+    if not reason and isinstance(verdict, Undecided) and _waits_for_the_end(claim, verdict, evidence):
+        reason = f"it needs the last phases of a campaign's run: {verdict.reason}"
+    return _vacuous(claim, reason) if reason else verdict
+
+
+def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:
+    """Return why a run that does not refute a claim says nothing about it, or ""."""
     calls = _calls(evidence)
     # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
     needs_calls = bool(calls) or claim.antecedent is None
     if needs_calls and not any(each.outcome is Kind.OK for each in calls):
-        return vacuous(verdict, vacuity_reason(calls))
+        return vacuity_reason(calls)
     if exception_claim([claim]):
-        return vacuous(verdict, "no node raised an exception, which alone proves nothing")
-    if not count_at_risk(claim.id, claim.antecedent, evidence):
-        return vacuous(verdict, "the script never put the claim at risk")
-    return verdict
+        return "no node raised an exception, which alone proves nothing"
+    return "" if count_at_risk(claim.id, claim.antecedent, evidence) else "the script never put the claim at risk"
+
+
+def _vacuous(claim: Claim, reason: str) -> Undecided:
+    return Undecided(reason, is_vacuous=True, checker=claim.id)
+
+
+def _waits_for_the_end(claim: Claim, verdict: Undecided, evidence: Evidence) -> bool:
+    """Return whether a claim is undecided for want of the last phases. If so, adding them changes its verdict or reason."""
+    assert isinstance(claim.by, Trials)
+    if verdict.until_ns:
+        return True
+    history = evidence.history
+    end_ns = max(history[-1].time or 0, evidence.trace[-1].time)
+    phases = [Event(process=PHASES, kind=Kind.INFO, action=name, time=end_ns) for name in ("heal", "quiet", "final")]
+    ended = replace(evidence, history=History.of_events([*history, *phases], header=history.header))
+    other = apply_checker(claim.id, claim.by.checker, ended)
+    return not isinstance(other, Undecided) or other.reason != verdict.reason

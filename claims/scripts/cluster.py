@@ -19,7 +19,7 @@ from ...harness.plan import LEADER, Fences, Plan, PlannedOperation
 from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System
-from ...histories.errors import UpheldError, UsageError, no_such
+from ...histories.errors import UpheldError, UsageError
 from ...histories.history import History
 from ...histories.trace import Trace
 from ...impl.node import SECOND
@@ -166,7 +166,7 @@ class SimulatedCluster:
                 f"their calls look like {', '.join(self.actions.values())}"
             )
         key, argument, *others = [*values, None, None]  # a system without workloads may have any action
-        if len(others) > 2:  # noqa: PLR2004
+        if len(others) > 2:
             raise UsageError("a call takes at most a key and an argument; put several values in a list")
         return key, argument
 

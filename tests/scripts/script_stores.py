@@ -1,0 +1,74 @@
+"""Stores for the suite linearizable-store, each with one flaw."""
+
+import random
+import time
+
+from upheld import Error, Message
+from upheld.conformance import Get, Put, Redirect, Result
+
+
+class Update(Message, frozen=True):
+    key: str
+    value: int
+
+
+class LazyPrimary:
+    """The first node acknowledges a write before the others have it, and every node serves reads."""
+
+    def __init__(self, context):
+        self.context = context
+        self.values = dict(context.stored)
+
+    def on_start(self, out):
+        pass
+
+    def on_timer(self, name, out):
+        pass
+
+    def on_message(self, sender, message, out):
+        primary = self.context.peers[0]
+        match message:
+            case Get():
+                out.send(sender, Result(message.msg_id, self.values.get(message.key)))
+            case Put() if self.context.id != primary:
+                out.send(sender, Redirect(message.msg_id, primary))
+            case Put():
+                self.write(message, out)
+                for peer in self.context.peers[1:]:
+                    out.send(peer, Update(message.key, message.value))
+                out.send(sender, Result(message.msg_id))
+            case Update():
+                self.write(message, out)
+
+    def write(self, message, out):
+        self.values[message.key] = message.value
+        out.store(message.key, message.value)
+        out.sync()
+
+
+class RefusesAll(LazyPrimary):
+    def on_message(self, sender, message, out):
+        out.send(sender, Error(message.msg_id, 11, "closed"))
+
+
+class RefusesWrites(RefusesAll):
+    def on_message(self, sender, message, out):
+        (LazyPrimary if isinstance(message, Get) else RefusesAll).on_message(self, sender, message, out)
+
+
+class Raises(LazyPrimary):
+    def write(self, message, out):
+        self.values[message.key] += message.value
+
+
+class ReadsClock(LazyPrimary):
+    def write(self, message, out):
+        self.values[message.key] = [time.time(), random.random()]
+
+
+class Floods(LazyPrimary):
+    def on_start(self, out):
+        self.on_timer("again", out)
+
+    def on_timer(self, name, out):
+        out.set_timer(name, 0)

@@ -1,0 +1,154 @@
+"""`ClusterMachine` refutes broken systems in few steps, passes correct ones, and passes nothing without evidence."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from importlib.metadata import entry_points
+from pathlib import Path
+
+import pytest
+from hypothesis import settings
+from hypothesis.stateful import rule, run_state_machine_as_test
+from script_stores import LazyPrimary, Raises, RefusesAll, RefusesWrites
+
+from upheld import NodeRaised, Undecided
+from upheld.claims.scripts import checking, tracking
+from upheld.testing import ClusterMachine, any_node
+
+pytestmark = pytest.mark.slow
+
+QUICK = settings(max_examples=30, stateful_step_count=15, derandomize=True, database=None)
+PLUGIN = () if entry_points(group="pytest11", name="upheld") else ("-p", "upheld.testing.pytest_plugin")
+
+
+class Store(ClusterMachine):
+    system = "raft-kv"
+
+    @rule(node=any_node)
+    def put(self, node):
+        self.call("put", "x", self.unique(), at=node)
+
+    @rule(node=any_node)
+    def get(self, node):
+        self.call("get", "x", at=node)
+
+
+def machine(**attributes) -> type[Store]:
+    return type("Machine", (Store,), attributes)
+
+
+def users(node: type, **attributes) -> type[Store]:
+    return machine(system=node, suite="linearizable-store", **attributes)
+
+
+def steps_of(failure: pytest.ExceptionInfo) -> list[str]:
+    return re.findall(r"^state\.(?!teardown)(\w+)", "\n".join(failure.value.__notes__), re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    "broken",
+    [
+        pytest.param(machine(variant="as-written", checks="linearizable"), id="the guide's Raft"),
+        pytest.param(users(LazyPrimary), id="a user's store"),
+    ],
+)
+def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
+    with pytest.raises(AssertionError, match=r"^refuted: .*linearizable") as failure:
+        broken.run(settings(QUICK, max_examples=200))
+    assert 2 <= len(steps_of(failure)) <= 5
+
+
+def test_the_reference_passes() -> None:
+    Store.run(QUICK)
+
+
+def test_an_exception_in_a_node_fails_the_example() -> None:
+    with pytest.raises(NodeRaised) as failure:
+        users(Raises).run(QUICK)
+    assert steps_of(failure) == ["put"]
+
+
+@pytest.mark.parametrize(
+    ("node", "reason"),
+    [(RefusesAll, "no example could have been refuted"), (RefusesWrites, "no call of put succeeded")],
+)
+def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
+    refusing = users(node)
+    refusing.TestCase.settings = settings(QUICK, max_examples=10, stateful_step_count=6)
+    with pytest.raises(AssertionError, match=f"Machine is undecided: {reason}"):
+        refusing.TestCase().runTest()
+
+
+@pytest.mark.parametrize(
+    "run", [lambda cls: cls.run(QUICK), lambda cls: run_state_machine_as_test(cls, settings=QUICK)]
+)
+def test_a_check_that_reaches_a_limit_fails_the_test(monkeypatch, run) -> None:
+    original = checking._check_consistency
+
+    def limited(name, model, evidence, system):
+        is_long = len(evidence.history.operations) > 1
+        return Undecided("out of steps") if is_long else original(name, model, evidence, system)
+
+    monkeypatch.setattr(checking, "_check_consistency", limited)
+    with pytest.raises(AssertionError, match="out of steps"):
+        run(users(LazyPrimary, checks="linearizable"))
+
+
+def test_outside_pytest_only_the_final_example_is_saved(monkeypatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(tracking, "_trackers", [])
+    monkeypatch.setenv("UPHELD_STORE", str(tmp_path))
+    with pytest.raises(AssertionError, match="upheld replay"):
+        users(LazyPrimary).run(QUICK)
+    assert len(list(tmp_path.glob("*/script-*"))) == 1
+
+
+TESTS = """
+from hypothesis import given, settings, strategies as st
+from hypothesis.stateful import rule
+from script_stores import LazyPrimary
+from upheld import SimulatedCluster
+from upheld.testing import ClusterMachine, any_node
+
+def test_passes(simulated_cluster):
+    simulated_cluster("feed").call("read", "ann")
+
+def test_fails(simulated_cluster):
+    assert simulated_cluster("feed").call("read", "ann")
+
+@given(st.integers(0, 99))
+@settings(deadline=None, derandomize=True)
+def test_given(value):
+    cluster = SimulatedCluster("profiles")
+    cluster.call("put", "x", value, at="n1")
+    assert cluster.call("get", "x", at="n1") < 5
+
+@settings(stateful_step_count=10, derandomize=True)
+class Store(ClusterMachine):
+    system = LazyPrimary
+    suite = "linearizable-store"
+
+    @rule(node=any_node)
+    def put_and_get(self, node):
+        self.call("put", "x", self.unique())
+        self.call("get", "x", at=node)
+
+TestStore = Store.TestCase
+"""
+
+
+def test_pytest_saves_one_run_for_each_failed_test(tmp_path: Path, upheld) -> None:
+    (tmp_path / "test_user.py").write_text(TESTS)
+    paths = os.pathsep.join(filter(None, [str(Path(__file__).parent), os.environ.get("PYTHONPATH")]))
+    command = [sys.executable, "-m", "pytest", *PLUGIN, "--upheld-store", "runs"]
+    done = subprocess.run(
+        command, cwd=tmp_path, env={**os.environ, "PYTHONPATH": paths}, capture_output=True, text=True, check=False
+    )
+    assert "3 failed, 1 passed" in done.stdout, done.stdout
+    assert done.stdout.count("upheld replay runs") == 3
+    feed, profiles, store = sorted(tmp_path.glob("runs/*/script-*"))
+    assert feed.parent.name == "feed"
+    assert '"argument":5' in (profiles / "plan.json").read_text()
+    assert upheld("replay", store).status == 1

@@ -1,0 +1,156 @@
+"""A script is a plan: it replays with the same history, and its saved run opens in every command."""
+
+from __future__ import annotations
+
+import json
+import random
+from itertools import islice
+from pathlib import Path
+
+import pytest
+from script_stores import LazyPrimary, Raises
+
+from upheld import NodeRaised, NondeterministicRun, SimulatedCluster, run_plan
+from upheld.claims.scripts import tracking
+from upheld.claims.scripts.actions import sample_operations
+from upheld.harness.plan import parse_plan, write_plan
+from upheld.harness.simulator.client_session import resolve
+
+SUITES = Path(__file__).resolve().parents[2] / "examples" / "suites"
+GUIDE = ("bank", "feed", "raft-kv", "catalog", "profiles", "orders", "cache", "chat")
+OTHERS = (
+    "quorum",
+    "paxos",
+    "transactions",
+    "directory",
+    "crdts",
+    f"{SUITES / 'raft.py'}@raft",
+    f"{SUITES / 'raft_log.py'}@raft",
+    f"{SUITES / 'primary_backup.py'}@primary-backup",
+    f"{SUITES / 'available_store.py'}@available-store",
+    f"{SUITES / 'sharded_store.py'}@sharded-store",
+)
+OTHER_FAULTS = {
+    "loss": {"rate": 0.3},
+    "delay": {"rate": 0.5, "amount": 0.02},
+    "clock-offset": {"amount": -0.5},
+    "slow-node": {"amount": 0.001},
+    "partition": {"mode": "hold", "one_way": True},
+}
+
+
+def random_script(system: str, seed: int, *, stays_in_claims: bool = False) -> SimulatedCluster:
+    """Run overlapping calls between random faults. Within the claims, clients stay put and faults are in the budget."""
+    rng = random.Random(seed)
+    cluster = SimulatedCluster(system, seed=seed, timeout=0.4)
+    budget = cluster.system.budget.faults
+    workloads = cluster.system.variant("reference").workloads.values()
+    named = {}
+    for operation in islice(sample_operations(workloads, cluster.plan), 14):
+        node = rng.choice(cluster.nodes)
+        match rng.choice(["partition", "heal", "crash", "pause", "inject", "sleep", "none", "none"]):
+            case "partition":
+                cluster.partition(node)
+            case "heal":
+                cluster.heal()
+                cluster.restart()
+                cluster.resume()
+            case "crash" if node in cluster.running:
+                cluster.crash(node)
+            case "pause" if node in set(cluster.running) - set(cluster.paused) and "pause" in budget:
+                cluster.pause(node)
+            case "inject":
+                kind = rng.choice([each for each in OTHER_FAULTS if each in budget or not stays_in_claims])
+                cluster.inject(kind, node, **OTHER_FAULTS[kind])
+            case "sleep":
+                cluster.sleep(rng.choice([0, 0.001, 0.05, 0.5]))
+        client = None if stays_in_claims else rng.choice([None, "ann", "bob"])
+        if client in named:
+            named[client].wait()
+        values = [each for each in (operation.key, resolve(operation.argument, 0)) if each is not None]
+        at, timeout = rng.choice([None, *cluster.nodes]), rng.choice([None, None, 0.1])
+        call = cluster.start(operation.action, *values, at=at, client=client, timeout=timeout)
+        if client:
+            named[client] = call
+        if rng.random() < 0.5:
+            call.wait()
+    return cluster
+
+
+@pytest.mark.parametrize("system", GUIDE + OTHERS, ids=lambda name: Path(name).name)
+def test_a_random_script_replays_with_the_same_history_and_notes(system: str, size) -> None:
+    for seed in range(size(10)):
+        cluster = random_script(system, seed)
+        evidence = run_plan(parse_plan(write_plan(cluster.plan)), cluster.system).evidence
+        assert list(evidence.history) == list(cluster.history), seed
+        assert evidence.history.header == cluster.history.header
+        assert list(evidence.trace) == list(cluster.trace), seed
+
+
+@pytest.mark.sampled
+@pytest.mark.parametrize("system", GUIDE + OTHERS, ids=lambda name: Path(name).name)
+def test_no_random_script_refutes_a_correct_system(system: str, size) -> None:
+    for seed in range(size(15)):
+        result = random_script(system, seed, stays_in_claims=True).check()
+        assert result.verdict != "refuted", f"seed {seed}: {result}"
+
+
+def test_a_node_that_joins_replays_too() -> None:
+    cluster = SimulatedCluster("raft-kv")
+    cluster.inject("join", joins="n4")
+    cluster.sleep(1)
+    cluster.call("put", "x", 1, at="n4")
+    assert list(run_plan(cluster.plan, cluster.system).evidence.history) == list(cluster.history)
+
+
+def stale_read() -> SimulatedCluster:
+    cluster = SimulatedCluster(LazyPrimary, suite="linearizable-store")
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1")
+    cluster.call("get", "x", at="n2")
+    return cluster
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("names", [("linearizable",), ()])
+def test_a_refuted_script_opens_in_every_command(upheld, names) -> None:
+    cluster = stale_read()
+    assert cluster.check(*names).verdict == "refuted"
+    folder = cluster.save()
+    assert 'get("x") cannot return null' in upheld("show", "latest").out
+    upheld("report", folder, "-o", "report.html")
+    assert "cannot return null" in Path("report.html").read_text(encoding="utf-8")
+    replayed = upheld("replay", folder, "--json")
+    assert replayed.status == 1
+    assert json.loads(replayed.out)["verdict"] == "refuted"
+    assert upheld("replay", "--all").status == 1
+
+
+def test_a_script_without_a_check_does_not_replay_as_upheld(upheld) -> None:
+    assert upheld("replay", stale_read().save()).status == 3
+
+
+def test_an_exception_replays_as_refuted(upheld) -> None:
+    cluster = SimulatedCluster(Raises, suite="linearizable-store")
+    with pytest.raises(NodeRaised):
+        cluster.call("put", "x", 1)
+    replayed = upheld("replay", cluster.save())
+    assert replayed.status == 1
+    assert "n1 raised KeyError" in replayed.out
+
+
+def test_a_script_that_changed_a_node_is_not_saved(tmp_path: Path) -> None:
+    cluster = stale_read()
+    cluster.node("n2").values["x"] = 7
+    cluster.call("get", "x", at="n2")
+    with pytest.raises(NondeterministicRun, match="does the test change a node"):
+        cluster.save(tmp_path)
+
+
+def test_outside_pytest_a_with_block_saves_its_failure(monkeypatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(tracking, "_trackers", [])
+    monkeypatch.setenv("UPHELD_STORE", str(tmp_path))
+    with pytest.raises(TypeError) as failure, stale_read() as cluster:
+        assert cluster.check()
+    assert "upheld replay" in failure.value.__notes__[0]
+    assert len(list(tmp_path.glob("*/script-*"))) == 1
