@@ -52,6 +52,7 @@ nav:
       - Verdicts and options: verdicts.md
       - Debugging: debugging.md
       - pytest and CI: pytest.md
+      - From Python: python.md
   - Your code:
       - Nodes: node.md
       - Suites:

@@ -27,6 +27,7 @@ PRINTS = {
     "stored.py --help": "--write",
     "verify_cost.py --help": "--repeat",
     "edit_loop.py --help": "--broken-bin",
+    "scripts.py --help": "--steps",
 }
 
 

@@ -6,7 +6,7 @@ plan every action that its claims cover, so a sample of their operations shows w
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
@@ -18,6 +18,7 @@ from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.values import Value, freeze, thaw
 from ...impl.node import SECOND
+from .caching import remembering
 
 SAMPLED_RUNS: Final = 24
 """The number of runs drawn from each workload. A run may leave out some actions."""
@@ -85,10 +86,6 @@ class Action:
         return UsageError(f"the call {problem}; write it like {self.example}")
 
 
-_recent: Final[deque[tuple[object, dict[str, Action]]]] = deque(maxlen=32)
-"""The last results of `actions_of`, which costs more than a short script. A variant is not hashable."""
-
-
 def freeze_all(values: Sequence[Any]) -> list[Value]:
     """Return the arguments of a call as a history holds them, or raise `UsageError`."""
     try:
@@ -97,18 +94,13 @@ def freeze_all(values: Sequence[Any]) -> list[Value]:
         raise UsageError(f"the key and argument of a call must be JSON values: {error}") from None
 
 
-def actions_of(variant: Variant, plan: Plan) -> dict[str, Action]:
+@remembering
+def actions_of(variant: Variant, plan: Plan) -> Mapping[str, Action]:
     """Return the actions of a variant's workloads with the nodes and settings of a plan, sorted by name."""
-    setup = (variant, plan.nodes, plan.settings)
-    for known_setup, actions in _recent:
-        if known_setup == setup:
-            return actions
     samples: defaultdict[str, list[PlannedOperation]] = defaultdict(list)
     for operation in sample_operations(variant.workloads.values(), plan):
         samples[operation.action].append(operation)
-    actions = {name: _describe(name, samples[name]) for name in sorted(samples)}
-    _recent.appendleft((setup, actions))
-    return actions
+    return {name: _describe(name, samples[name]) for name in sorted(samples)}
 
 
 def plans_all_calls(workload: Workload, plan: Plan) -> bool:

@@ -5,12 +5,11 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Mapping
-from functools import lru_cache
 from numbers import Real
 from pathlib import Path
 from typing import Any, Final
 
-from ...harness.modules import origin_of_file
+from ...harness.modules import names_built_in, origin_of_file
 from ...harness.plan import Fences, Plan
 from ...harness.simulator.checks import check_definition, check_generated
 from ...harness.swarm import generate_plan
@@ -21,6 +20,7 @@ from ...usercode.naming import source_of
 from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
 from ..naming import FoundSystem, find_system
+from .caching import remembering
 
 TIMEOUT_NS: Final = 2 * SECOND
 """The default timeout of a call. It covers an election in the built-in systems."""
@@ -60,17 +60,13 @@ def locate_system(system: Any, suite: str | None, folder: Path) -> FoundSystem:
             f"{system.__name__} is a class, so name the suite whose protocol it speaks, as in "
             'suite="linearizable-store" (see `upheld list suites`), or pass an upheld.System'
         )
-    return (
-        _find_named(origin_of_file(system, folder) or system)
-        if isinstance(system, str)
-        else find_system(system, folder)
-    )
+    if isinstance(system, str | os.PathLike):
+        name = os.fsdecode(system)
+        system = origin_of_file(name, folder) or name
+    return _find_system(system)
 
 
-@lru_cache(maxsize=32)
-def _find_named(name: str) -> FoundSystem:
-    """Opening a registry costs more than a short script, and Hypothesis creates a cluster for each example."""
-    return find_system(name)
+_find_system: Final = remembering(find_system)
 
 
 def empty_plan(
@@ -103,13 +99,13 @@ def empty_plan(
         raise no_such("determinism", str(determinism), ("strict", "virtual"))
     if not isinstance(settings, Mapping):
         raise UsageError(f'settings must be a dictionary, such as {{"retry_ns": 50_000_000}}; got {settings!r}')
-    is_built_in = found.origin and not found.module  # the user's own nodes may read a setting that has no default
     for name in settings:
-        if is_built_in and name not in implementation.settings:
+        # The user's own nodes may read a setting that has no default.
+        if names_built_in(found.origin) and name not in implementation.settings:
             known = _complete_settings(system, variant, nodes, {})
             if name not in known:
                 raise no_such("setting", name, known, of=system.name)
-    settings = _complete_settings(system, variant, nodes, settings)
+    settings = dict(_complete_settings(system, variant, nodes, dict(settings)))
     default_timeout_ns = max(TIMEOUT_NS, settings.get("client_timeout_ns") or 0)
     plan = Plan(
         system=system.name,
@@ -119,7 +115,7 @@ def empty_plan(
         nodes=nodes,
         front="one" if implementation.front == "one" else "per_client",
         client_timeout_ns=default_timeout_ns if timeout is None else to_timeout_ns(timeout),
-        settings=dict(settings),
+        settings=settings,
         fences=determinism,
         all_clocks=True,
     )
@@ -127,6 +123,7 @@ def empty_plan(
     return plan
 
 
+@remembering
 def _complete_settings(system: System, variant: str, nodes: int, given: Mapping[str, Any]) -> dict[str, Any]:
     """Add the defaults, and the settings that only a generated plan has, such as quorums that depend on the size."""
     implementation = system.variant(variant)

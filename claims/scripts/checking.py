@@ -29,6 +29,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.truth import require_upheld
 from ...specs.consistency.lattice import family
+from ...specs.consistency.models import MODELS
 from ..claim import Claim, Trials, ids_matching
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
@@ -100,8 +101,8 @@ def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Map
     """
     verdicts: dict[str, Verdict] = {}
     for name, model in checks.items():
-        if name and _is_consistency(name):
-            verdicts[name] = _check_consistency(name, model, evidence, registry.system(plan.system))
+        if consistency := _consistency_named(name):
+            verdicts[name] = _check_consistency(consistency, model, evidence, registry.system(plan.system))
         else:
             for claim in _select_claims(name, plan, registry):
                 verdicts[claim.id] = _check_claim(claim, plan, evidence, registry)
@@ -132,12 +133,13 @@ def script_claim(name: str, plan: Plan) -> Claim:
     return Claim(id=name, statement=statements.get(name, f"The history satisfies {name}."), by=by)
 
 
-def _is_consistency(name: str) -> bool:
+def _consistency_named(name: str) -> str:
+    """Return the consistency model or family with this id or last part, such as `read-your-writes`, or ""."""
     try:
         family(name)
     except UsageError:
-        return False
-    return True
+        return next((each for each in MODELS if each.endswith(f".{name}")), "")
+    return name
 
 
 def _calls(evidence: Evidence) -> list[Operation]:

@@ -96,7 +96,7 @@ class SimulatedCluster:
             determinism=determinism,
         )
         self._variant = self.system.variant(variant, plan.mutants)
-        self._actions: Mapping[str, Action] = actions_of(self.system.variant(variant), plan)
+        self._actions: Mapping[str, Action] = actions_of(self.system.variant(variant), replace(plan, seed=0))
         self._driver = Driver(plan, self.system)
         self._client_numbers: dict[Hashable, int] = {}
         self._last_calls: dict[Hashable, StartedCall] = {}

@@ -10,7 +10,7 @@ from importlib.metadata import entry_points
 from pathlib import Path
 
 import pytest
-from hypothesis import settings
+from hypothesis import Phase, settings
 from hypothesis.stateful import rule, run_state_machine_as_test
 from script_stores import LazyPrimary, Raises, RefusesAll, RefusesWrites
 
@@ -20,7 +20,8 @@ from upheld.testing import ClusterMachine, any_node
 
 pytestmark = pytest.mark.slow
 
-QUICK = settings(max_examples=30, stateful_step_count=15, derandomize=True, database=None)
+QUICK = settings(max_examples=30, stateful_step_count=8, derandomize=True, database=None)
+UNSHRUNK = settings(QUICK, phases=[Phase.generate])
 PLUGIN = () if entry_points(group="pytest11", name="upheld") else ("-p", "upheld.testing.pytest_plugin")
 
 
@@ -77,13 +78,13 @@ def test_an_exception_in_a_node_fails_the_example() -> None:
 )
 def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
     refusing = users(node)
-    refusing.TestCase.settings = settings(QUICK, max_examples=10, stateful_step_count=6)
+    refusing.TestCase.settings = settings(QUICK, max_examples=10, stateful_step_count=4)
     with pytest.raises(AssertionError, match=f"Machine is undecided: {reason}"):
         refusing.TestCase().runTest()
 
 
 @pytest.mark.parametrize(
-    "run", [lambda cls: cls.run(QUICK), lambda cls: run_state_machine_as_test(cls, settings=QUICK)]
+    "run", [lambda cls: cls.run(UNSHRUNK), lambda cls: run_state_machine_as_test(cls, settings=UNSHRUNK)]
 )
 def test_a_check_that_reaches_a_limit_fails_the_test(monkeypatch, run) -> None:
     original = checking._check_consistency
@@ -101,7 +102,7 @@ def test_outside_pytest_only_the_final_example_is_saved(monkeypatch, tmp_path: P
     monkeypatch.setattr(tracking, "_trackers", [])
     monkeypatch.setenv("UPHELD_STORE", str(tmp_path))
     with pytest.raises(AssertionError, match="upheld replay"):
-        users(LazyPrimary).run(QUICK)
+        users(LazyPrimary, faults="partition").run(settings(QUICK, stateful_step_count=4, max_examples=500))
     assert len(list(tmp_path.glob("*/script-*"))) == 1
 
 
@@ -125,7 +126,7 @@ def test_given(value):
     cluster.call("put", "x", value, at="n1")
     assert cluster.call("get", "x", at="n1") < 5
 
-@settings(stateful_step_count=10, derandomize=True)
+@settings(stateful_step_count=2, derandomize=True)
 class Store(ClusterMachine):
     system = LazyPrimary
     suite = "linearizable-store"

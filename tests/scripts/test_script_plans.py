@@ -117,9 +117,9 @@ def test_a_refuted_script_opens_in_every_command(upheld, names) -> None:
     cluster = stale_read()
     assert cluster.check(*names).verdict == "refuted"
     folder = cluster.save()
-    assert 'get("x") cannot return null' in upheld("show", "latest").out
+    assert 'After put("x", 1) returned' in upheld("show", "latest").out
     upheld("report", folder, "-o", "report.html")
-    assert "cannot return null" in Path("report.html").read_text(encoding="utf-8")
+    assert "returned null" in Path("report.html").read_text(encoding="utf-8")
     replayed = upheld("replay", folder, "--json")
     assert replayed.status == 1
     assert json.loads(replayed.out)["verdict"] == "refuted"

@@ -81,6 +81,7 @@ def test_an_answer_is_seen_without_its_question() -> None:
     cluster.heal()
     cluster.call("put", "answer", 2, at="n2")
     cluster.sleep(0.01)
+    cluster.partition("n3")
     assert cluster.call("get", "answer", at="n3") == 2
     assert cluster.call("get", "question", at="n3") is None
     assert cluster.check("causal").verdict == "refuted"
@@ -177,8 +178,8 @@ def test_claims_about_the_end_of_a_run_or_other_calls_are_set_aside() -> None:
         profiles.call("put", "ann.city", value, at=node)
         profiles.call("get", "ann.city", at=node)
     assert profiles.check()
-    transactions.call("txn", [["append", "x", 1]])
-    assert transactions.call("txn", [["r", "x", None]]) == [["r", "x", [1]]]
+    transactions.call("txn", [["append", 0, 1]])
+    assert transactions.call("txn", [["r", 0, None]]) == [["r", 0, [1]]]
     assert transactions.check()
 
 
