@@ -9,17 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from .cluster import SimulatedCluster
+from typing import Any
 
 
 @dataclass
 class Tracker:
-    """The cluster that one test used last, if any."""
+    """The `SimulatedCluster` that one test used last, or None."""
 
-    cluster: SimulatedCluster | None = None
+    cluster: Any = None
 
 
 _trackers: list[Tracker] = []
@@ -41,7 +38,7 @@ def is_tracking() -> bool:
     return bool(_trackers)
 
 
-def track(cluster: SimulatedCluster | None) -> None:
+def track(cluster: object) -> None:
     """Record the cluster to save, or with None that there is none."""
     if _trackers:
         _trackers[-1].cluster = cluster
