@@ -11,7 +11,7 @@ import sys
 from collections.abc import Collection, Hashable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from itertools import count
+from itertools import combinations, count
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
@@ -36,12 +36,7 @@ FAULT_RULES: Final = ("partition", "crash", "pause")
 SLEEPS: Final = (1.0, 0.1, 0.01, 0.001)
 """The durations of the rule `sleep`: longer than an election, about a heartbeat, a round trip and a message delay."""
 
-
-def _nodes(choose: Any) -> st.SearchStrategy[str]:
-    return st.runner().flatmap(lambda machine: st.sampled_from(choose(machine)))
-
-
-any_node: Final = _nodes(lambda machine: machine.cluster.nodes)
+any_node: Final = st.runner().flatmap(lambda machine: st.sampled_from(machine.cluster.nodes))
 """The strategy for a node of the machine's cluster, as in `@rule(node=any_node)`."""
 
 
@@ -138,7 +133,6 @@ class ClusterMachine(RuleBasedStateMachine):
             raise UsageError(
                 f"faults may list {', '.join(FAULT_RULES)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
             )
-        self._is_partitioned = False
         self._values = count(1)
         self._calls: list[tuple[str, StartedCall]] = []
         self._outer_error = sys.exc_info()[1]
@@ -191,44 +185,40 @@ class ClusterMachine(RuleBasedStateMachine):
         return self.start(action, *arguments, at=at, client=client, timeout=timeout).wait()
 
     # --- rules
+    # What a rule draws does not depend on earlier steps, so that Hypothesis can delete any of them. Instead, a rule does
+    # nothing if it does not apply.
 
     @precondition(lambda self: "partition" in self._faults and len(self.cluster.nodes) > 1)
-    @rule(side=st.runner().flatmap(lambda machine: _sides(machine.cluster.nodes)))
-    def partition(self, side: list[str]) -> None:
+    @rule(side=st.runner().flatmap(lambda machine: st.sampled_from(_sides(machine.cluster.nodes))))
+    def partition(self, side: tuple[str, ...]) -> None:
         """Cut some nodes off from the others."""
         self.cluster.partition(side)
-        self._is_partitioned = True
 
-    @precondition(lambda self: self._is_partitioned)
-    @rule()
-    def heal(self) -> None:
-        """End the partitions."""
-        self.cluster.heal()
-        self._is_partitioned = False
-
-    @precondition(lambda self: "crash" in self._faults and self._may_crash())
-    @rule(node=_nodes(lambda machine: machine.cluster.running))
+    @precondition(lambda self: "crash" in self._faults)
+    @rule(node=any_node)
     def crash(self, node: str) -> None:
-        """Crash a node."""
-        self.cluster.crash(node)
+        """Crash a node, if the budget allows one more."""
+        if node in self.cluster.running and self._may_crash():
+            self.cluster.crash(node)
 
-    @precondition(lambda self: self.cluster.crashed)
-    @rule(node=_nodes(lambda machine: machine.cluster.crashed))
-    def restart(self, node: str) -> None:
-        """Restart a crashed node."""
-        self.cluster.restart(node)
-
-    @precondition(lambda self: "pause" in self._faults and self.cluster.running and not self.cluster.paused)
-    @rule(node=_nodes(lambda machine: machine.cluster.running))
+    @precondition(lambda self: "pause" in self._faults)
+    @rule(node=any_node)
     def pause(self, node: str) -> None:
         """Pause a node."""
-        self.cluster.pause(node)
+        if node in self.cluster.running and node not in self.cluster.paused:
+            self.cluster.pause(node)
 
-    @precondition(lambda self: self.cluster.paused)
     @rule()
-    def resume(self) -> None:
-        """Resume the paused node."""
+    def heal(self) -> None:
+        """End the partitions and pauses."""
+        self.cluster.heal()
         self.cluster.resume()
+
+    @precondition(lambda self: "crash" in self._faults)
+    @rule()
+    def restart(self) -> None:
+        """Restart the crashed nodes."""
+        self.cluster.restart()
 
     @rule(seconds=st.sampled_from(SLEEPS))
     def sleep(self, seconds: float) -> None:
@@ -280,5 +270,6 @@ class ClusterMachine(RuleBasedStateMachine):
             error.add_note(save_failure(self.cluster))
 
 
-def _sides(nodes: list[str]) -> st.SearchStrategy[list[str]]:
-    return st.lists(st.sampled_from(nodes), min_size=1, max_size=len(nodes) // 2, unique=True)
+def _sides(nodes: list[str]) -> list[tuple[str, ...]]:
+    """Return the groups of at most half of the nodes, smallest first."""
+    return [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
