@@ -16,10 +16,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
-from ..claims.scripts.tracking import Tracker, tracking
-
 if TYPE_CHECKING:
     from ..claims.scripts.cluster import SimulatedCluster
+    from ..claims.scripts.tracking import Tracker
     from .conforming import Conform
     from .fixtures import CheckHistory, RecordHistory, Simulate, Stress
     from .model_based import SpecTest
@@ -43,7 +42,7 @@ __all__ = [
 SIMULATED: Final = pytest.StashKey["Simulate"]()
 """Stash key of the test's `simulate` fixture."""
 
-TRACKER: Final = pytest.StashKey[Tracker]()
+TRACKER: Final[pytest.StashKey[Tracker]] = pytest.StashKey()
 """Stash key of the record of the `SimulatedCluster` that the test used last."""
 
 FOLDER: Final = pytest.StashKey[Path]()
@@ -175,6 +174,8 @@ def _run_marked_test(item: pytest.Item, marks: Sequence[pytest.Mark]) -> None:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
     """Track the simulated clusters of a test and of its fixtures."""
+    from ..claims.scripts.tracking import tracking
+
     with tracking() as tracker:
         item.stash[TRACKER] = tracker
         try:
