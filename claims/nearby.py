@@ -31,8 +31,8 @@ from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT
 from ..harness.plan import Expectation, Plan, SavedOptions, parse_plan, write_plan
+from ..harness.shrinking.budget import count_events
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
-from ..harness.shrinking.shrink import count_events
 from ..harness.simulator.run import Run
 from ..harness.swarm import ROUNDS
 from ..histories.errors import UsageError

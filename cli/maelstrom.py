@@ -224,8 +224,9 @@ def maelstrom(
         ),
     ] = "auto",
     shrink_starts: Annotated[
-        int, Option(min=0, metavar="N", help="Stop shrinking after about N process starts, its main cost.")
-    ] = 300,
+        int | None,
+        Option(min=0, metavar="N", help="Stop shrinking after about N process starts. Default: at its budget of work."),
+    ] = None,
     log_stderr: Annotated[bool, Option("--log-stderr", help="Print what the nodes wrote to standard error.")] = False,
     log_net_send: Annotated[bool, Option("--log-net-send", help="Print each message that was sent.")] = False,
     log_net_recv: Annotated[bool, Option("--log-net-recv", help="Print each message that was received.")] = False,

@@ -2,15 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
+from math import inf
 from typing import NamedTuple
 
 from ...checkers.verdict import Refuted
 from ...histories.errors import NondeterministicRun
+from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
+from ..programs.bridge.executable import find_executable
+from ..shrinking.budget import (
+    GOROUTINE_NODES,
+    HOSTED_NODES,
+    PYTHON_NODES,
+    REPLAYS_MAX,
+    SERVICE_MACHINES,
+    WORK_MAX,
+    Weights,
+    WorkBudget,
+)
 from ..shrinking.failure import (
     NO_PRECONDITIONS,
     Failure,
@@ -23,8 +36,8 @@ from ..shrinking.failure import (
     recovery_ns,
 )
 from ..shrinking.links import message_outcomes
-from ..shrinking.services import SERVICE_REPLAYS_MAX, SERVICE_STRATEGIES
-from ..shrinking.shrink import REPLAYS_MAX, STRATEGIES, ShrinkResult, ShrinkSearch
+from ..shrinking.services import SERVICE_STRATEGIES
+from ..shrinking.shrink import STRATEGIES, ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from .checking import apply_checker, depends_on_heal
 from .determinism import check_program
@@ -54,6 +67,8 @@ class Reproduction:
         compared: The claims whose first violation identifies a distinct failure.
         failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
         found: The record to save with a distinct failure, or None.
+        limits_work: Whether shrinking ends at `WORK_MAX`. It never does for a built-in system, whose minimal plans are stored.
+        on_run: Receives the run of each plan, also if it does not fail.
     """
 
     group: RunGroup
@@ -63,10 +78,14 @@ class Reproduction:
     compared: tuple[str, ...] = ()
     failure_id: str = ""
     found: Discovery | None = None
+    limits_work: bool = True
+    on_run: Callable[[Run], None] | None = None
 
     def __call__(self, plan: Plan) -> Failure | None:
         """Run a plan and return its failure, or None if it does not fail in the same way."""
         run = self.group.run(plan)
+        if self.on_run:
+            self.on_run(run)
         verdict = self.group.check_without_baseline(self.prop, run)
         if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
             return None
@@ -134,13 +153,24 @@ class Reproduction:
             yield ShrinkStep(ShrinkResult(plan, smallest.run, 1), 0, is_final=True, is_complete=True)
             return
         smallest, reproduce = self.prepare_shrinking(smallest, plan)
-        search = ShrinkSearch(smallest, reproduce, SERVICE_REPLAYS_MAX if plan.python else REPLAYS_MAX)
+        is_limited = self.limits_work and not names_built_in(self.group.origin)
+        work = WorkBudget(self._choose_weights(plan), WORK_MAX if is_limited else inf)
+        search = ShrinkSearch(smallest, replace(reproduce, on_run=work.charge), REPLAYS_MAX, work=work)
         failures = search.steps(SERVICE_STRATEGIES if plan.python else STRATEGIES)
         for failure in chain(failures, search.reduce_events() if reduces_events and not plan.python else ()):
             if failure is not smallest:
                 smallest, found_after = failure, search.replays
             yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
         yield ShrinkStep(search.confirm(), found_after, is_final=True, is_complete=search.is_complete)
+
+    def _choose_weights(self, plan: Plan) -> Weights:
+        """Return the weights for what runs the plan's nodes."""
+        if plan.python:
+            return SERVICE_MACHINES
+        program = program_of(self.group.origin)
+        if program is None:
+            return PYTHON_NODES
+        return GOROUTINE_NODES if find_executable(program).has_goroutines else HOSTED_NODES
 
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
         """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.

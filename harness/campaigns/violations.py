@@ -14,8 +14,8 @@ import msgspec
 
 from ...checkers.verdict import Refuted
 from ...histories.node_error import NodeError
+from ..shrinking.budget import count_events
 from ..shrinking.failure import anomaly_time_ns
-from ..shrinking.shrink import count_events
 from ..simulator.run import Run, run_plan
 from ..steps.selection import is_liveness
 from ..system import System

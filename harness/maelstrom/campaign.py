@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from hashlib import blake2b
 from itertools import chain
+from math import inf
 from pathlib import Path
 from typing import Any, Final, Literal
 
@@ -29,6 +30,7 @@ from ..plan import Expectation, Plan, Program, Timing, read_plan, write_plan
 from ..programs.command import check_platform, is_go_binary
 from ..programs.go.build import forget_builds
 from ..programs.time_control import UncontrolledTime, time_mode_name
+from ..shrinking.budget import MAELSTROM_NODES, WORK_MAX, WorkBudget
 from ..shrinking.failure import Failure, Preconditions, allowed_sizes, anomaly_time_ns, recovery_ns
 from ..shrinking.shrink import CHEAP_STRATEGIES, shrink
 from ..simulator.triggers import Observer
@@ -46,7 +48,6 @@ from .world import MaelstromResult, MaelstromWorld
 
 GO_BINARY_ADVICE: Final = "to run Go in virtual time, pass the package instead of a binary, as in --bin ./cmd/node"
 VIRTUAL_TIME_NEEDS_LINUX: Final = "virtual time needs Linux, unless the program itself uses cooperative time"
-RESUMED_STARTS_MAX: Final = 1_000
 
 
 def run_campaign(
@@ -56,7 +57,7 @@ def run_campaign(
     *,
     is_forced: bool = False,
     seeds: range = range(1),
-    starts_max: int,
+    starts_max: int | None,
     progress: Callable[[str], None] = lambda _: None,
     trace: Literal["notes", "full"] = "notes",
     control: RunControl | None = None,
@@ -69,6 +70,7 @@ def run_campaign(
     Every run is saved, except that a search saves only its failures and the run that decides it.
     Unless `is_forced` is set, the program may request another time mode. If `jobs` is None, runs in virtual time use
     all cores. Return None if `control` stopped it before there was anything to check.
+    Shrinking ends after `starts_max` process starts, or if that is None, at the usual limit on work.
 
     Raises:
         UsageError: The setup is invalid, the program does not start, or no time mode works.
@@ -355,7 +357,7 @@ class _TimeModeChooser:
 
 
 def shrink_saved_run(path: Path, options: ReplayOptions, progress: Callable[[str], None]) -> MaelstromResult:
-    """Shrink a saved failure with a new limit on process starts, and save the result. If it passes, only replay it.
+    """Shrink a saved failure with no limit on work, and save the result. If it passes, only replay it.
 
     Raises:
         UsageError: The plan is invalid, or runs in real time.
@@ -366,7 +368,7 @@ def shrink_saved_run(path: Path, options: ReplayOptions, progress: Callable[[str
     if not result.checked.anomaly:
         control.notify(NOTHING_TO_SHRINK)
         return result
-    result = _Shrinker(result, RESUMED_STARTS_MAX, progress, control).shrink(1)
+    result = _Shrinker(result, inf, progress, control).shrink(1)
     with options.saving():
         folder = MaelstromWorld.save(result.checked, options.store, f"shrunk-{result.checked.run.digest[:12]}")
         return dataclasses.replace(result, folder=folder)
@@ -374,14 +376,16 @@ def shrink_saved_run(path: Path, options: ReplayOptions, progress: Callable[[str
 
 
 class _Shrinker:
-    """Shrinks a failure within a limit on process starts."""
+    """Shrinks a failure within a limit on process starts, or if that is None, within the usual limit on work."""
 
     def __init__(
-        self, result: MaelstromResult, starts_max: int, progress: Callable[[str], None], control: RunControl
+        self, result: MaelstromResult, starts_max: float | None, progress: Callable[[str], None], control: RunControl
     ) -> None:
         plan = result.checked.run.plan
         self._result, self._progress, self._control = result, progress, control
-        self._starts, self._starts_max = 0, starts_max
+        self._starts = 0
+        self._starts_max = inf if starts_max is None else starts_max
+        self._work = WorkBudget(MAELSTROM_NODES, WORK_MAX if starts_max is None else inf)
         self._latest = result.checked
         needs_final_reads = workload_named(plan.workload).converges and result.checked.verdict.checker not in {
             "protocol",
@@ -404,14 +408,17 @@ class _Shrinker:
         summary = original.verdict.anomaly.explanation[0]
         self._control.announce_failure(original.run.plan.workload, run, summary, self._result.folder)
         shrinks, repeats = self._starts_max > 0 and not self._depends_on_ratio, False
+        has_hit_limit = False
         with self._control.stoppable(), suppress(NondeterministicRun, UncontrolledTime, MemoryError):
             if shrinks:
-                shrink(
+                shrunk = shrink(
                     self._failure(original),
                     self._reproduce,
                     is_out_of_budget=lambda: self._starts >= self._starts_max,
                     strategies=CHEAP_STRATEGIES,
+                    work=self._work,
                 )
+                has_hit_limit = not shrunk.is_complete
             final = MaelstromWorld(trace="full").run(self._latest.run.plan)
             repeats = final.run.digest == self._latest.run.digest
         final = final if repeats else self._latest
@@ -425,15 +432,17 @@ class _Shrinker:
             stop_reason=self._control.reason,
             original_folder=None if self._latest is original else self._result.folder,
             starts=self._starts,
-            hit_start_limit=shrinks and self._starts >= self._starts_max,
+            hit_start_limit=has_hit_limit,
         )
 
     def _reproduce(self, plan: Plan) -> Failure | None:
-        stage = f"{self._starts} of {self._starts_max} starts" if self._starts < self._starts_max else "confirming"
+        limit = "" if self._starts_max == inf else f" of {self._starts_max}"
+        stage = f"{self._starts}{limit} starts" if self._starts < self._starts_max else "confirming"
         self._progress(f"shrinking: {self._latest.run.plan.size[0]} operations, {stage}")
         self._starts += plan.nodes  # counted even if the run raises
         checked = MaelstromWorld().run(plan)
         self._starts += checked.starts - plan.nodes
+        self._work.charge(checked.run)
         if checked.anomaly != self._result.checked.anomaly:
             return None
         self._latest = checked

@@ -41,8 +41,8 @@ from ..programs.go.build import forget_builds
 from ..programs.memory import find_out_of_memory
 from ..programs.protocol import SAVED_LOCATIONS
 from ..programs.time_control import UncontrolledTime, time_mode_name
+from ..shrinking.budget import count_events
 from ..shrinking.failure import recovery_ns
-from ..shrinking.shrink import count_events
 from ..simulator.run import Run
 from ..simulator.triggers import Observer
 from ..world import ReplayOptions, Requirements, SavedRun, World
@@ -69,7 +69,7 @@ class MaelstromResult:
         repeats: Whether running its plan again gave the same digest, or None if that was not tried.
         rejected_modes: The reason why each preferred time mode did not work.
         starts: The number of processes started while shrinking.
-        hit_start_limit: Whether shrinking stopped at the limit on process starts.
+        hit_start_limit: Whether shrinking stopped at its limit on work or on process starts.
         stop_reason: Why else shrinking stopped early, or "".
         original_folder: The folder of the failure before shrinking, or None if it was not shrunk.
         nearby: In a replay, the result of the search near a saved failure that now passes, if there was one.

@@ -16,9 +16,6 @@ from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
 from .smaller import truncate_run, use_observed_start_times
 
-SERVICE_REPLAYS_MAX: Final = 300
-"""Lower than the default, because each replay starts several processes."""
-
 SEEDS_MAX: Final = 16
 
 RANDOM_FAULTS: Final = frozenset({"loss", "delay", "reordering", "heavy-tail"})
@@ -91,5 +88,5 @@ SERVICE_STRATEGIES: Final = (
         (),
     ),
     CHEAP_STRATEGIES[-1],
-    Strategy((leave_time_to_finish,), ()),
+    Strategy((leave_time_to_finish,), (), is_required=True),
 )

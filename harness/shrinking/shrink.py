@@ -7,6 +7,8 @@ accepted. A pass never runs a plan itself.
 When no pass makes progress, the search is at a local minimum and tries a *detour*: a pass that changes the plan without
 necessarily simplifying it, for example by choosing another seed. If the changed plan still fails, it is shrunk with the
 ordinary passes. The result is accepted if it is smaller than the local minimum. Otherwise the search backtracks.
+Most detours find nothing, so each gets only a share of the remaining work (see `budget`). A small budget thus goes to
+the ordinary passes first.
 
 A plan with few operations and faults can still have a long run: idle nodes send heartbeats, and an election may take
 several rounds. `ShrinkSearch.reduce_events` therefore samples other seeds, and keeps the run with the fewest events.
@@ -16,6 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterator, Sequence
 from dataclasses import dataclass
+from math import inf
 from typing import Final, NamedTuple, TypeAlias
 
 from ...histories.errors import NondeterministicRun, UsageError
@@ -23,6 +26,7 @@ from ...histories.trace import LIFECYCLE
 from ..plan import Plan, write_plan
 from ..randomness import SeededRng, stream
 from ..simulator.run import Run
+from .budget import REPLAYS_MAX, REPLAYS_MIN, WorkBudget, count_events
 from .failure import Failure, Simplify
 from .faults import (
     convert_to_event_triggers,
@@ -48,8 +52,10 @@ from .smaller import (
     use_observed_start_times,
 )
 
-REPLAYS_MAX: Final = 3_000
 DETOUR_REPLAYS_MAX: Final = 800
+DETOUR_SHARE: Final = 0.25
+"""The share of the remaining work that one detour may spend."""
+
 DEAD_ENDS_MAX: Final = 3
 """The number of a detour's candidates that are shrunk without a smaller result before the detour is abandoned."""
 
@@ -58,17 +64,21 @@ SHORT_RUN_EVENTS: Final = 30
 
 REDUCTION_REPLAYS_MAX: Final = 400
 REDUCTION_EVENTS_MAX: Final = 120_000
-"""The limits of `ShrinkSearch.reduce_events`. Each replay counts as many events as the run that it starts from has."""
+"""The size of the sample of `ShrinkSearch.reduce_events`. Each replay counts the events of the run that it starts from."""
 
 Reproduce: TypeAlias = Callable[[Plan], Failure | None]
 """Runs and checks a plan. Returns the failure if the same claim fails with the same kind of anomaly."""
 
 
 class Strategy(NamedTuple):
-    """Passes that repeat until none makes progress, and detours that are tried in order after that."""
+    """Passes that repeat until none makes progress, and detours that are tried in order after that.
+
+    If `is_required` is set, the passes run even after the work has been spent.
+    """
 
     passes: tuple[Simplify, ...]
     detours: tuple[Simplify, ...]
+    is_required: bool = False
 
 
 REMOVAL_PASSES: Final = (truncate_run, remove_faults, remove_overrides, remove_clients, remove_operations, remove_nodes)
@@ -105,11 +115,12 @@ SHORTENING: Final = Strategy((truncate_run, shorten_idle_time, round_times), ())
 
 @dataclass(frozen=True)
 class ShrinkResult:
-    """The smallest plan found, its run, and the number of replays used."""
+    """The smallest plan found, its run, the number of replays used, and whether the search ended within its budget."""
 
     plan: Plan
     run: Run
     replays: int
+    is_complete: bool = False
 
 
 def shrink(
@@ -119,16 +130,17 @@ def shrink(
     replays_max: int = REPLAYS_MAX,
     is_out_of_budget: Callable[[], bool] = lambda: False,
     strategies: Sequence[Strategy] = STRATEGIES,
+    work: WorkBudget | None = None,
 ) -> ShrinkResult:
     """Return the smallest plan found that fails in the same way.
 
-    The search stops after `replays_max` replays, or when `is_out_of_budget` returns True. Two more replays confirm the
-    result.
+    The search stops after `replays_max` replays, when `is_out_of_budget` returns True, or when `reproduce` has spent
+    `work`. Two more replays confirm the result.
 
     Raises:
         NondeterministicRun: Two replays of the smallest plan differ.
     """
-    search = ShrinkSearch(failure, reproduce, replays_max, is_out_of_budget)
+    search = ShrinkSearch(failure, reproduce, replays_max, is_out_of_budget, work)
     for _ in search.steps(strategies):
         pass
     return search.confirm()
@@ -138,10 +150,6 @@ def weight(plan: Plan) -> int:
     """Return the size of a plan, counting each fault as two operations."""
     operations, faults = plan.size
     return operations + 2 * faults
-
-
-def count_events(run: Run) -> int:
-    return len(run.order) // 2
 
 
 def severity(run: Run) -> int:
@@ -155,13 +163,22 @@ def severity(run: Run) -> int:
 
 
 class ShrinkSearch:
-    """The state of the search: the current failure and the remaining replays."""
+    """The state of the search: the current failure and the remaining budget. `reproduce` must charge `work`."""
 
     def __init__(
-        self, failure: Failure, reproduce: Reproduce, replays_max: int, should_stop: Callable[[], bool] = lambda: False
+        self,
+        failure: Failure,
+        reproduce: Reproduce,
+        replays_max: int,
+        should_stop: Callable[[], bool] = lambda: False,
+        work: WorkBudget | None = None,
     ) -> None:
         self.failure, self.replays, self._should_stop = failure, 0, should_stop
         self._reproduce, self._replays_max = reproduce, replays_max
+        self._work = work or WorkBudget()
+        self._detour_limit = inf  # the spent work at which the current detour ends
+        self._is_required = False  # whether the current strategy is required
+        self._has_cut_detour = False
         self._severity = severity(failure.run)
         self._visited = {write_plan(failure.plan)}
         self._rejected: set[bytes] = set()
@@ -169,18 +186,24 @@ class ShrinkSearch:
 
     @property
     def is_out_of_budget(self) -> bool:
-        return self.replays >= self._replays_max or self._should_stop()
+        if self.replays >= self._replays_max or self._should_stop():
+            return True
+        if self._work.spent >= self._detour_limit:
+            return True
+        return self._work.remaining <= 0 and self.replays >= REPLAYS_MIN and not self._is_required
 
     def steps(self, strategies: Sequence[Strategy]) -> Iterator[Failure]:
         """Run the search, and yield the smallest failure so far after each candidate."""
         for strategy in strategies:
+            self._is_required = strategy.is_required
             yield from self._run_to_fixpoint(strategy)
             while (yield from self._try_detours(strategy)):
                 yield from self._run_to_fixpoint(strategy)
-        self.is_complete = not self.is_out_of_budget
+        self._is_required = False
+        self.is_complete = not (self.is_out_of_budget or self._has_cut_detour)
 
     def reduce_events(self) -> Iterator[Failure]:
-        """Search for a run with fewer events, within a new budget, and yield the shortest failure after each candidate.
+        """Search for a run with fewer events, with the remaining work, and yield the shortest failure after each candidate.
 
         No candidate has more operations, faults or nodes than the current plan.
         """
@@ -203,7 +226,7 @@ class ShrinkSearch:
         first, second = self._reproduce(plan), self._reproduce(plan)
         if first is None or second is None or first.run.digest != second.run.digest:
             raise NondeterministicRun(plan.system, "two replays of its minimal failure differ")
-        return ShrinkResult(plan, first.run, self.replays + 2)
+        return ShrinkResult(plan, first.run, self.replays + 2, self.is_complete)
 
     def _run_to_fixpoint(self, strategy: Strategy) -> Iterator[Failure]:
         """Repeat the passes until none makes progress."""
@@ -228,6 +251,7 @@ class ShrinkSearch:
         """Shrink the detour's failing candidates in turn, until one leads to a smaller plan."""
         original, visited = self.failure, set(self._visited)
         overall_max, self._replays_max = self._replays_max, min(self._replays_max, self.replays + DETOUR_REPLAYS_MAX)
+        self._detour_limit = self._work.spent + DETOUR_SHARE * self._work.remaining
         attempts, dead_ends = self._run_pass(detour), 0
         while dead_ends < DEAD_ENDS_MAX and (fails := next(attempts, None)) is not None:
             yield None
@@ -236,6 +260,9 @@ class ShrinkSearch:
                 if weight(self.failure.plan) < weight(original.plan):
                     break
                 self.failure, self._visited, dead_ends = original, set(visited), dead_ends + 1
+        if self._work.spent >= self._detour_limit:
+            self._has_cut_detour = True
+        self._detour_limit = inf
         self._replays_max = overall_max
 
     def _run_pass(self, simplify: Simplify) -> Iterator[bool]:

@@ -16,7 +16,8 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Delivery, Fault, Plan, PlannedOperation, read_plan
-from upheld.harness.shrinking.shrink import ShrinkResult, ShrinkSearch, count_events, shrink, weight
+from upheld.harness.shrinking.budget import count_events
+from upheld.harness.shrinking.shrink import ShrinkResult, ShrinkSearch, shrink, weight
 from upheld.histories.evidence import Evidence
 from upheld.impl.node import MS
 
