@@ -30,8 +30,9 @@ def shrink(
 ) -> Status:
     """Continue to shrink a saved failure.
 
-    It takes runs of `run`, `verify` and `conform`, and of `maelstrom` in virtual time. For simulated nodes, it ends with
-    up to 400 runs with other seeds, fewer nodes and less idle time, and keeps the one with the fewest events.
+    It takes runs of `run`, `verify` and `conform`, and of `maelstrom` in virtual time. Unlike them, it has no budget of
+    work, and makes up to 3,000 replays. For simulated nodes, it ends with up to 400 runs with other seeds, fewer nodes
+    and less idle time, and keeps the one with the fewest events.
 
     The result is saved as `shrunk-DIGEST`, also after Ctrl-C or at the time limit. The output and the exit status are
     those of `upheld replay` for that run.

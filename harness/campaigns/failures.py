@@ -234,7 +234,7 @@ def shrink_slice(
 def resume_shrinking(
     group: RunGroup, claim: str, kind: str, store: Store, plan: Plan, control: RunControl
 ) -> ShrinkProgress:
-    """Shrink a saved plan with a new budget, and return the smallest failure, also if `control` stops the search.
+    """Shrink a saved plan with no limit on work, and return the smallest failure, also if `control` stops the search.
 
     The run is named after its digest, so it does not replace the run that it was shrunk from.
 
@@ -244,7 +244,7 @@ def resume_shrinking(
     reproduction = _reproduction(group, claim, kind)
     failure = reproduction.reproduce_original(msgspec.structs.replace(plan, expect=Expectation()))
     last = ShrinkStep(ShrinkResult(failure.plan, failure.run, 0), 0)
-    search = replace(reproduction, compared=(claim,) if plan.expect.found else ())
+    search = replace(reproduction, compared=(claim,) if plan.expect.found else (), limits_work=False)
     with control.after_failure():
         for step in search.minimize(failure.plan, reduces_events=True):
             if control.should_stop():  # a node may have caught the stop, which changes its run

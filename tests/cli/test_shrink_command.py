@@ -87,6 +87,15 @@ def test_the_time_limit_and_the_budget_name_the_command(upheld, unshrunk, monkey
     assert suggested(upheld("run", SUBJECTS, "--runs", 5).err)[0] == "shrink"
 
 
+def test_it_goes_on_where_the_budget_of_work_ended(upheld, monkeypatch):
+    monkeypatch.setenv("SUBJECT", "broken")
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.WORK_MAX", 1)
+    monkeypatch.setattr("upheld.harness.shrinking.shrink.REPLAYS_MIN", 1)
+    result = upheld(*suggested(upheld("run", SUBJECTS, "--runs", 5, "--seed", 3).err), "--json")
+    assert read_plan(Path(json.loads(result.out)["plan"])).size == (1, 0)
+    assert "stopped early" not in result.err
+
+
 def test_a_failure_is_reported_if_the_result_cannot_be_saved(upheld, unshrunk):
     Path("file").touch()
     result = upheld("shrink", unshrunk, "--store", "file/runs", "--json")
@@ -140,3 +149,18 @@ def test_a_maelstrom_failure_is_shrunk(upheld, monkeypatch):
     assert (shrunk["verdict"], shrunk["plan_operations"]) == ("refuted", 2)
     assert contents(Path(first["plan"]).parent) == before
     assert upheld("replay", shrunk["plan"]).status == 1
+
+
+@pytest.mark.slow
+@pytest.mark.linux("runs a Maelstrom node in virtual time")
+def test_a_maelstrom_failure_has_the_budget_of_work_unless_starts_are_given(upheld, monkeypatch):
+    monkeypatch.setenv("SUBJECT", "broken")
+    monkeypatch.setattr("upheld.harness.maelstrom.campaign.WORK_MAX", 1)
+    monkeypatch.setattr("upheld.harness.shrinking.shrink.REPLAYS_MIN", 1)
+    node = shlex.join([sys.executable, "-S", str(SUBJECTS)])
+    options = "-w unique-ids --nodes 1 --time-limit 2s --rate 20 --recovery 0 --json"
+    default = json.loads(upheld("maelstrom", "--bin", node, *options.split()).out)
+    assert default["shrink_starts"] == 1 + 2  # two replays confirm the result
+    assert suggested(default["notes"][-1])[0] == "shrink"
+    given = json.loads(upheld("maelstrom", "--bin", node, *options.split(), "--shrink-starts", 3).out)
+    assert given["shrink_starts"] == 3 + 2
