@@ -35,7 +35,7 @@ class Weights(NamedTuple):
 
 PYTHON_NODES: Final = Weights(event=1)
 HOSTED_NODES: Final = Weights(event=10)  # one process hosts all nodes, and outlives the run
-GOROUTINE_NODES: Final = Weights(event=3, start=500)  # most events are idle wake-ups, which need no decoding
+GOROUTINE_NODES: Final = Weights(event=6, start=1_000)  # most events are idle wake-ups, which need no decoding
 SERVICE_MACHINES: Final = Weights(event=20, start=2_000, client=2_000)  # each machine is a fork
 MAELSTROM_NODES: Final = Weights(event=20, start=5_000)  # a start usually loads an interpreter
 
