@@ -60,7 +60,8 @@ class Lookahead(AbstractContextManager["Lookahead"]):
 
     def drain(self) -> Iterator[Any]:
         """Stop the workers, and return the results that were not asked for, including those still to come."""
-        return chain(filter(None, self._results.values()), (each.result for each in self.workers.stop(self._key)))
+        arrived = [result for result in self._results.values() if result is not None]
+        return chain(arrived, (each.result for each in self.workers.stop(self._key)))
 
     def close(self) -> None:
         """Kill the workers, and leave all remaining seeds to the search."""

@@ -31,7 +31,7 @@ class WorkerGroup(ExitStack):
         """Stop a job now, and return an iterator over the results that are still to come."""
         self.stop_file.touch()
         self.executor.cancel(key)
-        return (each for each in self._drain() if each.key == key and each.result)
+        return (each for each in self._drain() if each.key == key and each.result is not None)
 
     def _drain(self) -> Iterator[SeedResult]:
         for _ in range(self._jobs):
