@@ -5,6 +5,23 @@ Half of the plans have the random faults of any style. A quarter follow `raft_su
 suites, `raft_handovers` and then `raft_repairs` replace a quarter of the plans with random faults. `raft_reelections`
 replaces a quarter of the scenarios, and in the suites also of the successions.
 
+The suite `raft` thus divides its runs as follows, apart from rounds:
+
+- 3/8 have random faults, in any style. With `membership`, most runs also add or remove nodes.
+- 3/16 are successions: a random sequence of leaders. Each fails at a random stage of its term, and may rejoin with a
+  slow disk and frequent restarts.
+- 3/16 are scenarios: voters that restart during an election, repeated and late votes, figure 8 of the paper, a deposed
+  leader, old AppendEntries after a commit, late replies, a power failure, or a retried write. With `membership`, also a
+  leader that removes itself or others in a minority, a slow new node, or a leaving node that the majority needs.
+- 1/8 are handovers and repairs: leaders fail during a write, sometimes with slow disks at the followers. Their
+  successors get requests before they have committed anything. Nodes with uncommitted entries are then repaired over
+  lossy links, and one of them becomes the leader without a restart and is asked for the keys.
+- 1/8 are reelections: one node loses and regains the leadership without a restart, and gets its old messages again. Some
+  runs have a log of 140 writes, and make 140 more while that node is paused with conflicting entries.
+
+Successions, scenarios and handovers need the faults `crash`, `pause` and `partition`. Reelections need `partition` and
+`duplication`.
+
 See docs/reference/plans.md.
 """
 

@@ -1,4 +1,9 @@
-"""Divides the concurrent phase into rounds, which the clients begin together."""
+"""Divides the concurrent phase into rounds, which the clients begin together.
+
+Eight synchronized rounds alternate with one free round. In a synchronized round, each client begins one step at the same
+moment as the others, and in half of these rounds all draw the same actions. In a free round, each makes up to six steps
+at its own pace. Three in four synchronized rounds have stalls, and one in two free rounds.
+"""
 
 from __future__ import annotations
 

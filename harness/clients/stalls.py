@@ -3,6 +3,9 @@
 A stall can come wherever a function returns to the user's code. A profile function finds these points. It belongs to one
 thread, and is independent of the trace function that debuggers and coverage tools use. A thread that already has a
 profile function is not stalled.
+
+A stall lasts a random time, up to four times the median duration of the client's recent calls, or up to 2 ms if that is
+longer. It never exceeds `stall_limit`.
 """
 
 from __future__ import annotations

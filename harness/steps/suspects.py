@@ -4,6 +4,22 @@ The *symptom* is the most relevant call of the slice, usually the latest that th
 `SuspectSearch.find` look behind it for a write. They rely on shrinking: a crash or a duplicate that is still in the run
 is probably needed for the failure. Values are recorded as text, so they are matched by their words. A result of the
 kind `acted` has no such evidence, so the reports call it the place where the violation showed, and not a cause.
+
+The first case that applies gives the suspect. A *field* is an attribute in a node's memory. A value, note or call is
+*cited* if the counterexample mentions it.
+
+- Exception: the line that raised the first one, also in a run that a programming error ended without a verdict.
+- Liveness failure with a stopped timer: the timer's last call.
+- Lost write: a write that a crash lost, to an unsynced key or to a field. A field counts only if it had a cited value,
+  or if the restarted node loads it or records it in a note.
+- Duplicate, in a safety failure: a second write of a field for the same message.
+- Wrong state at a restart: the last write that removed a cited value from the disk, or from a field that the restarted
+  node records in a note.
+- Conflict between nodes: the call that sent the later of two values. For two leaders or owners, the call that sent the
+  last vote or permission.
+- Wrong result: the last write of the read's key or result at the node that served the read. If that write stored the
+  expected value, there is no suspect. For a CRDT, the write of the last cited call.
+- Wrong note: the write just before the note, if it wrote the noted value.
 """
 
 from __future__ import annotations

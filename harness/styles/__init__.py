@@ -9,7 +9,19 @@ order, which it rarely produces. The other styles draw small, short runs, in thr
 
 The result is an ordinary plan. It depends only on the system, the options and the seed.
 
-The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`).
+The fault phase of a short run lasts 10 to 20 times the system's timeout. The styles adapt to the system:
+
+- Some runs also have membership changes, late or duplicate messages, or one other kind of fault.
+- If the fault budget has `permanent_crashes`, the largest tolerated minority usually stays down.
+- If the faults do not include `crash`, the style `late-messages` takes the place of `between-syncs`.
+- With `ordered_links`, the styles `late-messages` and `replayed-messages` have the faults of `dense`.
+- `slow-input` and `replayed-messages` add clients that send the reads of the final phase during the fault phase too. If
+  the workload never sends an action to some node during the fault phase, these clients do not either.
+
+The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`): from seed 22 on, one
+seed in eleven, or three if the workload has independent requests. In that case, to save time, each such plan is first
+run with a brief recovery and few final requests. It is run in full only if this trial shows an exception, a failed final
+request or a possible violation.
 
 See docs/reference/plans.md.
 """

@@ -8,6 +8,19 @@ must recover from what they learned of it.
 Rounds are written as ordinary faults and operations, so a plan can do nothing that its kinds of fault do not allow. In
 particular, no timer is fired by force: the other nodes are paused until the timers of the actor have expired.
 
+Messages flow for up to eight hops in a round. Each step occurs only if the plan may have its kinds of fault:
+
+- `partition`: messages stay within a group. Ordered links keep their order.
+- `pause`: the actor's timers expire first, because the other nodes are paused for two or three timeouts.
+- `crash`: a node restarts.
+- `delivery-after-restart`: a message reaches a node that has restarted since it was sent.
+- `duplication`: a node gets its recent messages again.
+- `duplication` and `loss`: a message or its answer is lost, and an old answer to that kind of message arrives instead.
+
+The last three steps never occur with ordered links. The last is a `duplication` with the mode `stale`. For each kind of
+message, it replaces an answer with the probability `rate`, which falls to `rate / 2` after one replacement, `rate / 3`
+after two, and so on.
+
 See docs/reference/plans.md.
 """
 

@@ -26,7 +26,7 @@ PAGES = sorted(
     if any(step.command for step in read_steps(page.read_text()))
 )
 MARKS = {
-    "extending.md": [pytest.mark.long],
+    "CONTRIBUTING.md": [pytest.mark.long],
     "servers.md": [pytest.mark.long],
     "services.md": [pytest.mark.long],
     "trace-validation.md": [pytest.mark.long],
@@ -112,7 +112,10 @@ def anchors(page: Path) -> set[str]:
     return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
 
 
-@pytest.mark.parametrize("page", sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]), ids=lambda page: page.name)
+LINKED_PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "benchmarks" / "README.md"])
+
+
+@pytest.mark.parametrize("page", LINKED_PAGES, ids=lambda page: page.relative_to(ROOT).as_posix())
 def test_every_link_works_without_the_generated_pages(page: Path) -> None:
     for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", page.read_text()):
         target = page.parent / path if path else page
