@@ -44,6 +44,7 @@ validation:
 nav:
   - Start:
       - Which command: index.md
+      - Choosing how to plug in: choosing.md
       - First failure: first-failure.md
       - Build a Raft: tutorial.md
       - Test a Raft in Go: tutorial-go.md
