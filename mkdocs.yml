@@ -48,7 +48,13 @@ nav:
       - First failure: first-failure.md
       - Build a Raft: tutorial.md
       - Test a Raft in Go: tutorial-go.md
+  - The guide:
       - Verify and the tox suites: verify.md
+      - CAP theorem: guide/cap.md
+      - Consensus algorithms: guide/consensus.md
+      - Data replication: guide/replication.md
+      - Sharding strategies: guide/sharding.md
+      - Eventual consistency: guide/convergence.md
   - Every test:
       - Verdicts and options: verdicts.md
       - Debugging: debugging.md

@@ -61,7 +61,14 @@ def no_detours() -> None:
     """What a page shows is as small as it gets."""
 
 
-@pytest.mark.parametrize("page", [pytest.param(page, id=page.name, marks=MARKS.get(page.name, ())) for page in PAGES])
+def name_of(page: Path) -> str:
+    """Return a name such as `guide/sharding.md`, because pages in different folders share file names."""
+    return page.relative_to(ROOT).as_posix().removeprefix("docs/")
+
+
+@pytest.mark.parametrize(
+    "page", [pytest.param(page, id=name_of(page), marks=MARKS.get(page.name, ())) for page in PAGES]
+)
 @pytest.mark.slow
 def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any], pytestconfig: pytest.Config) -> None:
     text = page.read_text()
@@ -82,7 +89,7 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
         status, out, err = run(command, None if needs_process else upheld)
         assert status in VERDICTS, f"{command}\n{out}\n{err}"
         assert "Traceback" not in err, f"{command}\n{err}"
-        assert step.shown or status == STATUSES.get(page.name, {}).get(command, 0), f"{command}\n{out}"
+        assert step.shown or status == STATUSES.get(name_of(page), {}).get(command, 0), f"{command}\n{out}"
         assert status == 1 or "✗ refuted" not in step.shown or command.startswith("upheld show"), f"{command}\n{out}"
         if output_file:
             Path(output_file).write_text(out)

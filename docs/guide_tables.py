@@ -1,0 +1,148 @@
+"""Generates the parts of the pages on the guide that come from the claims and from `claims/guide.py`.
+
+Unlike the pages of `reference.py`, these parts are stored in the Markdown files, so that they can be read without
+building the site. A part lies between `<!-- generated: KIND [ARGUMENT] -->` and `<!-- end -->`, and `GENERATORS` has
+the kinds. `tests/claims/test_guide_pages.py` fails if a part is stale, and updates it with `--rewrite`.
+"""
+
+from __future__ import annotations
+
+import fnmatch
+import re
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from typing import Final
+
+from upheld.checkers.traces.refines import mappings_of
+from upheld.claims.claim import Claim, Trials
+from upheld.claims.conformance.catalog import all_suites
+from upheld.claims.guide import FINDINGS, OVERSTATEMENTS, SECTIONS, Section, section_named, section_of_system
+from upheld.claims.registry import open_registry
+from upheld.specs.protocols.registry import PROTOCOL_MODULES, specification
+
+REGISTRY: Final = open_registry()
+
+PART: Final = re.compile(r"(?P<start><!-- generated: (?P<words>[^\n]*) -->\n).*?(?=<!-- end -->)", re.DOTALL)
+
+SUITES: Final = {
+    "feed": "available-store",
+    "bank": "linearizable-store",
+    "raft-kv": "raft",
+    "paxos": "paxos",
+    "multipaxos": "multi-paxos",
+    "catalog": "primary-backup",
+    "profiles": "available-store",
+    "quorum": "quorum-store",
+    "orders": "sharded-store",
+    "cache": "partitioning",
+    "transactions": "transactions",
+    "txn-rc": "transactions",
+    "txn-si": "transactions",
+    "directory": "sharded-store",
+    "chat": "causal-broadcast",
+    "crdts": "crdt-*",
+}
+"""The suite, or the pattern of the suites, for implementations of each system's kind."""
+
+
+def regenerate(page: str) -> str:
+    """Return the text of a page with all its generated parts up to date."""
+
+    def generate(part: re.Match[str]) -> str:
+        kind, *arguments = part["words"].split()
+        return f"{part['start']}\n{GENERATORS[kind](*arguments)}\n\n"
+
+    return PART.sub(generate, page)
+
+
+def format_system(name: str) -> str:
+    """Return a list of a system's source files, specifications, counts and suite."""
+    system = REGISTRY.system(name)
+    lines = []
+    for variant_name, variant in system.variants.items():
+        path = variant.nodes.__module__.removeprefix("upheld.").replace(".", "/")
+        lines.append(f"- `{name}`, variant `{variant_name}`: `{path}.py`")
+
+    claims = [claim for claim in REGISTRY.claims_of(name) if REGISTRY.is_about(claim, "reference")]
+    mutants = system.variant("reference").mutants
+    specifications = ", ".join(f"`{each}`" for each in specifications_of(name)) or "none"
+    assert fnmatch.filter(all_suites(), SUITES[name]), f"there is no suite {SUITES[name]}"
+    lines.append(
+        f"- Claims: {len(claims)}. Mutants: {len(mutants)}. Specification: {specifications}. "
+        f"[Suite](../conformance.md) for your own: `{SUITES[name]}`."
+    )
+    return "\n".join(lines)
+
+
+def format_claims(term: str) -> str:
+    """Return a table of the claims that the references of a section satisfy."""
+    claims = [claim for claim in claims_in(term) if REGISTRY.is_about(claim, "reference")]
+    return format_table(("Claim", "What is verified"), [(f"`{claim.id}`", claim.statement) for claim in claims])
+
+
+def format_bugs(term: str) -> str:
+    """Return a table of the claims of a section that the guide's code breaks, each with a command that shows it."""
+    broken = [claim.id for claim in claims_in(term) if claim.id in FINDINGS and claim.id not in OVERSTATEMENTS]
+    rows = [(FINDINGS[name], f"`upheld verify {name} --variant as-written`") for name in broken]
+    return format_table(("Bug", "Command"), rows)
+
+
+def format_overstatements() -> str:
+    """Return a table of the statements that do not hold even for correct code."""
+    rows = []
+    for name, words in OVERSTATEMENTS.items():
+        chapter = REGISTRY.claim(name).chapter
+        quotation = f'"{words}" ([chapter {section_of(REGISTRY.claim(name)).chapter}](guide/{chapter}.md))'
+        rows.append((quotation, FINDINGS[name], f"`upheld verify {name} --variant as-stated`"))
+    return format_table(("The guide says", "What happens", "Command"), rows)
+
+
+GENERATORS: Final[Mapping[str, Callable[..., str]]] = {
+    "system": format_system,
+    "claims": format_claims,
+    "bugs": format_bugs,
+    "overstatements": format_overstatements,
+}
+
+
+def claims_in(term: str) -> list[Claim]:
+    """Return the claims of the section with this term."""
+    section = section_named(term)
+    assert section is not None, f"no section of claims/guide.py has the term {term}"
+    return claims_by_section()[section]
+
+
+@cache
+def claims_by_section() -> Mapping[Section, list[Claim]]:
+    claims = defaultdict(list)
+    for claim in REGISTRY.claims.values():
+        claims[section_of(claim)].append(claim)
+    return claims
+
+
+def section_of(claim: Claim) -> Section:
+    """Return the section that names the claim, or else its system within its chapter, or else its chapter."""
+    for section in SECTIONS:
+        if claim.id in section.selects:
+            return section
+    chapter = section_named(claim.chapter)
+    assert chapter is not None, f"claims/guide.py has no chapter {claim.chapter}"
+    section = section_of_system(REGISTRY.system_of(claim))
+    if section is not None and section.chapter == chapter.chapter:
+        return section
+    return chapter
+
+
+def specifications_of(system: str) -> Iterator[str]:
+    """Yield the specifications against which the runs of a system are validated."""
+    names = {specification(name).protocol: name for name in PROTOCOL_MODULES}
+    for claim in REGISTRY.claims_of(system):
+        if isinstance(claim.by, Trials):
+            for mapping in mappings_of(claim.by.checker):
+                yield names[type(mapping.protocol)]
+
+
+def format_table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    lines = [header, ["---"] * len(header), *rows]
+    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
