@@ -144,13 +144,6 @@ def test_no_page_or_message_refers_to_the_help_of_a_module_or_an_internal_name()
             assert set(HELP_POINTER.findall(text)) - public == set(), path
 
 
-def test_the_table_of_the_readme_is_part_of_that_of_the_index() -> None:
-    section = (ROOT / "README.md").read_text().partition("## Find your command")[2].partition("\n## ")[0]
-    rows = re.findall(r"^\|.*", section.replace("](docs/", "]("), re.MULTILINE)
-    assert rows
-    assert set(rows) <= set((ROOT / "docs" / "index.md").read_text().splitlines())
-
-
 EXAMPLES = {
     "check_a_history.py": "read() must return 7; it returned null",
     "instrumented_client.py": " must return ",

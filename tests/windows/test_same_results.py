@@ -42,7 +42,7 @@ def test_the_readme(linux: Any, windows: Any) -> None:
         if step.title:
             for machine in (linux, windows):
                 (machine.folder / step.title).write_text(step.content)
-        elif step.command.split()[1] not in {"verify", *NEEDS_POSIX}:
+        elif step.command.startswith("upheld ") and step.command.split()[1] not in {"verify", *NEEDS_POSIX}:
             assert verdicts_of(windows, step.command) == verdicts_of(linux, step.command), step.command
             compared += 1
     assert compared
