@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import tomllib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from importlib import import_module
 from inspect import getdoc
@@ -61,31 +62,8 @@ RESULTS: Final = (
 )
 """The classes whose docstrings describe the fields that `json.md` lists."""
 
-API_MODULES: Final = (
-    "upheld",
-    "upheld.conformance",
-    "upheld.services",
-    "upheld.sql",
-    "upheld.model_based",
-    "upheld.specs.model",
-    "upheld.impl.node",
-    "upheld.harness.plan",
-    "upheld.harness.system",
-    "upheld.harness.workloads",
-    "upheld.harness.world",
-    "upheld.histories.recorder",
-    "upheld.checkers.consistency",
-    "upheld.checkers.invariants",
-    "upheld.checkers.exploration",
-    "upheld.specs.protocols",
-    "upheld.testing",
-    "upheld.testing.conforming",
-    "upheld.testing.contracts",
-    "upheld.testing.fixtures",
-    "upheld.testing.model_based",
-    "upheld.testing.strategies",
-)
-"""The modules of the Python API reference."""
+PUBLIC_NAMES: Final = Path(__file__).resolve().parents[1] / "tests" / "promises" / "public.toml"
+"""The list of public names. The Python API reference shows its table `documented`."""
 
 WIDE: Final = "---\nhide: [toc]\n---\n\n"
 """Front matter that hides the table of contents, to leave room for a wide table."""
@@ -160,10 +138,11 @@ def results() -> Iterator[str]:
 def api() -> Iterator[str]:
     """Yield a mkdocstrings directive for each public name, skipping aliases and names that appeared earlier."""
     shown: list[object] = []
-    for name in API_MODULES:
+    documented = tomllib.loads(PUBLIC_NAMES.read_text(encoding="utf-8"))["documented"]
+    for name, members in documented.items():
         module = import_module(name)
         yield f"## {name}"
-        for member in module.__all__:
+        for member in members:
             value = getattr(module, member)
             is_definition = isinstance(value, type | FunctionType)
             if is_definition and (value.__name__ != member or value in shown):

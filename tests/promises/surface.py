@@ -1,4 +1,6 @@
-"""What a program can use of upheld, a line for each thing; `python tests/promises/surface.py` prints that of today.
+"""Describes what a program can do with the names in `public.toml`, in the format of `names.txt`.
+
+`python tests/promises/surface.py [NAME...]` prints the lines for the given full names, or for all.
 
 upheld.parse(text, *, header=...)                can be called so; what has dots may be left out
 upheld.Run has digest, evidence, plan            has these attributes
@@ -9,104 +11,48 @@ case upheld.Refuted(anomaly)                     matches so, without the names o
 
 from __future__ import annotations
 
-import ast
 import inspect
-import pkgutil
-from collections.abc import Iterator
+import sys
+import tomllib
+from collections.abc import Collection, Iterator
 from enum import Enum
 from importlib import import_module
-from types import ModuleType
-from typing import Any, Final, TypeVar
+from pathlib import Path
+from typing import Any, Final
 
 import msgspec
 
 import upheld
-from upheld import testing
 
-DOCUMENTED: Final = (
-    "upheld.checkers.consistency",
-    "upheld.checkers.exploration",
-    "upheld.checkers.frontier",
-    "upheld.checkers.invariants",
-    "upheld.conformance",
-    "upheld.harness.plan",
-    "upheld.harness.system",
-    "upheld.harness.workloads",
-    "upheld.harness.world",
-    "upheld.histories.recorder",
-    "upheld.impl.node",
-    "upheld.model_based",
-    "upheld.services",
-    "upheld.sql",
-    "upheld.specs.model",
-    "upheld.specs.protocols",
-)
-"""The deeper modules that the documents and the examples import from."""
+TABLES: Final = tomllib.loads(Path(__file__).with_name("public.toml").read_text(encoding="utf-8"))
 
-SINGLE_NAMES: Final = {
-    "upheld.checkers.assess": ("assess",),
-    "upheld.checkers.limits": ("search_limits",),
-    "upheld.checkers.step_limits": ("scaled_limit",),
-    "upheld.cli": ("main",),
-    "upheld.harness.campaigns.store": ("Store",),
-    "upheld.histories.io.limits": ("Limits",),
-    "upheld.histories.trace": ("FACTS",),
-    "upheld.impl.sequential": ("SequentialNode",),
-    "upheld.specs.generation": ("GenerationOptions", "generate"),
-    "upheld.specs.protocols.raft_election": ("Election", "RequestVote"),
-    "upheld.specs.workloads": ("Workload",),
-    "upheld.testing": ("concurrent_test_case",),
-}
-"""The documented names of modules whose other names are internal."""
+DOCUMENTED: Final = [f"{module}.{name}" for module, names in TABLES["documented"].items() for name in names]
+KEPT: Final = [f"{module}.{name}" for module, names in TABLES["kept"].items() for name in names]
+PUBLIC: Final = [*DOCUMENTED, *KEPT]
 
 SPECIAL: Final = {"__call__", "__contains__", "__enter__", "__exit__", "__getitem__", "__iter__", "__len__"}
 """What makes an object work with the syntax of Python."""
 
 
-PLUGIN: Final = "upheld.testing.pytest_plugin"
-"""What pytest imports by itself."""
+def resolve(name: str) -> Any:
+    """Return the object with this public name."""
+    module, _, member = name.rpartition(".")
+    return getattr(import_module(module), member)
 
 
-def modules() -> list[str]:
-    """Every module that a program may import from."""
-    for_tests = [module.name for module in pkgutil.walk_packages(testing.__path__, f"{testing.__name__}.")]
-    return [upheld.__name__, *DOCUMENTED, *(name for name in for_tests if name != PLUGIN), *SINGLE_NAMES]
-
-
-def surface() -> Iterator[str]:
-    """All lines, and between the modules an empty one."""
-    known: dict[int, str] = {}
-    for place, name in enumerate(modules()):
-        yield from [""] if place else []
-        module = import_module(name)
-        for member in SINGLE_NAMES.get(name) or exported(module):
-            found, called = getattr(module, member), f"{name}.{member}"
-            is_definition = isinstance(found, type) or inspect.isfunction(found)
-            if is_definition and id(found) in known:
-                yield f"{called} is {known[id(found)]}"
-            else:
-                known[id(found)] = called
-                yield from told(called, found)
-
-
-def exported(module: ModuleType) -> list[str]:
-    """What a module says that it exports; where it says nothing, what it defines."""
-    if hasattr(module, "__all__"):
-        return sorted(module.__all__)
-    defined = {name for statement in ast.parse(inspect.getsource(module)).body for name in named(statement)}
-    return sorted(
-        name for name in defined if not name.startswith("_") and not isinstance(getattr(module, name), TypeVar)
-    )
-
-
-def named(statement: ast.stmt) -> list[str]:
-    """The names that a statement gives to something."""
-    match statement:
-        case ast.FunctionDef(name=name) | ast.ClassDef(name=name) | ast.AnnAssign(target=ast.Name(id=name)):
-            return [name]
-        case ast.Assign(targets=targets):
-            return [target.id for target in targets if isinstance(target, ast.Name)]
-    return []
+def surface(selected: Collection[str]) -> Iterator[str]:
+    """Yield the lines for the selected names. A class or function is described under the first of its names."""
+    first_names: dict[int, str] = {}
+    for name in PUBLIC:
+        found = resolve(name)
+        is_definition = isinstance(found, type) or inspect.isfunction(found)
+        first_name = first_names.setdefault(id(found), name) if is_definition else name
+        if name not in selected:
+            continue
+        if first_name == name:
+            yield from told(name, found)
+        else:
+            yield f"{name} is {first_name}"
 
 
 def told(name: str, found: Any) -> Iterator[str]:
@@ -194,4 +140,6 @@ def bare(name: str, kind: Any, default: Any) -> inspect.Parameter:
 
 
 if __name__ == "__main__":
-    print(*surface(), sep="\n")  # noqa: T201  # what it is for
+    if unlisted := sorted(set(sys.argv[1:]) - set(PUBLIC)):
+        sys.exit(f"not in public.toml: {', '.join(unlisted)}")
+    print(*surface(sys.argv[1:] or PUBLIC), sep="\n")  # noqa: T201  # what it is for

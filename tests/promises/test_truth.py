@@ -7,12 +7,11 @@ import pydoc
 import re
 import sys
 from collections.abc import Iterator
-from importlib import import_module
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from surface import SINGLE_NAMES, exported, modules
+from surface import PUBLIC, resolve
 
 from upheld import Anomaly, Refuted, Undecided, Upheld, Verdict
 from upheld.checkers.exploration import Simulation, explore, invariant_verdict, simulate
@@ -55,9 +54,7 @@ def reachable_classes() -> Iterator[type]:
     """Yield the public classes, and those that fields and return types lead to."""
     stack: list[Any] = [pydoc.locate(f"upheld.{name}") for name in COMMAND_RESULTS]
     assert None not in stack
-    for name in modules():
-        module = import_module(name)
-        stack += [getattr(module, member) for member in SINGLE_NAMES.get(name) or exported(module)]
+    stack += [resolve(name) for name in PUBLIC]
     seen = set()
     while stack:
         found = stack.pop()
