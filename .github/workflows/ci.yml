@@ -42,6 +42,25 @@ jobs:
       - run: tox -e slow
         if: runner.os == 'Linux'
 
+  rust-go-frames:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      # pinned, because the rules of clippy change between releases
+      - run: rustup toolchain install 1.95 --profile minimal --component clippy && rustup default 1.95
+      - run: python -m pip install tox
+      - run: tox -e frames,rust,vet
+
   free-threaded:
     strategy:
       fail-fast: false
@@ -61,6 +80,8 @@ jobs:
       - run: python -m pip install .
       - run: upheld --version
       - run: upheld verify
+      - run: pytest -m "" tests/harness/test_stress.py -k without_the_gil
+        if: runner.os == 'Linux'
 
   sdist:
     runs-on: ubuntu-latest
