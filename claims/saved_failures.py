@@ -70,6 +70,8 @@ def replay_failures(options: ReplayOptions) -> Iterator[FailureReplay]:
             run = SavedRun.open(folder)
             if classify_run(folder) == "witness":
                 yield _skip_witness(entry)
+            elif run.was_killed:
+                yield replace(entry, reason="it was killed, and may hang again; replay it by name")
             elif "refuted" in run.known_world().summarize(run).verdicts.values():
                 yield _replay(entry, run, options)
         except UpheldError as error:

@@ -140,16 +140,20 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     Raises:
         UsageError: There is no such file or run.
     """
-    from ..harness.world import HISTORY_FILE, VERDICTS_FILE, SavedRun
+    from ..harness.world import HISTORY_FILE, PLAN_FILE, VERDICTS_FILE, SavedRun
     from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
+    from ..usercode.ownership import display_path
 
     subject = resolve_run(subject, store)
     is_folder = Path(subject).is_dir() and not etcd.is_report(subject)
     folder = Path(subject) if is_folder else Path(subject).parent
     path = str(folder / HISTORY_FILE) if is_folder else subject
     if is_folder and not Path(path).is_file():
-        raise UsageError(f"{subject}: this folder has no {HISTORY_FILE}; pass a history file, or a run that saved one")
+        advice = "pass a history file, or a run that saved one"
+        if (folder / PLAN_FILE).is_file():
+            advice += f", or repeat this run with `{shell.join(['upheld', 'replay', display_path(folder)])}`"
+        raise UsageError(f"{subject}: this folder has no {HISTORY_FILE}; {advice}")
     try:
         run = SavedRun.open(folder)
     except UsageError:  # a history can be drawn without a valid `world.json`

@@ -14,8 +14,10 @@ from typing import Any, Final
 
 from ..histories.errors import UsageError
 from ..histories.text import escape
+from ..platforms import shell
 from ..platforms.paths import relative_path
 from ..usercode.locations import project_root
+from ..usercode.ownership import display_path
 from .modules import origin_of_file, program_of, with_saved_suffix
 from .plan import read_plan
 from .world import PLAN_FILE, SavedRun, find_plan
@@ -90,6 +92,12 @@ def write_test(run: SavedRun, modules: Sequence[str] = ()) -> str:
     """
     if run.world not in PLAN_FILE_BY_WORLD:
         raise UsageError(f"--as-test: the {run.world} world is not known to be deterministic; use `upheld replay RUN`")
+    if run.was_killed:
+        replay = shell.join(["upheld", "replay", display_path(run.folder)])
+        raise UsageError(
+            f"--as-test: this run was killed, and its test would have no limits. Fix the code until `{replay}` "
+            "finishes, and then name the run that it saves"
+        )
     plan = _read_fields(run)
     if (plan.get("program") or {}).get("time") == "real":
         raise UsageError("--as-test: this program ran in real time, so its failure may not recur; see --time")

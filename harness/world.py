@@ -44,6 +44,7 @@ HISTORY_FILE: Final = "history.jsonl"
 TRACE_FILE: Final = "trace.jsonl"
 STEPS_FILE: Final = "steps.json"
 VERDICTS_FILE: Final = "verdicts.json"
+LIMITS_FILE: Final = "limits.json"
 ENTRY_POINT_GROUP: Final = "upheld.worlds"
 
 
@@ -362,6 +363,11 @@ class SavedRun:
     @property
     def history_file(self) -> Path:
         return self.folder / HISTORY_FILE
+
+    @property
+    def was_killed(self) -> bool:
+        """Whether the run was killed, so that it has only a plan and the limits that it exceeded."""
+        return (self.folder / LIMITS_FILE).is_file()
 
     def plan(self) -> Plan | None:
         """Return the plan, or None if the world has its own kind of plan."""

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
 
 import msgspec
 
@@ -18,15 +17,15 @@ from ...histories.errors import UpheldError, UsageError
 from ...usercode.ownership import display_path
 from ..plan import Expectation, parse_plan, write_plan
 from ..simulator.run import Simulator
-from ..world import PLAN_FILE
+from ..world import LIMITS_FILE, PLAN_FILE
 from .executors import Job, Limits, Local
 from .run_group import RunGroup
 from .store import Store, encode_json
 
-LIMITS_FILE: Final = "limits.json"
 
-
-def save_killed_run(store: Store, group: RunGroup, encoded_plan: bytes, limits: Limits) -> Path:
+def save_killed_run(
+    store: Store, group: RunGroup, encoded_plan: bytes, limits: Limits, *, updates_latest: bool
+) -> Path:
     """Save the plan of a run of `group` that was killed, and return its folder."""
     plan = parse_plan(encoded_plan)
     name = f"{plan.variant}-killed-{plan.original_seed}"
@@ -34,7 +33,8 @@ def save_killed_run(store: Store, group: RunGroup, encoded_plan: bytes, limits: 
     plan = msgspec.structs.replace(plan, claims=plan.claims or group.claims, expect=Expectation())
     plan = store.with_module(plan, name, group.origin)
     files = {PLAN_FILE: write_plan(plan), LIMITS_FILE: encode_json(limits)}
-    return store.write(plan.system, name, files, world="services" if plan.python else Simulator.name)
+    world = "services" if plan.python else Simulator.name
+    return store.write(plan.system, name, files, world=world, updates_latest=updates_latest)
 
 
 def require_finishes(path: Path, work: Callable[[int], None], notify: Callable[[str], None]) -> None:

@@ -40,7 +40,7 @@ ShortfallKind: TypeAlias = Literal[
     "killed",  # A run has no result.
     "undecided",  # A run has no verdict, although it could have refuted the claim.
     "runs",  # Too few runs were conclusive.
-    "stopped",  # The user interrupted the campaign.
+    "stopped",  # The user or a hang interrupted the campaign.
     "untried-plan",  # The command stopped before it repeated a plan that had failed.
     "policy",  # No single policy of a CRDT set explains all runs.
     "fault",  # A kind of fault never had an effect.
@@ -113,7 +113,7 @@ class Ending(NamedTuple):
 
     Attributes:
         cut_short: Why the command stopped before the campaign was over, or "".
-        is_interrupted: Whether the user interrupted the command.
+        is_interrupted: Whether the user interrupted the command, or a hang ended the campaign.
         why_untried: Why a failing plan was not repeated for the claim in some campaign, or "".
         why_unchecked: Why the determinism check did not finish, or "".
         is_check_killed: Whether the reason is that the check was killed.

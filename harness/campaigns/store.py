@@ -129,6 +129,7 @@ class Store:
         history: History | None = None,
         verdicts: Verdicts | None = None,
         keeps_other_plans: bool = False,
+        updates_latest: bool = True,
     ) -> Path:
         """Write the files of a run, update `latest`, and return its folder.
 
@@ -144,6 +145,7 @@ class Store:
             verdicts: The verdicts on the run, or None to write none.
             keeps_other_plans: Whether any other plan under this name counts as that of another implementation.
                 Otherwise only a `Plan` tells its implementation.
+            updates_latest: Whether the run may become `latest`.
         """
         contents = {}
         if history is not None:
@@ -157,7 +159,7 @@ class Store:
         folder = self._choose_folder(system, name, plan_file, files.get(plan_file, b""), identify)
         folder.mkdir(parents=True, exist_ok=True)
         _replace_run(folder, contents)
-        if classify_run(folder) != "witness" or classify_run(self._linked_run()) != "failure":
+        if updates_latest and (classify_run(folder) != "witness" or classify_run(self._linked_run()) != "failure"):
             self.link_latest(folder)
         return folder
 

@@ -6,11 +6,14 @@ import json
 import shlex
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
 from upheld.harness.campaigns.executors import Inline, Job, SeedResult
+from upheld.harness.plan import Plan, write_plan
+from upheld.harness.plan_listeners import reporting_plans
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CELL = (EXAMPLES / "cell.py").read_text()
@@ -31,6 +34,13 @@ class Unlucky(Store):
         super().on_message(sender, message, out)
 
 serve(Unlucky)
+"""
+
+OPTIONAL_CLAIM = """
+from dataclasses import replace
+
+SYSTEM = replace(SYSTEM, variants={"reference": _variant(Cell, runs=2)})
+CLAIMS += (replace(CLAIMS[0], id="cell.optional", required=False, by=replace(CLAIMS[0].by, faults="calm")),)
 """
 
 
@@ -77,6 +87,68 @@ def test_the_first_timeout_ends_the_test(upheld, monkeypatch, options, seeds):
     result = upheld("run", EXAMPLES / "cell.py", "--runs", 3, *options)
     assert (result.status, hung) == (3, seeds), result
     assert any("determinism" in key for key in others) == bool(options)
+
+
+def lose_seeds(monkeypatch, is_lost: Callable[[Job], bool], *, is_stuck: bool = False) -> None:
+    """Make the inline executor report each seed of some jobs as hung, after it has run."""
+    run = Inline._run
+
+    def lose(self: Inline, job: Job, seed: int) -> SeedResult:
+        plans: list[Plan] = []
+        with reporting_plans(plans.append):
+            result = run(self, job, seed)
+        if not is_lost(job):
+            return result
+        return SeedResult(job.key, seed, None, f"seed {seed} hung", write_plan(plans[-1]), is_stuck)
+
+    monkeypatch.setattr(Inline, "_run", lose)
+
+
+@pytest.mark.slow
+def test_a_campaign_that_the_hang_of_another_one_ends_does_not_pass(upheld, monkeypatch, tmp_path):
+    (tmp_path / "node.py").write_text(CELL + OPTIONAL_CLAIM)
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("cell ") and "calm" in job.key, is_stuck=True)
+    result = upheld("run", "node.py", "--json")
+    required = json.loads(result.out)["claims"][0]
+    assert (result.status, required["verdict"]) == (3, "undecided"), result
+    assert required["runs"] >= 2
+    assert "the test stopped because seed 0 hung" in required["reason"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "status"), [((), 3), (("--accept", "killed"), 0)], ids=["default", "accepted"])
+def test_a_killed_trial_prevents_a_pass(upheld, monkeypatch, options, status):
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("trying "))
+    result = upheld("conform", "crdt-counter", f"{EXAMPLES / 'suites' / 'crdts.py'}:Counter", "--runs", 3, *options)
+    assert result.status == status, result
+    assert options or "a trial run hung" in " ".join(result.out.split())
+
+
+@pytest.mark.slow
+def test_a_killed_run_does_not_take_the_place_of_a_failure_as_latest(upheld, monkeypatch, tmp_path):
+    source = CELL + OPTIONAL_CLAIM.replace("Cell, runs=2", "ForgetfulCell, runs=40")
+    (tmp_path / "node.py").write_text(source)
+    seen: list[str] = []
+
+    def follows_shrinking(job: Job) -> bool:
+        seen.append(job.key)
+        return job.key.startswith("cell ") and any(key.startswith("shrinking") for key in seen)
+
+    lose_seeds(monkeypatch, follows_shrinking, is_stuck=True)
+    assert upheld("verify", "node.py").status == 1
+    assert list(tmp_path.glob("runs/cell/reference-killed-*"))
+    assert "cell.linearizable" in upheld("show").out
+
+
+def test_commands_say_what_to_do_with_a_killed_run(upheld, monkeypatch):
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("cell "), is_stuck=True)
+    assert upheld("run", EXAMPLES / "cell.py", "--runs", 1).status == 3
+    replay = f"upheld replay {Path('runs/cell/reference-killed-0')}"
+    for arguments in (["show"], ["report"], ["replay", "--as-test"]):
+        result = upheld(*arguments)
+        assert (result.status, replay in " ".join(result.err.split())) == (2, True), result
+    (entry,) = json.loads(upheld("replay", "--all", "--json").out)["replays"]
+    assert (entry["outcome"], "killed" in entry["reason"]) == ("skipped", True)
 
 
 @pytest.mark.slow
