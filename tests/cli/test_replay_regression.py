@@ -250,10 +250,15 @@ def test_a_nearby_anomaly_of_another_kind_is_not_taken_for_the_same_bug(upheld: 
     assert "This may be another bug" in upheld("replay", run).out
 
 
-@pytest.mark.parametrize("arguments", [(), ("--all", "latest"), ("--all", "--as-test")])
+@pytest.mark.parametrize("arguments", [("--all", "latest"), ("--all", "--as-test")])
 def test_either_a_run_or_all_is_named(upheld: Upheld, arguments: tuple[str, ...]) -> None:
     result = upheld("replay", *arguments)
     assert (result.status, "--all" in result.err) == (2, True)
+
+
+def test_without_a_run_the_latest_one_is_needed(upheld: Upheld) -> None:
+    result = upheld("replay")
+    assert (result.status, "holds no run 'latest'; name a run" in result.err) == (2, True)
 
 
 def print_test(upheld: Upheld, tmp_path: Path) -> Callable[[], None]:
