@@ -10,8 +10,10 @@ import msgspec
 from ..checkers.verdict import Refuted
 from ..harness.campaigns.failures import resume_shrinking
 from ..harness.campaigns.store import Store
+from ..harness.plan import read_plan
 from ..harness.services.host import close_servers
 from ..harness.world import PLAN_FILE, ReplayOptions
+from ..histories.errors import UsageError
 from ..usercode.ownership import display_path
 from ..usercode.stopping import NOTHING_TO_SHRINK, RunControl
 from .nearby import group_of
@@ -24,7 +26,16 @@ def shrink_saved_run(world: type[SimulatorWorld], path: Path, options: ReplayOpt
 
     Returns:
         The smallest saved plan and the result of its replay.
+
+    Raises:
+        UsageError: The plan is that of a script.
     """
+    # The shrinker merges clients and moves faults, which assumes the claims and the phases of a generated plan.
+    if read_plan(path).script:
+        raise UsageError(
+            f"cannot shrink {display_path(path.parent)}, the run of a script; "
+            "remove steps from its test, or let a ClusterMachine choose and shrink them"
+        )
     original, control = world.replay(path, options), options.control or RunControl()
     failures = [(claim, each.anomaly.kind) for claim, each in original.verdicts.items() if isinstance(each, Refuted)]
     if not failures:

@@ -8,7 +8,7 @@ so the verdicts map as follows: refuted fails, vacuous is rejected, and any othe
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Hashable, Mapping
+from collections.abc import Collection, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from itertools import combinations, count
@@ -32,7 +32,7 @@ __all__ = ["ClusterMachine", "any_node"]
 
 __tracebackhide__ = True  # pytest hides the frames of this module
 
-FAULT_RULES: Final = ("partition", "crash", "pause")
+FAULT_KINDS: Final = ("partition", "crash", "pause")
 SLEEPS: Final = (1.0, 0.1, 0.01, 0.001)
 """The durations of the rule `sleep`: longer than an election, about a heartbeat, a round trip and a message delay."""
 
@@ -75,12 +75,12 @@ class ClusterMachine(RuleBasedStateMachine):
 
         TestStore = Store.TestCase
 
-    An example fails if it is refuted or a node raises. The test fails as undecided if no example could have been
-    refuted, if an action never succeeded, or if a check reached a limit.
+    An example fails if it is refuted or a node raises. The test fails as undecided if in no example each check could have
+    been refuted, if an action never succeeded, or if a check reached a limit.
 
     Attributes:
-        system, suite, nodes, seed, variant, mutants, settings, timeout, determinism: As for `SimulatedCluster`. A file is
-            relative to the module of the class.
+        system, suite, nodes, seed, variant, mutants, settings, timeout, determinism, validate_calls: As for
+            `SimulatedCluster`. A file is relative to the module of the class.
         checks: The consistency models or claims to check. Default: the system's safety claims.
         model: As for `SimulatedCluster.check`.
         faults: Which of partition, crash and pause to inject. Default: those that the system's budget allows.
@@ -96,6 +96,7 @@ class ClusterMachine(RuleBasedStateMachine):
     settings: ClassVar[Mapping[str, Any] | None] = None
     timeout: ClassVar[float | None] = None
     determinism: ClassVar[Fences] = "strict"
+    validate_calls: ClassVar[bool] = True
     checks: ClassVar[str | Collection[str]] = ()
     model: ClassVar[str] = ""
     faults: ClassVar[str | Collection[str] | None] = None
@@ -125,14 +126,16 @@ class ClusterMachine(RuleBasedStateMachine):
             settings=cls.settings,
             timeout=cls.timeout,
             determinism=cls.determinism,
+            validate_calls=cls.validate_calls,
             folder=Path(getattr(sys.modules.get(cls.__module__), "__file__", None) or ".").parent,
         )
-        allowed = self.cluster.system.budget.faults.intersection(FAULT_RULES)
-        self._faults = allowed if cls.faults is None else frozenset(as_names(cls.faults))
-        if unknown := self._faults.difference(FAULT_RULES):
+        allowed = self.cluster.system.budget.faults.intersection(FAULT_KINDS)
+        kinds = allowed if cls.faults is None else frozenset(as_names(cls.faults))
+        if unknown := kinds.difference(FAULT_KINDS):
             raise UsageError(
-                f"faults may list {', '.join(FAULT_RULES)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
+                f"faults may list {', '.join(FAULT_KINDS)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
             )
+        self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
         self._values = count(1)
         self._calls: list[tuple[str, StartedCall]] = []
         self._outer_error = sys.exc_info()[1]
@@ -146,9 +149,7 @@ class ClusterMachine(RuleBasedStateMachine):
             deadline=None,
             suppress_health_check=list(hypothesis.HealthCheck),
             report_multiple_bugs=False,  # only one run is saved
-            phases=[
-                each for each in given.phases if each is not hypothesis.Phase.explain
-            ],  # it points into the checkers
+            phases=set(given.phases) - {hypothesis.Phase.explain},  # it points into the checkers
         )
         tally = _Tally()
         token = _tally.set(tally)
@@ -172,53 +173,43 @@ class ClusterMachine(RuleBasedStateMachine):
         """Return 1, 2, 3, ... Distinct values let a checker tell which write a read has seen."""
         return next(self._values)
 
-    def start(self, action: str, *arguments: Any, at: str | None = None, **options: Any) -> StartedCall:
+    def start(self, action: str, *arguments: Any, **options: Any) -> StartedCall:
         """Begin a call that overlaps the following steps, as `SimulatedCluster.start` does."""
-        call = self.cluster.start(action, *arguments, at=at, **options)
+        call = self.cluster.start(action, *arguments, **options)
         self._calls.append((action, call))
         return call
 
-    def call(
-        self, action: str, *arguments: Any, at: str | None = None, client: Hashable = None, timeout: float | None = None
-    ) -> StartedCall:
+    def call(self, action: str, *arguments: Any, **options: Any) -> StartedCall:
         """Make a call and wait until it is done. A refusal or an unknown outcome is recorded and raises nothing."""
-        return self.start(action, *arguments, at=at, client=client, timeout=timeout).wait()
+        return self.start(action, *arguments, **options).wait()
 
     # --- rules
-    # What a rule draws does not depend on earlier steps, so that Hypothesis can delete any of them. Instead, a rule does
-    # nothing if it does not apply.
+    # Hypothesis turns off a random subset of the rules in each example, and draws those choices inside the steps. With a
+    # rule for each kind of fault, few examples would have calls, and steps would be hard to delete. What a rule draws
+    # does not depend on earlier steps, for the same reason. Instead, a fault is skipped if it does not apply.
 
-    @precondition(lambda self: "partition" in self._faults and len(self.cluster.nodes) > 1)
-    @rule(side=st.runner().flatmap(lambda machine: st.sampled_from(_sides(machine.cluster.nodes))))
-    def partition(self, side: tuple[str, ...]) -> None:
-        """Cut some nodes off from the others."""
-        self.cluster.partition(side)
+    @precondition(lambda self: self._faults)
+    @rule(fault=st.runner().flatmap(lambda machine: st.sampled_from(machine._faults)))
+    def inject(self, fault: tuple[str, ...]) -> None:
+        """Cut some nodes off from the others, crash a node if the budget allows one more, or pause a node."""
+        kind, *nodes = fault
+        if kind == "partition":
+            self.cluster.partition(nodes)
+        elif nodes[0] not in self.cluster.running:
+            return
+        elif kind == "crash" and self._may_crash():
+            self.cluster.crash(nodes)
+        elif kind == "pause" and nodes[0] not in self.cluster.paused:
+            self.cluster.pause(nodes)
 
-    @precondition(lambda self: "crash" in self._faults)
-    @rule(node=any_node)
-    def crash(self, node: str) -> None:
-        """Crash a node, if the budget allows one more."""
-        if node in self.cluster.running and self._may_crash():
-            self.cluster.crash(node)
-
-    @precondition(lambda self: "pause" in self._faults)
-    @rule(node=any_node)
-    def pause(self, node: str) -> None:
-        """Pause a node."""
-        if node in self.cluster.running and node not in self.cluster.paused:
-            self.cluster.pause(node)
-
-    @rule()
-    def heal(self) -> None:
-        """End the partitions and pauses."""
-        self.cluster.heal()
-        self.cluster.resume()
-
-    @precondition(lambda self: "crash" in self._faults)
-    @rule()
-    def restart(self) -> None:
-        """Restart the crashed nodes."""
-        self.cluster.restart()
+    @rule(by=st.sampled_from(["heal", "restart"]))
+    def recover(self, by: str) -> None:
+        """End the partitions and pauses, or restart the crashed nodes."""
+        if by == "heal":
+            self.cluster.heal()
+            self.cluster.resume()
+        else:
+            self.cluster.restart()
 
     @rule(seconds=st.sampled_from(SLEEPS))
     def sleep(self, seconds: float) -> None:
@@ -245,8 +236,6 @@ class ClusterMachine(RuleBasedStateMachine):
             raise
 
     def _check(self) -> None:
-        for _, call in self._calls:
-            call.wait()
         result = self.cluster.check(*as_names(self.checks), model=self.model)
         tally = _tally.get()
         if tally is not None:
@@ -270,6 +259,8 @@ class ClusterMachine(RuleBasedStateMachine):
             error.add_note(save_failure(self.cluster))
 
 
-def _sides(nodes: list[str]) -> list[tuple[str, ...]]:
-    """Return the groups of at most half of the nodes, smallest first."""
-    return [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
+def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
+    """Return each fault as its kind and its nodes, simplest first. A partition cuts off at most half of the nodes."""
+    sides = [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
+    partitions = [("partition", *side) for side in sides]
+    return partitions + [(kind, node) for kind in ("crash", "pause") for node in nodes]

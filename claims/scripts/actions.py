@@ -23,6 +23,8 @@ from .caching import remembering
 SAMPLED_RUNS: Final = 24
 """The number of runs drawn from each workload. A run may leave out some actions."""
 
+UNVALIDATED: Final = "If the system's client does accept this call, set validate_calls=False on the cluster"
+
 
 @dataclass(frozen=True)
 class Action:
@@ -83,7 +85,15 @@ class Action:
         return ""
 
     def _error(self, problem: str) -> UsageError:
-        return UsageError(f"the call {problem}; write it like {self.example}")
+        return UsageError(f"the call {problem}; write it like {self.example}. {UNVALIDATED}")
+
+
+def bind_call(actions: Mapping[str, Action], name: str, values: Sequence[Value]) -> tuple[Value, Value]:
+    """Return the key and the argument of a call, or raise `UsageError` if no workload makes such a call."""
+    if name not in actions:
+        examples = ", ".join(each.example for each in actions.values())
+        raise UsageError(f"the workloads have no action {name!r}; their calls look like {examples}. {UNVALIDATED}")
+    return actions[name].bind(values)
 
 
 def freeze_all(values: Sequence[Any]) -> list[Value]:

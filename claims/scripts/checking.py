@@ -14,8 +14,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
+from ...checkers.effects import REGISTER_EFFECTS
 from ...checkers.evidence import vacuity_reason
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, is_vacuous, most_severe_name, verdict_name
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, most_severe_name, verdict_name
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.faults import kinds_of
@@ -24,7 +25,7 @@ from ...harness.simulator.driver import NodeRaised
 from ...harness.simulator.run import Run
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
-from ...histories.event import PHASES, Event, Kind, Operation
+from ...histories.event import MISSING, PHASES, Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.truth import require_upheld
@@ -38,7 +39,7 @@ from .actions import plans_all_calls
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
-"""The names of the verdicts on a saved script that come from none of its checks."""
+"""The names of the verdicts that come from none of a script's checks."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -47,19 +48,23 @@ class ClusterCheckResult:
 
     Attributes:
         verdicts: The verdict on each consistency model or claim.
+        deciding: Those that determine the result. A claim that the script never put at risk is left out if another
+            claim of the same check was at risk.
     """
 
     verdicts: Mapping[str, Verdict]
+    deciding: Mapping[str, Verdict]
 
     @property
     def verdict(self) -> str:
-        """`upheld`, `refuted` or `undecided`. What the script never put at risk counts only if there is nothing else."""
-        return most_severe_name(verdict_name(each) for each in self.verdicts.values() if not is_vacuous(each))
+        """`upheld`, `refuted` or `undecided`."""
+        return most_severe_name(map(verdict_name, self.deciding.values()))
 
     @property
     def is_vacuous(self) -> bool:
-        """Whether it is undecided because nothing could have been refuted."""
-        return all(map(is_vacuous, self.verdicts.values()))
+        """Whether it is undecided only because a check could not have been refuted."""
+        undecided = [each for each in self.deciding.values() if isinstance(each, Undecided)]
+        return self.verdict == "undecided" and all(map(is_vacuous, undecided))
 
     @property
     def anomaly(self) -> Anomaly | None:
@@ -73,8 +78,8 @@ class ClusterCheckResult:
     def __str__(self) -> str:
         """Return the verdicts that decide the result, with their explanations. Equal ones appear once."""
         names: dict[tuple[str, ...], list[str]] = {}
-        for name, verdict in self.verdicts.items():
-            if verdict_name(verdict) == self.verdict and (self.is_vacuous or not is_vacuous(verdict)):
+        for name, verdict in self.deciding.items():
+            if verdict_name(verdict) == self.verdict:
                 names.setdefault(_explain(verdict), []).append(name)
         return "\n".join("\n    ".join((f"{self.verdict}: {', '.join(names[lines])}", *lines)) for lines in names)
 
@@ -87,8 +92,8 @@ def _explain(verdict: Verdict) -> tuple[str, ...]:
     return (verdict.reason,) if isinstance(verdict, Undecided) else ()
 
 
-def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Mapping[str, str]) -> dict[str, Verdict]:
-    """Return the verdicts on the run of a script, by consistency model or claim.
+def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Mapping[str, str]) -> ClusterCheckResult:
+    """Check the run of a script. Each check must be conclusive itself, and an exception in a node refutes the run.
 
     Args:
         plan: The script.
@@ -100,30 +105,49 @@ def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Map
         UsageError: A name is neither a consistency model nor a safety claim.
     """
     verdicts: dict[str, Verdict] = {}
+    deciding: dict[str, Verdict] = {}
     for name, model in checks.items():
-        if consistency := _consistency_named(name):
-            verdicts[name] = _check_consistency(consistency, model, evidence, registry.system(plan.system))
-        else:
-            for claim in _select_claims(name, plan, registry):
-                verdicts[claim.id] = _check_claim(claim, plan, evidence, registry)
+        found = _run_check(name, model, plan, evidence, registry)
+        conclusive = {each: verdict for each, verdict in found.items() if not is_vacuous(verdict)}
+        verdicts |= found
+        deciding |= conclusive or found
+    if evidence.raised:
+        anomaly = Anomaly("exception", (str(NodeRaised(evidence.raised[0][1])),))
+        verdicts[NO_EXCEPTIONS] = deciding[NO_EXCEPTIONS] = Refuted(anomaly, checker=NO_EXCEPTIONS)
+    return ClusterCheckResult(verdicts, deciding)
+
+
+def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: Registry) -> dict[str, Verdict]:
+    """Return the verdicts of one check, by consistency model or claim."""
+    if consistency := _consistency_named(name):
+        return {name: _check_consistency(consistency, model, evidence, registry.system(plan.system))}
+    claims = _select_claims(name, plan, registry)
+    verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in claims}
+    calls = _calls(evidence)
+    if not name and calls and not any(map(_has_read, calls)):
+        # Claims about the nodes' notes would pass a system whose answers nobody has seen.
+        for claim in claims:
+            if isinstance(verdicts[claim.id], Upheld):
+                verdicts[claim.id] = _vacuous(claim, vacuity_reason(calls))
     return verdicts
 
 
+def _has_read(call: Operation) -> bool:
+    """Return whether a call returned a value, or is a standard read that found none."""
+    if call.outcome is not Kind.OK:
+        return False
+    return call.result not in (None, MISSING) or bool(REGISTER_EFFECTS.of(call).observed)
+
+
 def recheck_script(run: Run, registry: Registry) -> dict[str, Verdict]:
-    """Return the verdicts to save or print for a run of a script's plan: its exceptions, or else its checks."""
+    """Return the verdicts to save or print for a run of a script's plan."""
     assert run.plan.script is not None
-    if run.errors:
-        lines = tuple(str(NodeRaised(error)) for error in run.errors)
-        return {NO_EXCEPTIONS: Refuted(Anomaly("exception", lines), checker=NO_EXCEPTIONS)}
-    if run.is_cut_off:
+    if run.is_cut_off and not run.errors:
         return {SCRIPT: Undecided(run.findings[-1], checker=SCRIPT)}
-    if not run.plan.script.checks:
-        reason = (
-            "the script checked no consistency model or claim, and its own assertions are not saved; rerun its test"
-        )
-        return {SCRIPT: Undecided(reason, checker=SCRIPT)}
-    verdicts = check_script(run.plan, run.evidence, registry, run.plan.script.checks)
-    return {name: each for name, each in verdicts.items() if not is_vacuous(each)} or verdicts
+    if deciding := check_script(run.plan, run.evidence, registry, run.plan.script.checks).deciding:
+        return dict(deciding)
+    reason = "the script checked no consistency model or claim, and its own assertions are not saved; rerun its test"
+    return {SCRIPT: Undecided(reason, checker=SCRIPT)}
 
 
 def script_claim(name: str, plan: Plan) -> Claim:

@@ -25,7 +25,7 @@ from ...histories.trace import Trace
 from ...impl.node import SECOND
 from ...platforms import shell
 from ...usercode.ownership import display_path
-from .actions import Action, actions_of, freeze_all
+from .actions import Action, actions_of, bind_call, freeze_all
 from .arguments import empty_plan, locate_system, to_ns, to_timeout_ns
 from .calls import StartedCall
 from .checking import ClusterCheckResult, check_script
@@ -67,6 +67,8 @@ class SimulatedCluster:
         settings: Parameters that replace the system's defaults.
         timeout: The seconds after which the outcome of a call is unknown. Default: 2, or a longer `client_timeout_ns`.
         determinism: `strict`, or `virtual` for nodes that call the system's clock or random numbers.
+        validate_calls: Whether to reject a call that is unlike those of the system's workloads. If False, a call is any
+            action, followed by a key (or None) and an argument.
         folder: The directory to which a file name is relative.
     """
 
@@ -82,6 +84,7 @@ class SimulatedCluster:
         settings: Mapping[str, Any] | None = None,
         timeout: float | None = None,
         determinism: Fences = "strict",
+        validate_calls: bool = True,
         folder: str | os.PathLike[str] = ".",
     ) -> None:
         self._found = locate_system(system, suite, Path(folder))
@@ -97,6 +100,7 @@ class SimulatedCluster:
         )
         self._variant = self.system.variant(variant, plan.mutants)
         self._actions: Mapping[str, Action] = actions_of(self.system.variant(variant), replace(plan, seed=0))
+        self._validates_calls = validate_calls and bool(self._actions)
         self._driver = Driver(plan, self.system)
         self._client_numbers: dict[Hashable, int] = {}
         self._last_calls: dict[Hashable, StartedCall] = {}
@@ -158,14 +162,11 @@ class SimulatedCluster:
 
     def _bind(self, action: str, arguments: tuple[Any, ...]) -> tuple[Any, Any]:
         values = freeze_all(arguments)
-        if isinstance(action, str) and action in self._actions:
-            return self._actions[action].bind(values)
-        if self._actions or not isinstance(action, str):
-            raise UsageError(
-                f"the workloads of {self.system.name} have no action {action!r}; "
-                f"their calls look like {', '.join(self.actions.values())}"
-            )
-        key, argument, *others = [*values, None, None]  # a system without workloads may have any action
+        if not isinstance(action, str):
+            raise UsageError(f'a call begins with the name of an action, such as "get"; got {action!r}')
+        if self._validates_calls:
+            return bind_call(self._actions, action, values)
+        key, argument, *others = [*values, None, None]
         if len(others) > 2:
             raise UsageError("a call takes at most a key and an argument; put several values in a list")
         return key, argument
@@ -384,7 +385,9 @@ class SimulatedCluster:
     # --- checking and saving
 
     def check(self, *names: str, model: str = "") -> ClusterCheckResult:
-        """Check the run so far. Use the result as in `assert cluster.check()`, or compare its `verdict`.
+        """Wait for the started calls, and check the run so far. Use it as in `assert cluster.check()`.
+
+        The result is upheld only if each name is, and if no node has raised an exception.
 
         Args:
             names: Consistency models such as "linearizable", or claims of the system. Default: its safety claims.
@@ -397,9 +400,10 @@ class SimulatedCluster:
             )
         checks = dict.fromkeys(names or [""], model)
         driver = self._step()
-        verdicts = check_script(driver.plan, driver.evidence, self._found.registry, checks)
+        driver.finish_operations()  # a result that is still under way could refute the run
+        result = check_script(driver.plan, driver.evidence, self._found.registry, checks)
         self._checks |= checks
-        return ClusterCheckResult(verdicts)
+        return result
 
     def save(self, store: str | os.PathLike[str] | None = None) -> Path:
         """Save the run for `upheld show`, `report` and `replay`, with the checks made so far, and return its folder.

@@ -192,6 +192,12 @@ class Driver:
                     return
             kernel.now = max(kernel.now, until_ns)
 
+    def finish_operations(self) -> None:
+        """Run until each operation has completed or timed out."""
+        with self._running():
+            while self._history.waiting and not self._kernel.unreported:
+                self._run_instant()
+
     # --- running
 
     @contextmanager

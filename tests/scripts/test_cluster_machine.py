@@ -10,7 +10,7 @@ from importlib.metadata import entry_points
 from pathlib import Path
 
 import pytest
-from hypothesis import Phase, seed, settings
+from hypothesis import Phase, settings
 from hypothesis.stateful import rule, run_state_machine_as_test
 from script_stores import LazyPrimary, Raises, RefusesAll, RefusesWrites
 
@@ -57,15 +57,9 @@ def steps_of(failure: pytest.ExceptionInfo) -> list[str]:
     ],
 )
 def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
-    """Hypothesis may stop at a local minimum, and its choices differ between releases, so it gets three seeds."""
-    lengths = []
-    for number in (1, 2, 3):
-        with pytest.raises(AssertionError, match=r"^refuted: .*linearizable") as failure:
-            seed(number)(broken).run(settings(QUICK, max_examples=300, stateful_step_count=20, derandomize=False))
-        lengths.append(len(steps_of(failure)))
-        if lengths[-1] <= 5:
-            break
-    assert 2 <= lengths[-1] <= 5, lengths
+    with pytest.raises(AssertionError, match=r"^refuted: .*linearizable") as failure:
+        broken.run(settings(QUICK, max_examples=100, stateful_step_count=20))
+    assert 2 <= len(steps_of(failure)) <= 5
 
 
 def test_the_reference_passes() -> None:
@@ -87,6 +81,12 @@ def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
     refusing.TestCase.settings = settings(QUICK, max_examples=10, stateful_step_count=4)
     with pytest.raises(AssertionError, match=f"Machine is undecided: {reason}"):
         refusing.TestCase().runTest()
+
+
+def test_a_check_that_is_never_conclusive_is_undecided() -> None:
+    never_crashes = users(LazyPrimary, checks=["linearizable", "store.durable"], faults=())
+    with pytest.raises(AssertionError, match=r"(?s)Machine is undecided: .*store\.durable"):
+        never_crashes.run(settings(UNSHRUNK, max_examples=5, stateful_step_count=1))
 
 
 @pytest.mark.parametrize(

@@ -130,6 +130,22 @@ def test_a_script_without_a_check_does_not_replay_as_upheld(upheld) -> None:
     assert upheld("replay", stale_read().save()).status == 3
 
 
+def test_a_vacuous_check_does_not_replay_as_upheld(upheld) -> None:
+    cluster = SimulatedCluster(LazyPrimary, suite="linearizable-store")
+    cluster.call("put", "x", 1)
+    cluster.call("get", "x", at="n1")
+    assert cluster.check("linearizable", "store.durable").is_vacuous
+    assert upheld("replay", cluster.save()).status == 3
+
+
+def test_shrink_refuses_a_script(upheld) -> None:
+    cluster = stale_read()
+    cluster.check("linearizable")
+    refused = upheld("shrink", cluster.save())
+    assert refused.status == 2
+    assert "the run of a script" in refused.err
+
+
 def test_an_exception_replays_as_refuted(upheld) -> None:
     cluster = SimulatedCluster(Raises, suite="linearizable-store")
     with pytest.raises(NodeRaised):

@@ -171,6 +171,45 @@ def test_elections_do_not_uphold_a_raft_whose_calls_all_time_out() -> None:
     assert cluster.check().is_vacuous
 
 
+def test_notes_do_not_uphold_a_raft_from_which_nothing_was_read() -> None:
+    cluster = SimulatedCluster("raft-kv")
+    cluster.call("put", "x", 1)
+    assert cluster.check().is_vacuous
+    assert cluster.check("state_machine_safety")
+    cluster.call("get", "x")
+    assert cluster.check()
+
+
+def test_each_named_check_must_be_conclusive() -> None:
+    cluster = SimulatedCluster("raft-kv")
+    cluster.call("put", "x", 1)
+    cluster.call("get", "x")
+    result = cluster.check("linearizable", "election_safety")
+    assert result.is_vacuous
+    assert str(result).startswith("undecided: raft.election_safety")
+    cluster.crash(cluster.leader)
+    cluster.run_until(lambda: cluster.leader)
+    assert cluster.check("linearizable", "election_safety")
+
+
+def test_a_check_waits_for_a_result_that_refutes_it() -> None:
+    cluster = store()
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1")
+    cluster.call("get", "x", at="n1")
+    cluster.start("get", "x", at="n2")
+    assert cluster.check().verdict == "refuted"
+
+
+def test_without_validation_a_call_may_be_unlike_those_of_the_workloads() -> None:
+    with pytest.raises(UsageError, match=r"key of type str.*validate_calls=False"):
+        store().call("put", 7, 1)
+    cluster = SimulatedCluster("raft-kv", validate_calls=False)
+    cluster.call("put", 7, 1)
+    assert cluster.call("get", 7) == 1
+    assert cluster.check("linearizable")
+
+
 def test_claims_about_the_end_of_a_run_or_other_calls_are_set_aside() -> None:
     profiles, transactions = SimulatedCluster("profiles"), SimulatedCluster("transactions")
     profiles.partition("n1")
@@ -192,6 +231,7 @@ def test_an_exception_in_a_node_names_its_line() -> None:
     assert isinstance(raised.value.__cause__, KeyError)
     cluster.restart("n1")
     assert cluster.call("get", "x", at="n1") is None
+    assert cluster.check("linearizable").anomaly.kind == "exception"
     assert list(run_plan(cluster.plan, cluster.system).evidence.history) == list(cluster.history)
 
 
@@ -203,6 +243,8 @@ def test_the_guards_apply_to_nodes_and_not_to_the_test() -> None:
         cluster.call("put", "x", 1)
     with pytest.raises(UsageError, match="cannot go on"):
         cluster.sleep(1)
+    with pytest.raises(UsageError, match="cannot go on"):
+        cluster.check()
 
 
 def test_virtual_random_numbers_continue_from_step_to_step() -> None:
