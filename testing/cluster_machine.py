@@ -8,7 +8,7 @@ so the verdicts map as follows: refuted fails, vacuous is rejected, and any othe
 from __future__ import annotations
 
 import sys
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Hashable, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from itertools import combinations, count
@@ -173,15 +173,17 @@ class ClusterMachine(RuleBasedStateMachine):
         """Return 1, 2, 3, ... Distinct values let a checker tell which write a read has seen."""
         return next(self._values)
 
-    def start(self, action: str, *arguments: Any, **options: Any) -> StartedCall:
+    def start(self, action: str, *arguments: Any, at: str | None = None, **options: Any) -> StartedCall:
         """Begin a call that overlaps the following steps, as `SimulatedCluster.start` does."""
-        call = self.cluster.start(action, *arguments, **options)
+        call = self.cluster.start(action, *arguments, at=at, **options)
         self._calls.append((action, call))
         return call
 
-    def call(self, action: str, *arguments: Any, **options: Any) -> StartedCall:
+    def call(
+        self, action: str, *arguments: Any, at: str | None = None, client: Hashable = None, timeout: float | None = None
+    ) -> StartedCall:
         """Make a call and wait until it is done. A refusal or an unknown outcome is recorded and raises nothing."""
-        return self.start(action, *arguments, **options).wait()
+        return self.start(action, *arguments, at=at, client=client, timeout=timeout).wait()
 
     # --- rules
     # Hypothesis turns off a random subset of the rules in each example, and draws those choices inside the steps. With a
@@ -189,7 +191,7 @@ class ClusterMachine(RuleBasedStateMachine):
     # does not depend on earlier steps, for the same reason. Instead, a fault is skipped if it does not apply.
 
     @precondition(lambda self: self._faults)
-    @rule(fault=st.runner().flatmap(lambda machine: st.sampled_from(machine._faults)))
+    @rule(fault=st.runner().flatmap(lambda machine: st.sampled_from(machine._faults)))  # noqa: SLF001
     def inject(self, fault: tuple[str, ...]) -> None:
         """Cut some nodes off from the others, crash a node if the budget allows one more, or pause a node."""
         kind, *nodes = fault
