@@ -13,6 +13,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
+from importlib.util import decode_source
 from pathlib import Path
 from traceback import walk_stack
 from types import CodeType, FrameType, FunctionType, ModuleType
@@ -22,6 +23,7 @@ from msgspec.structs import replace
 
 from ...histories.steps import Branch, Change, Function, Line, Tree
 from ...usercode.ownership import PACKAGE, owner
+from ...usercode.sources import IMPORTED
 from ..guards import modules_of
 from ..system import Variant
 from .memory import Snapshot, Walk, differences
@@ -158,14 +160,21 @@ class Sources:
     def functions(self) -> tuple[Function, ...]:
         """Return the functions with their source text."""
         paths = {each.code.co_filename: _portable_path(each.code.co_filename, each.module) for each in self._functions}
-        for file in paths:
-            linecache.checkcache(file)
+        texts = {file: _read_lines(file) for file in paths}
         functions = []
         for code, _, _, bytecode in self._functions:
-            lines = linecache.getlines(code.co_filename)[code.co_firstlineno - 1 : bytecode.last_line]
+            lines = texts[code.co_filename][code.co_firstlineno - 1 : bytecode.last_line]
             source = "".join(lines).removesuffix("\n")
             functions.append(Function(code.co_qualname, paths[code.co_filename], code.co_firstlineno, source))
         return tuple(functions)
+
+
+def _read_lines(file: str) -> list[str]:
+    """Return the lines of the source that runs. The file may have been edited since it was imported."""
+    if file in IMPORTED:
+        return [f"{line}\n" for line in decode_source(IMPORTED[file]).split("\n")]
+    linecache.checkcache(file)
+    return linecache.getlines(file)
 
 
 def _imported_modules(adapter: type) -> Iterator[str]:
