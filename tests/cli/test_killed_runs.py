@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -35,6 +36,10 @@ class Unlucky(Store):
 
 serve(Unlucky)
 """
+
+HANGS_IN_SHRINKER = """import traceback
+        if any(frame.f_code.co_name == "_run_pass" for frame, _ in traceback.walk_stack(None)):
+            while True: pass"""
 
 OPTIONAL_CLAIM = """
 from dataclasses import replace
@@ -178,6 +183,33 @@ def test_an_allocating_handler_is_named_and_its_replay_is_limited(command, tmp_p
     assert (status, f"of memory at {line}" in output) == (3, True), output
     status, output = command("replay", "runs/cell/reference-killed-0")
     assert (status, f"of memory at {line}" in output) == (2, True), output
+
+
+@pytest.mark.slow
+@pytest.mark.linux("elsewhere the memory is only sampled")
+def test_a_handler_that_catches_its_memory_error_is_killed_too(command, tmp_path):
+    body = "try: [[0] * 3000 for _ in iter(int, 1)]\n        except Exception: pass"
+    write_changed(tmp_path / "node.py", CELL, ON_START, body)
+    status, output = command("run", "node.py", "--jobs", 1, "--runs", 1, "--memory", "250M", "--faults", "calm")
+    assert (status, "run was killed" in output, "of memory" in output) == (3, True, True), output
+
+
+@pytest.mark.slow
+def test_a_hang_during_shrinking_costs_one_timeout_and_keeps_the_failure(command, tmp_path):
+    write_changed(tmp_path / "node.py", CELL, ON_START, HANGS_IN_SHRINKER)
+    status, output = command("run", "node.py", "--variant", "as-written", "--jobs", 1, "--run-timeout", 6)
+    assert status == 1, output
+    assert re.search(r"stopped shrinking .* hung for more than 6 s at node\.py:\d+", output), output
+    assert list(tmp_path.glob("runs/cell/as-written-*/steps.json"))
+
+
+@pytest.mark.slow
+def test_the_steps_quote_the_source_that_ran(command, tmp_path):
+    write_changed(tmp_path / "node.py", CELL, ON_START, "open(__file__, 'w').write('# edited\\n' * 200)")
+    status, output = command("run", "node.py", "--variant", "as-written", "--jobs", 1)
+    assert status == 1, output
+    (steps,) = tmp_path.glob("runs/cell/as-written-*/steps.json")
+    assert "self.value = message.value" in steps.read_text()
 
 
 @pytest.mark.slow

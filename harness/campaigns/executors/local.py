@@ -100,6 +100,8 @@ class Local:
                     yield from self._kill_hung(worker, limit_s)
                 elif worker.seeds and (reason := worker.exit_reason()):
                     yield from self._replace(worker, reason)
+                elif line := self._find_stuck_run(worker):
+                    yield from self._kill(worker, self._hang_s, line)
                 else:
                     self._notify_if_slow(worker, limit_s)
 
@@ -119,9 +121,19 @@ class Local:
         line = worker.sample_line()
         yield from self._collect(worker)  # The seed may have finished meanwhile.
         if worker.waited_s() > limit_s:
-            kill_tree(worker.process)
-            reason = add_line(f"hung for more than {limit_s:g} s", line)
-            yield from self._replace(worker, reason, is_certain=True, is_stuck=bool(line))
+            yield from self._kill(worker, limit_s, line)
+
+    def _find_stuck_run(self, worker: Worker) -> str:
+        """Return the user's line at which one run has exceeded its timeout, or "". A job of many runs has a longer one."""
+        if worker.block.timeout_factor == 1 or worker.run_waited_s() <= self._hang_s:
+            return ""
+        line = worker.sample_line()
+        return line if worker.run_waited_s() > self._hang_s else ""  # The run may have finished meanwhile.
+
+    def _kill(self, worker: Worker, limit_s: float, line: str) -> Iterator[SeedResult]:
+        kill_tree(worker.process)
+        reason = add_line(f"hung for more than {limit_s:g} s", line)
+        yield from self._replace(worker, reason, is_certain=True, is_stuck=bool(line))
 
     def _notify_if_slow(self, worker: Worker, limit_s: float) -> None:
         slow_s = worker.block.timeout_factor * SLOW_S

@@ -8,12 +8,14 @@ psutil is imported where it is needed: most workers, and the commands that start
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, suppress
 from multiprocessing import connection, reduction
+from pathlib import Path
 from threading import Thread
 from time import sleep
 from typing import Any, Final
@@ -99,15 +101,26 @@ def wait_for_message(connections: Sequence[Any], timeout_s: float) -> None:
 def limit_memory(memory_max: int) -> bool:
     """Limit the data size of this process, and return whether the kernel enforces that limit.
 
+    The kernel allows a quarter more, so that `peak_memory` shows an excess even if the code catches the `MemoryError`.
     Windows has no such limit. macOS refuses realistic values, and we do not rely on it to enforce the others.
     """
     if sys.platform != "win32" and sys.platform != "darwin":
         with suppress(ImportError, ValueError, OSError):  # a lower hard limit stays in effect
             import resource  # an optional module, even on Unix
 
-            resource.setrlimit(resource.RLIMIT_DATA, (memory_max, resource.getrlimit(resource.RLIMIT_DATA)[1]))
+            limit = min(memory_max + memory_max // 4, sys.maxsize)
+            resource.setrlimit(resource.RLIMIT_DATA, (limit, resource.getrlimit(resource.RLIMIT_DATA)[1]))
             return True
     return False
+
+
+def peak_memory() -> int:
+    """Return the most bytes that this process has had resident, or 0 except on Linux."""
+    # `getrusage` would include the peak of the parent.
+    with suppress(OSError):
+        if peak := re.search(rb"VmHWM:\s*(\d+) kB", Path("/proc/self/status").read_bytes()):
+            return int(peak[1]) * 1024
+    return 0
 
 
 def lift_memory_limit() -> None:

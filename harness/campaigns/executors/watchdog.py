@@ -2,7 +2,7 @@
 
 The two share a file, which outlives a killed worker:
 
-    position of the seed (see `worker`) | request flag | size of the plan | plan | stacks, appended
+    position of the seed (see `worker`) | request flag | size of the plan | its start time | plan | stacks, appended
 
 The worker copies each plan there before it runs. A thread in the worker polls the flag, and appends the stacks when the
 parent sets it. If native code holds the GIL, that thread cannot run, so it keeps postponing a timer of `faulthandler`,
@@ -20,7 +20,7 @@ import re
 from collections.abc import Iterator
 from mmap import mmap
 from threading import Thread
-from time import monotonic, sleep
+from time import monotonic, monotonic_ns, sleep
 from typing import IO, Final
 
 from ....usercode.blame import choose_line, list_lines
@@ -28,7 +28,8 @@ from ...plan import Plan, write_plan
 
 REQUEST: Final = 8
 PLAN_SIZE: Final = slice(12, 16)
-PLAN_START: Final = 16
+PLAN_TIME: Final = slice(16, 24)
+PLAN_START: Final = 24
 MAPPED_BYTES: Final = 4 << 20
 """The offset of the stacks. A plan that does not fit before it is not recorded."""
 
@@ -68,6 +69,7 @@ class Watchdog(_SharedFile):
         encoded = write_plan(plan)
         end = PLAN_START + len(encoded)
         if end <= MAPPED_BYTES:
+            self._memory[PLAN_TIME] = monotonic_ns().to_bytes(8)
             self._memory[PLAN_START:end] = encoded
             self._memory[PLAN_SIZE] = len(encoded).to_bytes(4)
 
@@ -95,6 +97,12 @@ class WorkerMonitor(_SharedFile):
         shared.truncate(MAPPED_BYTES)
         self._file = os.fdopen(os.dup(shared.fileno()), "rb", buffering=0)
         super().__init__(shared.fileno())
+
+    def time_plan(self) -> float:
+        """Return the seconds since the recorded plan began to run, or 0 if there is none."""
+        if not any(self._memory[PLAN_SIZE]):
+            return 0.0
+        return (monotonic_ns() - int.from_bytes(self._memory[PLAN_TIME])) / 1e9
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, as `path:line`, or "" if there is none."""

@@ -36,6 +36,7 @@ from .processes import (
     lift_memory_limit,
     limit_memory,
     memory_of,
+    peak_memory,
     start_process,
 )
 from .watchdog import Watchdog, WorkerMonitor
@@ -150,6 +151,10 @@ class Worker:
         """Return the time spent on the current seed, or on startup if the worker has not sent a message yet."""
         return time.monotonic() - self._since if self.seeds else 0.0
 
+    def run_waited_s(self) -> float:
+        """Return the time since the worker began its latest simulated run of this seed, or 0 if it has begun none."""
+        return self.monitor.time_plan() if self.monitor and self.seeds else 0.0
+
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, or "" if there is none."""
         return self.monitor.sample_line() if self.monitor and self.has_started else ""
@@ -209,6 +214,10 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
                 for number, seed in enumerate(seeds, start=1):
                     position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
                     reply = _run_seed(runner, watchdog, pickled, seed)
+                    if (
+                        watchdog and peak_memory() > memory_max
+                    ):  # The seed has caught its `MemoryError`, or had none yet.
+                        os._exit(OUT_OF_MEMORY)
                     position[:] = bytes(POSITION_BYTES)
                     connection.send(reply)
         except (EOFError, BrokenPipeError, ConnectionResetError):
