@@ -140,7 +140,7 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     Raises:
         UsageError: There is no such file or run.
     """
-    from ..harness.world import HISTORY_FILE, PLAN_FILE, VERDICTS_FILE, SavedRun
+    from ..harness.world import HISTORY_FILE, LIMITS_FILE, PLAN_FILE, VERDICTS_FILE, SavedRun
     from ..histories.formats.third_party import etcd
     from ..reports.inputs import load_run
     from ..usercode.ownership import display_path
@@ -151,6 +151,8 @@ def load_subject(subject: str, store: Path, reading: Reading, question: Question
     path = str(folder / HISTORY_FILE) if is_folder else subject
     if is_folder and not Path(path).is_file():
         advice = "pass a history file, or a run that saved one"
+        if (folder / LIMITS_FILE).is_file():
+            advice = f"the run was killed at its time or memory limit, or ended its process; {advice}"
         if (folder / PLAN_FILE).is_file():
             advice += f", or repeat this run with `{shell.join(['upheld', 'replay', display_path(folder)])}`"
         raise UsageError(f"{subject}: this folder has no {HISTORY_FILE}; {advice}")

@@ -31,6 +31,12 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     ]
 
 
+def killed_lines(rows: Iterable[ClaimResult]) -> list[str]:
+    """Return a line about the first killed run, if there is one. Beside a failure, it may be another bug."""
+    killed = [each for row in rows for each in _entries(row, "run") if each.name == "killed"]
+    return [f"a run was also killed: {each.reason}" for each in killed[:1]]
+
+
 def without_remarks(row: ClaimResult) -> ClaimResult:
     """Return a row with only the coverage that helps to fix a failure. What was not tested matters only to a pass."""
 

@@ -25,7 +25,7 @@ from .findings import (
     failure_rank,
     group_by_reason,
 )
-from .run_coverage import exception_lines, first_screen_lines, without_remarks
+from .run_coverage import exception_lines, first_screen_lines, killed_lines, without_remarks
 from .saved_account import render_saved_brief
 from .services.account import build_account
 from .services.terminal import render_brief
@@ -57,9 +57,13 @@ def has_failed(rows: Iterable[ClaimResult]) -> bool:
 
 def render_remarks(rows: Sequence[ClaimResult], *, has_details: bool) -> list[RenderableType]:
     """Render what the verdicts do not say. After a failure, that is by default only what helps to fix it."""
-    if has_failed(rows) and not has_details:
-        rows = [without_remarks(row) for row in rows]
-    return [Text(escape(line), "yellow") for line in first_screen_lines(rows)]
+    if not has_failed(rows):
+        lines = first_screen_lines(rows)
+    elif has_details:
+        lines = [*killed_lines(rows), *first_screen_lines(rows)]
+    else:
+        lines = [*killed_lines(rows), *first_screen_lines([without_remarks(row) for row in rows])]
+    return [Text(escape(line), "yellow") for line in lines]
 
 
 def render_next(plan: str | None, *, has_details: bool, in_test: bool) -> RenderableType:

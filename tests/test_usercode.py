@@ -18,7 +18,7 @@ import upheld
 from upheld.checkers.assess import assess
 from upheld.cli.signals import interrupt_on_signals
 from upheld.usercode import time_limits
-from upheld.usercode.blame import locate
+from upheld.usercode.blame import choose_line, locate
 from upheld.usercode.loading import load_object, split_source
 from upheld.usercode.naming import source_of
 from upheld.usercode.ownership import owner
@@ -245,3 +245,15 @@ def test_a_limit_that_expires_at_the_edge_of_a_stoppable_block_does_not_escape(a
     finally:
         sys.setprofile(None)
     assert alarms == [method]
+
+
+@pytest.mark.parametrize(
+    ("stack", "expected"),
+    [
+        pytest.param([("node.py", 9), ("node.py", 3)], "node.py:9", id="one file"),
+        pytest.param([("trie.py", 7), ("node.py", 9), ("node.py", 3)], "trie.py:7, called from node.py:9", id="two"),
+    ],
+)
+def test_the_line_of_a_hang_includes_the_file_of_the_handler(monkeypatch, tmp_path, stack, expected):
+    monkeypatch.chdir(tmp_path)
+    assert choose_line([(str(tmp_path / file), line) for file, line in stack]) == expected

@@ -126,16 +126,26 @@ def list_lines(error: BaseException | None) -> Iterator[tuple[str, int]]:
 
 
 def choose_line(lines: Iterable[tuple[str, int]]) -> str:
-    """Return the first line of the user's own files, or else of a library, as `path:line`. Return "" if there is none."""
+    """Return the first line of the user's own files, or else of a library, as `path:line`. Return "" if there is none.
+
+    The loop that does not end may be in a caller. If the outermost call is in another of the user's files, the first
+    line of that file is therefore named too.
+    """
+    own: dict[str, str] = {}  # the first line of each file
+    outermost = ""
     in_library = ""
     for file, line in lines:
         if file.startswith("<"):
             continue
+        place = f"{display_path(file)}:{line}"
         if owner(file) == "user":
-            return f"{display_path(file)}:{line}"
-        if not in_library and owner(file) == "library" and library_name(file) not in OWN_PACKAGES:
-            in_library = f"{display_path(file)}:{line}"
-    return in_library
+            outermost = own.setdefault(file, place)
+        elif not in_library and owner(file) == "library" and library_name(file) not in OWN_PACKAGES:
+            in_library = place
+    if not own:
+        return in_library
+    innermost = next(iter(own.values()))
+    return innermost if innermost == outermost else f"{innermost}, called from {outermost}"
 
 
 def add_context(error: UpheldError, subject: str) -> None:

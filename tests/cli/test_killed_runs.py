@@ -145,6 +145,14 @@ def test_a_killed_run_does_not_take_the_place_of_a_failure_as_latest(upheld, mon
     assert "cell.linearizable" in upheld("show").out
 
 
+@pytest.mark.slow
+def test_a_killed_run_is_named_beside_a_failure(upheld, monkeypatch):
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("cell ") and job.seeds[0] == 0)
+    result = upheld("run", EXAMPLES / "cell.py", "--variant", "as-written", "--runs", 12)
+    assert result.status == 1
+    assert "a run was also killed: seed 0 hung" in " ".join(result.out.split())
+
+
 def test_commands_say_what_to_do_with_a_killed_run(upheld, monkeypatch):
     lose_seeds(monkeypatch, lambda job: job.key.startswith("cell "), is_stuck=True)
     assert upheld("run", EXAMPLES / "cell.py", "--runs", 1).status == 3
