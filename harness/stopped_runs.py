@@ -23,9 +23,9 @@ GRACE_SHARE: Final = 0.1
 """The share of the test's time that checking may take instead, if that is longer."""
 
 
-def check_after_stop(check: Callable[[], T], control: RunControl) -> T | None:
+def check_after_stop(check: Callable[[], T], control: RunControl, grace_factor: int = 1) -> T | None:
     """Return the result of `check`, or None if it takes too long or is interrupted."""
-    grace_s = max(GRACE_S, GRACE_SHARE * (monotonic() - control.started_s))
+    grace_s = max(grace_factor * GRACE_S, GRACE_SHARE * (monotonic() - control.started_s))
     with control.stoppable(enforces_limit=False), suppress(TimeUp), time_limit(grace_s):
         return check()
     return None

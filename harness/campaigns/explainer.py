@@ -139,10 +139,10 @@ class Explainer:
         text = "".join(f"\n    {escape(line)}" for line in lines)
         self._control.notify(f"the first failure, shrunk:{text}\nLooking for other failures; Ctrl-C ends early")
 
-    def save_unsaved(self) -> None:
-        """Submit a job for each reported failure that has no run or only a draft, which saves it in full as it is."""
+    def rerun_and_save(self, is_selected: Callable[[FailingRun], bool]) -> None:
+        """Submit a job for each selected failure, which runs it again and saves it in full, without shrinking it."""
         for failing in self.reported:
-            if failing.shrunk is None or failing.draft is not None:
+            if is_selected(failing):
                 self._submit(failing, "saving", reproduce_failure, partial(self._save, failing))
 
     def suggest_shrinking(self) -> None:

@@ -100,9 +100,13 @@ class FailureReporter:
                 self._report_consequences()
 
     def save_unsaved(self) -> None:
-        """Submit a job that saves each reported failure in full, and shrink no further ones."""
+        """Submit a job that saves each reported failure that has no run yet, and shrink no further ones."""
         self._checks.drop_waiting()
-        self._explainer.save_unsaved()
+        self._explainer.rerun_and_save(lambda failing: failing.shrunk is None)
+
+    def complete_drafts(self) -> None:
+        """Submit a job for each failure that was saved without its steps or its full trace."""
+        self._explainer.rerun_and_save(lambda failing: failing.draft is not None)
 
     def conclude(self) -> None:
         """Point `latest` at the first distinct failure, and name the failures that could be shrunk further."""
