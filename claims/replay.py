@@ -171,8 +171,18 @@ def replay(path: Path, registry: Registry, store: Store | None = None) -> Replay
 
 def _replay_script(path: Path, plan: Plan, registry: Registry, store: Store | None) -> ReplayResult:
     """Rerun a script, and repeat its checks. An exception in a node has failed its test, so it counts as refuted."""
-    run = run_plan(plan, registry.system(plan.system), trace="full")
+    system = registry.system(plan.system)
+    run = run_plan(plan, system, trace="full")
+    is_changed = plan.expect.digest not in {"", run.digest}
+    if is_changed and any(each.completion is None for each in run.evidence.history.operations):
+        # The plan ends when the earlier code had finished, so allow one more timeout.
+        phases = msgspec.structs.replace(plan.phases, end_ns=plan.phases.end_ns + plan.client_timeout_ns)
+        run = run_plan(msgspec.structs.replace(plan, phases=phases), system, trace="full")
     verdicts = recheck_script(run, registry)
+    for name, verdict in verdicts.items():
+        if is_changed and isinstance(verdict, Undecided):
+            reason = f"the run has changed, but the saved steps keep their times, so rerun the test ({verdict.reason})"
+            verdicts[name] = Undecided(reason, is_vacuous=verdict.is_vacuous, checker=verdict.checker)
     claims = {name: registry.claims.get(name) or script_claim(name, plan) for name in verdicts}
     return ReplayResult(
         run=run,

@@ -38,6 +38,7 @@ __all__ = [
     "PlannedOperation",
     "Program",
     "Script",
+    "ScriptCheck",
     "Timing",
     "frozen",
     "module_of",
@@ -322,6 +323,20 @@ class Interpreter(msgspec.Struct, frozen=True):
     extended_sharing: bool = False
 
 
+class ScriptCheck(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One call of `SimulatedCluster.check`.
+
+    Attributes:
+        at_ns: The time until which it checked the run.
+        names: The consistency models and claims. The name "" stands for the safety claims of the system.
+        model: The name of the object model, or "".
+    """
+
+    at_ns: Annotated[int, msgspec.Meta(ge=0)]
+    names: tuple[str, ...]
+    model: str = ""
+
+
 class Script(msgspec.Struct, frozen=True, omit_defaults=True):
     """Marks a plan that a test made step by step (`simulator.driver`). Such a run differs from others in three ways.
 
@@ -331,12 +346,11 @@ class Script(msgspec.Struct, frozen=True, omit_defaults=True):
 
     Attributes:
         events: The number of simulator events that the test caused. It raises the event limit of a replay.
-        checks: The consistency models and claims that a replay checks, each with the name of a model or "". The
-            name "" stands for the safety claims of the system.
+        checks: The checks that a replay repeats, in order.
     """
 
     events: Annotated[int, msgspec.Meta(ge=0)] = 0
-    checks: dict[str, str] = {}
+    checks: tuple[ScriptCheck, ...] = ()
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):

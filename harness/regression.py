@@ -99,6 +99,8 @@ def write_test(run: SavedRun, modules: Sequence[str] = ()) -> str:
             "finishes, and then name the run that it saves"
         )
     plan = _read_fields(run)
+    if plan.get("script") is not None:
+        raise UsageError("--as-test: this is the run of a script; keep the test that made it as the regression test")
     if (plan.get("program") or {}).get("time") == "real":
         raise UsageError("--as-test: this program ran in real time, so its failure may not recur; see --time")
     if len(modules) > 1:

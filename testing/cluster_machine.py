@@ -135,6 +135,8 @@ class ClusterMachine(RuleBasedStateMachine):
             raise UsageError(
                 f"faults may list {', '.join(FAULT_KINDS)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
             )
+        if "crash" in kinds:
+            kinds |= {"reboot"}
         self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
         self._values = count(1)
         self._calls: list[tuple[str, StartedCall]] = []
@@ -193,10 +195,15 @@ class ClusterMachine(RuleBasedStateMachine):
     @precondition(lambda self: self._faults)
     @rule(fault=st.runner().flatmap(lambda machine: st.sampled_from(machine._faults)))  # noqa: SLF001
     def inject(self, fault: tuple[str, ...]) -> None:
-        """Cut some nodes off from the others, crash a node if the budget allows one more, or pause a node."""
+        """Cut some nodes off from the others, pause a node, or crash or reboot nodes if the budget allows one more."""
         kind, *nodes = fault
         if kind == "partition":
             self.cluster.partition(nodes)
+        elif kind == "reboot":
+            for node in nodes:
+                if node in self.cluster.running and self._may_crash():
+                    self.cluster.crash(node)
+                    self.cluster.restart(node)
         elif nodes[0] not in self.cluster.running:
             return
         elif kind == "crash" and self._may_crash():
@@ -265,4 +272,7 @@ def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
     """Return each fault as its kind and its nodes, simplest first. A partition cuts off at most half of the nodes."""
     sides = [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
     partitions = [("partition", *side) for side in sides]
-    return partitions + [(kind, node) for kind in ("crash", "pause") for node in nodes]
+    # A reboot is a crash and a restart in one step. Rebooting all nodes in turn finds lost state wherever it is kept,
+    # so it is drawn as often as all single reboots.
+    reboots = [("reboot", *nodes)] * len(nodes) + [("reboot", node) for node in nodes]
+    return partitions + reboots + [(kind, node) for kind in ("crash", "pause") for node in nodes]

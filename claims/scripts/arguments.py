@@ -11,12 +11,14 @@ from typing import Any, Final
 
 from ...harness.modules import names_built_in, origin_of_file
 from ...harness.plan import Fences, Plan
+from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.checks import check_definition, check_generated
 from ...harness.swarm import generate_plan
 from ...harness.system import System
 from ...histories.errors import UsageError, no_such
 from ...impl.node import SECOND
 from ...usercode.naming import source_of
+from ..claim import Trials
 from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
 from ..naming import FoundSystem, find_system
@@ -27,6 +29,9 @@ TIMEOUT_NS: Final = 2 * SECOND
 
 SECONDS_MAX: Final = 10**7
 """The longest duration. A larger number is probably meant as nanoseconds."""
+
+RANGE_SAMPLES: Final = 64
+"""The number of draws that find the values of a randomized setting."""
 
 
 def to_ns(seconds: object, name: str, *, may_be_negative: bool = False) -> int:
@@ -105,6 +110,8 @@ def empty_plan(
             known = _complete_settings(system, variant, nodes, {})
             if name not in known:
                 raise no_such("setting", name, known, of=system.name)
+    if names_built_in(found.origin):
+        _check_choices(found, variant, nodes, settings)
     settings = dict(_complete_settings(system, variant, nodes, dict(settings)))
     default_timeout_ns = max(TIMEOUT_NS, settings.get("client_timeout_ns") or 0)
     plan = Plan(
@@ -121,6 +128,27 @@ def empty_plan(
     )
     check_generated(plan)
     return plan
+
+
+def _check_choices(found: FoundSystem, variant: str, nodes: int, settings: Mapping[str, Any]) -> None:
+    """Raise `UsageError` if a setting that names one of several choices has a value that no campaign uses."""
+    used = campaign_settings(found.system, variant, nodes)
+    for name, value in settings.items():
+        if name in used and all(isinstance(each, str) for each in used[name]):
+            trials = [each.by for each in found.registry.claims_of(found.system.name) if isinstance(each.by, Trials)]
+            choices = {*used[name], *(each.settings[name] for each in trials if name in each.settings)}
+            if str(value) not in choices:
+                raise no_such(name, str(value), sorted(choices), of=found.system.name)
+
+
+@remembering
+def campaign_settings(system: System, variant: str, nodes: int) -> Mapping[str, list[Any]]:
+    """Return the values that each setting has in a campaign that does not fix it: its default, and those of its range."""
+    values = {name: [value] for name, value in _complete_settings(system, variant, nodes, {}).items()}
+    for name, draw in system.variant(variant).ranges.items():
+        rng = SeededRng(stream(0, "setting", name))
+        values.setdefault(name, []).extend(draw(rng) for _ in range(RANGE_SAMPLES))
+    return values
 
 
 @remembering

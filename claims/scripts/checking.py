@@ -6,7 +6,9 @@ apply by default: those of the kind *always* that its campaigns test under all u
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from bisect import bisect_right
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
@@ -14,13 +16,13 @@ from typing import Final
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
-from ...checkers.effects import REGISTER_EFFECTS
+from ...checkers.effects import REGISTER_EFFECTS, ActionEffects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, most_severe_name, verdict_name
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.faults import kinds_of
-from ...harness.plan import Plan
+from ...harness.plan import Plan, ScriptCheck
 from ...harness.simulator.driver import NodeRaised
 from ...harness.simulator.run import Run
 from ...harness.system import System
@@ -36,10 +38,21 @@ from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
 from ..registry import Registry
 from .actions import plans_all_calls
+from .arguments import campaign_settings
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
 """The names of the verdicts that come from none of a script's checks."""
+
+CALL_EFFECTS: Final = ActionEffects(
+    observations=(*REGISTER_EFFECTS.observations, "search", "list", "range", "locate", "learn")
+)
+"""The standard effects, with the other reads of the built-in systems."""
+
+NOT_AT_RISK: Final = (
+    "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
+    'the final reads of a campaign; check a consistency model, as in check("linearizable"), or run a campaign'
+)
 
 
 @dataclass(frozen=True, repr=False)
@@ -50,10 +63,12 @@ class ClusterCheckResult:
         verdicts: The verdict on each consistency model or claim.
         deciding: Those that determine the result. A claim that the script never put at risk is left out if another
             claim of the same check was at risk.
+        left_out: The claims of the system about which a check without names says nothing.
     """
 
     verdicts: Mapping[str, Verdict]
     deciding: Mapping[str, Verdict]
+    left_out: tuple[str, ...] = ()
 
     @property
     def verdict(self) -> str:
@@ -81,7 +96,10 @@ class ClusterCheckResult:
         for name, verdict in self.deciding.items():
             if verdict_name(verdict) == self.verdict:
                 names.setdefault(_explain(verdict), []).append(name)
-        return "\n".join("\n    ".join((f"{self.verdict}: {', '.join(names[lines])}", *lines)) for lines in names)
+        text = "\n".join("\n    ".join((f"{self.verdict}: {', '.join(names[lines])}", *lines)) for lines in names)
+        if self.left_out and self.verdict == "upheld":
+            text += f"\nleft out: {', '.join(self.left_out)}"
+        return text
 
     __repr__ = __str__
 
@@ -92,44 +110,87 @@ def _explain(verdict: Verdict) -> tuple[str, ...]:
     return (verdict.reason,) if isinstance(verdict, Undecided) else ()
 
 
-def check_script(plan: Plan, evidence: Evidence, registry: Registry, checks: Mapping[str, str]) -> ClusterCheckResult:
+def check_script(
+    plan: Plan, evidence: Evidence, registry: Registry, names: Iterable[str], model: str = ""
+) -> ClusterCheckResult:
     """Check the run of a script. Each check must be conclusive itself, and an exception in a node refutes the run.
 
     Args:
         plan: The script.
         evidence: Its history and trace.
         registry: The registry of its system.
-        checks: As in `Script.checks`.
+        names: The consistency models and claims, or "" for the safety claims.
+        model: The name of the object model, or "".
 
     Raises:
         UsageError: A name is neither a consistency model nor a safety claim.
     """
     verdicts: dict[str, Verdict] = {}
     deciding: dict[str, Verdict] = {}
-    for name, model in checks.items():
-        found = _run_check(name, model, plan, evidence, registry)
+    left_out: list[str] = []
+    for name in names:
+        checked = _run_check(name, model, plan, evidence, registry)
+        found = {each: _without_options(verdict) for each, verdict in checked.items()}
         conclusive = {each: verdict for each, verdict in found.items() if not is_vacuous(verdict)}
         verdicts |= found
         deciding |= conclusive or found
+        if not name:
+            claims = [each for each in registry.claims_of(plan.system) if plan.variant in each.variants]
+            left_out = [each.id for each in claims if each.kind != "sometimes" and each.id not in conclusive]
     if evidence.raised:
         anomaly = Anomaly("exception", (str(NodeRaised(evidence.raised[0][1])),))
         verdicts[NO_EXCEPTIONS] = deciding[NO_EXCEPTIONS] = Refuted(anomaly, checker=NO_EXCEPTIONS)
-    return ClusterCheckResult(verdicts, deciding)
+    return ClusterCheckResult(verdicts, deciding, tuple(left_out))
+
+
+def _without_options(verdict: Verdict) -> Verdict:
+    """Remove the clauses of a reason that advise an option of a command, which a script cannot pass."""
+    if not isinstance(verdict, Undecided):
+        return verdict
+    reason = re.sub(r"(; |\n)[^;\n]* --\w[^;\n]*", "", verdict.reason)
+    if reason == verdict.reason:
+        return verdict
+    return Undecided(reason, is_vacuous=verdict.is_vacuous, checker=verdict.checker)
 
 
 def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: Registry) -> dict[str, Verdict]:
     """Return the verdicts of one check, by consistency model or claim."""
-    if consistency := _consistency_named(name):
-        return {name: _check_consistency(consistency, model, evidence, registry.system(plan.system))}
-    claims = _select_claims(name, plan, registry)
-    verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in claims}
+    system = registry.system(plan.system)
     calls = _calls(evidence)
-    if not name and calls and not any(map(_has_read, calls)):
-        # Claims about the nodes' notes would pass a system whose answers nobody has seen.
-        for claim in claims:
-            if isinstance(verdicts[claim.id], Upheld):
-                verdicts[claim.id] = _vacuous(claim, vacuity_reason(calls))
-    return verdicts
+    if consistency := _consistency_named(name):
+        verdicts = {name: _check_consistency(consistency, model, evidence, system)}
+        return _withhold_passes(verdicts, _why_no_update(calls))
+    claims = _select_claims(name, plan, registry)
+    if name:
+        return {claim.id: _check_claim(claim, plan, evidence, registry) for claim in claims}
+    established = [claim for claim in claims if not _untested_settings(claim, plan, system)]
+    if not established:
+        settings = min((_untested_settings(claim, plan, system) for claim in claims), key=len)
+        reason = (
+            f"no campaign tests the safety claims of {plan.system} with {', '.join(settings)}; "
+            'name a claim or a consistency model, as in check("linearizable")'
+        )
+        return {SCRIPT: Undecided(reason, checker=SCRIPT)}
+    verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in established}
+    # Claims about the nodes' notes would pass a system that has done nothing, or whose answers nobody has seen.
+    unread = "" if any(map(_has_read, calls)) else vacuity_reason(calls)
+    return _withhold_passes(verdicts, _why_no_update(calls) or unread)
+
+
+def _withhold_passes(verdicts: dict[str, Verdict], reason: str) -> dict[str, Verdict]:
+    """If there is a reason why the script proves nothing, give it to each verdict that is upheld or vacuous."""
+    passes = [name for name, each in verdicts.items() if reason and (isinstance(each, Upheld) or is_vacuous(each))]
+    return verdicts | {name: Undecided(reason, is_vacuous=True, checker=name) for name in passes}
+
+
+def _why_no_update(calls: list[Operation]) -> str:
+    """Return why nothing was proven if no update was acknowledged, or "". Any call that is not a read is an update."""
+    effects = [CALL_EFFECTS.of(each) for each in calls if each.outcome is Kind.OK]
+    if not effects:
+        return vacuity_reason(calls)
+    if any(each.updated or not each.observed for each in effects):
+        return ""
+    return "nothing was proven: no update was acknowledged; make one that succeeds, and then read"
 
 
 def _has_read(call: Operation) -> bool:
@@ -144,10 +205,39 @@ def recheck_script(run: Run, registry: Registry) -> dict[str, Verdict]:
     assert run.plan.script is not None
     if run.is_cut_off and not run.errors:
         return {SCRIPT: Undecided(run.findings[-1], checker=SCRIPT)}
-    if deciding := check_script(run.plan, run.evidence, registry, run.plan.script.checks).deciding:
-        return dict(deciding)
+    # A repeated check replaces the earlier one, unless that was refuted.
+    results: dict[tuple[str, str], ClusterCheckResult] = {}
+    for check in run.plan.script.checks:
+        plan, evidence = _run_at(check, run)
+        for name in check.names:
+            key = (name, check.model)
+            if key not in results or results[key].verdict != "refuted":
+                results[key] = check_script(plan, evidence, registry, [name], check.model)
+    exceptions = check_script(run.plan, run.evidence, registry, [])
+    verdicts: dict[str, Verdict] = {}
+    for result in (*results.values(), exceptions):
+        for name, verdict in result.deciding.items():
+            earlier = verdict_name(verdicts.setdefault(name, verdict))
+            if most_severe_name([earlier, verdict_name(verdict)]) != earlier:
+                verdicts[name] = verdict
+    if verdicts:
+        return verdicts
     reason = "the script checked no consistency model or claim, and its own assertions are not saved; rerun its test"
     return {SCRIPT: Undecided(reason, checker=SCRIPT)}
+
+
+def _run_at(check: ScriptCheck, run: Run) -> tuple[Plan, Evidence]:
+    """Return the plan and the evidence as they were at a check. If changed code is slower, wait for its calls."""
+    operations = tuple(each for each in run.plan.operations if each.at_ns <= check.at_ns)
+    completions = sorted(each.completed_ns for each in _calls(run.evidence) if each.completed_ns is not None)
+    end_ns = max([check.at_ns, *completions[: len(operations)]])
+    history = run.evidence.history
+    trace = run.evidence.trace
+    evidence = Evidence(
+        history[: bisect_right(history, end_ns, key=lambda event: event.time or 0)],
+        trace[: bisect_right(trace, end_ns, key=lambda note: note.time)],
+    )
+    return replace(run.plan, operations=operations), evidence
 
 
 def script_claim(name: str, plan: Plan) -> Claim:
@@ -200,8 +290,13 @@ def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
         if claim.kind == "always" and isinstance(claim.by, Trials)
     }
     if name:
-        if named := ids_matching(name, claims):
-            return [claims[each] for each in named]
+        named = [claims[each] for each in ids_matching(name, claims)]
+        if fitting := [claim for claim in named if _size_of(claim) in {None, plan.nodes}]:
+            return fitting
+        if named:
+            raise UsageError(
+                f"{named[0].id} needs a cluster with nodes={_size_of(named[0])}; this one has {plan.nodes}"
+            )
         raise UsageError(
             f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
             f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
@@ -212,11 +307,23 @@ def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
     raise UsageError(f'{plan.system} has no safety claims; name a consistency model, as in check("linearizable")')
 
 
+def _size_of(claim: Claim) -> int | None:
+    assert isinstance(claim.by, Trials)
+    return claim.by.nodes
+
+
+def _untested_settings(claim: Claim, plan: Plan, system: System) -> list[str]:
+    """Return the settings of a script that the campaigns of a claim do not use, as in `r=1`."""
+    assert isinstance(claim.by, Trials)
+    fixed = {name: [value] for name, value in claim.by.settings.items()}
+    used = {**campaign_settings(system, plan.variant, plan.nodes), **fixed}
+    return [f"{name}={plan.settings.get(name)!r}" for name in used if plan.settings.get(name) not in used[name]]
+
+
 def _is_safety_claim(claim: Claim, plan: Plan, system: System) -> bool:
     by = claim.by
     assert isinstance(by, Trials)
-    has_settings = all(plan.settings.get(name) == value for name, value in by.settings.items())
-    if not (claim.required and plan.variant in claim.variants and by.nodes in {None, plan.nodes} and has_settings):
+    if not (claim.required and plan.variant in claim.variants and by.nodes in {None, plan.nodes}):
         return False
     if by.faults == "storm":
         return True
@@ -238,9 +345,11 @@ def _check_claim(claim: Claim, plan: Plan, evidence: Evidence, registry: Registr
         if workload is None or plans_all_calls(workload, plan):
             raise
         return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
-    if isinstance(verdict, Refuted) or is_vacuous(verdict):
+    if isinstance(verdict, Refuted):
         return verdict
     reason = _why_not_at_risk(claim, evidence)
+    if not reason and is_vacuous(verdict):
+        reason = NOT_AT_RISK  # the checker's own reason assumes a campaign or a command
     if not reason and isinstance(verdict, Undecided) and _waits_for_the_end(claim, verdict, evidence):
         reason = f"it needs the last phases of a campaign's run: {verdict.reason}"
     return _vacuous(claim, reason) if reason else verdict
@@ -250,12 +359,13 @@ def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:
     """Return why a run that does not refute a claim says nothing about it, or ""."""
     calls = _calls(evidence)
     # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
-    needs_calls = bool(calls) or claim.antecedent is None
-    if needs_calls and not any(each.outcome is Kind.OK for each in calls):
+    if calls and not any(each.outcome is Kind.OK for each in calls):
         return vacuity_reason(calls)
+    if claim.antecedent is None and (reason := _why_no_update(calls)):
+        return reason
     if exception_claim([claim]):
         return "no node raised an exception, which alone proves nothing"
-    return "" if count_at_risk(claim.id, claim.antecedent, evidence) else "the script never put the claim at risk"
+    return "" if count_at_risk(claim.id, claim.antecedent, evidence) else NOT_AT_RISK
 
 
 def _vacuous(claim: Claim, reason: str) -> Undecided:

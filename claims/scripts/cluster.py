@@ -15,7 +15,7 @@ from typing import Any, Final, Self, TypeVar
 from msgspec.structs import replace
 
 from ...harness.campaigns.store import Store
-from ...harness.plan import LEADER, Fences, Plan, PlannedOperation
+from ...harness.plan import LEADER, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System
@@ -105,7 +105,7 @@ class SimulatedCluster:
         self._client_numbers: dict[Hashable, int] = {}
         self._last_calls: dict[Hashable, StartedCall] = {}
         self._places: dict[Hashable, str] = {}
-        self._checks: dict[str, str] = {}
+        self._checks: list[ScriptCheck] = []
         self._step().boot()
 
     def _step(self) -> Driver:
@@ -380,7 +380,7 @@ class SimulatedCluster:
         """The steps so far. `run_plan(cluster.plan, cluster.system)` has the same history."""
         plan = self._driver.plan
         assert plan.script is not None
-        return replace(plan, script=replace(plan.script, checks=dict(self._checks)))
+        return replace(plan, script=replace(plan.script, checks=tuple(self._checks)))
 
     # --- checking and saving
 
@@ -398,11 +398,11 @@ class SimulatedCluster:
                 'check takes names, as in check("linearizable", model="kv"); '
                 "for a model or checker of your own, pass it cluster.history"
             )
-        checks = dict.fromkeys(names or [""], model)
         driver = self._step()
         driver.finish_operations()  # a result that is still under way could refute the run
-        result = check_script(driver.plan, driver.evidence, self._found.registry, checks)
-        self._checks |= checks
+        check = ScriptCheck(driver.now, names or ("",), model)
+        result = check_script(driver.plan, driver.evidence, self._found.registry, check.names, model)
+        self._checks.append(check)
         return result
 
     def save(self, store: str | os.PathLike[str] | None = None) -> Path:

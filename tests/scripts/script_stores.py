@@ -56,6 +56,30 @@ class RefusesWrites(RefusesAll):
         (LazyPrimary if isinstance(message, Get) else RefusesAll).on_message(self, sender, message, out)
 
 
+class Forgets(LazyPrimary):
+    """Only the first node serves requests, and it does not store its writes."""
+
+    def on_message(self, sender, message, out):
+        if self.context.id != "n1":
+            out.send(sender, Redirect(message.msg_id, "n1"))
+        elif isinstance(message, Put):
+            self.write(message, out)
+            out.send(sender, Result(message.msg_id))
+        else:
+            super().on_message(sender, message, out)
+
+    def write(self, message, out):
+        self.values[message.key] = message.value
+
+
+class HidesWrites(Forgets):
+    write = LazyPrimary.write
+
+    def on_message(self, sender, message, out):
+        is_hidden = isinstance(message, Get) and message.key in self.values
+        (RefusesAll if is_hidden else Forgets).on_message(self, sender, message, out)
+
+
 class Raises(LazyPrimary):
     def write(self, message, out):
         self.values[message.key] += message.value

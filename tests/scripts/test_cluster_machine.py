@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from hypothesis import Phase, settings
 from hypothesis.stateful import rule, run_state_machine_as_test
-from script_stores import LazyPrimary, Raises, RefusesAll, RefusesWrites
+from script_stores import Forgets, HidesWrites, LazyPrimary, Raises, RefusesAll, RefusesWrites
 
 from upheld import NodeRaised, Undecided
 from upheld.claims.scripts import checking, tracking
@@ -62,6 +62,21 @@ def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
     assert 2 <= len(steps_of(failure)) <= 5
 
 
+def test_a_store_that_loses_writes_at_a_restart_is_refuted() -> None:
+    with pytest.raises(AssertionError, match=r"^refuted: linearizable"):
+        users(Forgets, checks="linearizable").run(settings(UNSHRUNK, max_examples=100, stateful_step_count=20))
+
+
+def test_an_action_that_never_succeeds_is_undecided() -> None:
+    class Unanswered(Store):
+        @rule()
+        def delete(self):
+            self.call("delete", "x", timeout=1e-6)
+
+    with pytest.raises(AssertionError, match="no call of delete succeeded"):
+        Unanswered.run(settings(UNSHRUNK, max_examples=10))
+
+
 def test_the_reference_passes() -> None:
     Store.run(QUICK)
 
@@ -74,7 +89,11 @@ def test_an_exception_in_a_node_fails_the_example() -> None:
 
 @pytest.mark.parametrize(
     ("node", "reason"),
-    [(RefusesAll, "no example could have been refuted"), (RefusesWrites, "no call of put succeeded")],
+    [
+        (RefusesAll, "no example could have been refuted"),
+        (RefusesWrites, "no example could have been refuted"),
+        (HidesWrites, "no example could have been refuted"),
+    ],
 )
 def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
     refusing = users(node)

@@ -8,6 +8,7 @@ from itertools import islice
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from script_stores import LazyPrimary, Raises
 
 from upheld import NodeRaised, NondeterministicRun, SimulatedCluster, run_plan
@@ -136,6 +137,40 @@ def test_a_vacuous_check_does_not_replay_as_upheld(upheld) -> None:
     cluster.call("get", "x", at="n1")
     assert cluster.check("linearizable", "store.durable").is_vacuous
     assert upheld("replay", cluster.save()).status == 3
+
+
+def test_a_replay_gives_each_check_the_run_as_it_was(upheld) -> None:
+    cluster = SimulatedCluster(LazyPrimary, suite="linearizable-store")
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1")
+    assert cluster.check("linearizable").is_vacuous
+    cluster.call("get", "x", at="n1")
+    assert cluster.check("linearizable")
+    cluster.call("get", "x", at="n2")
+    assert upheld("replay", cluster.save()).status == 0
+    cluster.check("linearizable")
+    assert upheld("replay", cluster.save()).status == 1
+
+
+@pytest.mark.parametrize(("node", "text"), [("n1", "upheld linearizable"), ("n2", "rerun the test")])
+def test_a_changed_replay_finishes_its_calls_or_says_to_rerun_the_test(upheld, node, text) -> None:
+    cluster = SimulatedCluster(LazyPrimary, suite="linearizable-store")
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1")
+    cluster.call("get", "x", at="n1")
+    assert cluster.check("linearizable")
+    path = cluster.save() / "plan.json"
+    plan = parse_plan(path.read_text(encoding="utf-8"))
+    put, get = plan.operations
+    late = replace(get, at_ns=plan.phases.end_ns - 1)  # as if the code had become slower
+    path.write_bytes(write_plan(replace(plan, operations=(replace(put, node=node), late))))
+    assert text in " ".join(upheld("replay", path).out.split())
+
+
+def test_as_test_refuses_a_script(upheld) -> None:
+    refused = upheld("replay", stale_read().save(), "--as-test")
+    assert refused.status == 2
+    assert "the run of a script" in refused.err
 
 
 def test_shrink_refuses_a_script(upheld) -> None:

@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 import pytest
-from script_stores import Floods, LazyPrimary, Raises, ReadsClock, RefusesAll
+from script_stores import Floods, Forgets, LazyPrimary, Raises, ReadsClock, RefusesAll, RefusesWrites
 
 from upheld import (
     CallFailed,
@@ -180,6 +180,49 @@ def test_notes_do_not_uphold_a_raft_from_which_nothing_was_read() -> None:
     assert cluster.check()
 
 
+@pytest.mark.parametrize("names", [(), ("linearizable",)])
+def test_a_script_without_an_acknowledged_update_is_vacuous(names) -> None:
+    cluster = store(RefusesWrites)
+    cluster.start("put", "x", 1).wait()
+    cluster.call("get", "x")
+    result = cluster.check(*names)
+    assert result.is_vacuous
+    assert "no update was acknowledged" in str(result)
+
+
+def test_a_plain_check_uses_only_claims_that_are_tested_with_the_settings() -> None:
+    cluster = SimulatedCluster("quorum", settings={"r": 1, "w": 1})
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1")
+    cluster.call("get", "x", at="n2")
+    assert cluster.check().verdict == "undecided"
+    assert "with r=1, w=1; name a claim" in str(cluster.check())
+    assert cluster.check("refines").verdict == "refuted"
+
+
+def test_a_plain_check_accepts_a_drawn_setting_and_names_what_it_left_out() -> None:
+    cluster = SimulatedCluster("raft-kv", settings={"pre_vote": False})
+    cluster.call("put", "x", 1)
+    cluster.call("get", "x")
+    upheld, left_out = str(cluster.check()).splitlines()
+    assert upheld.startswith("upheld: ")
+    assert left_out.startswith("left out: ")
+    assert "raft.pre_vote" in left_out
+
+
+def test_a_reason_is_about_a_script_and_not_a_campaign_or_command() -> None:
+    cluster = store(Forgets)
+    cluster.call("put", "x", 1)
+    cluster.crash("n1")
+    cluster.restart()
+    cluster.call("get", "x")
+    assert "the final reads of a campaign; check a consistency model" in str(cluster.check("durable"))
+    bank = SimulatedCluster("bank")
+    bank.call("transfer", {"from": "a", "to": "b", "amount": 15})
+    bank.call("read")
+    assert str(bank.check("nonnegative")).endswith("so no totals can be compared")
+
+
 def test_each_named_check_must_be_conclusive() -> None:
     cluster = SimulatedCluster("raft-kv")
     cluster.call("put", "x", 1)
@@ -304,6 +347,8 @@ def test_the_fixture_finds_a_file_next_to_the_test(simulated_cluster, monkeypatc
         (lambda c: c.sleep(2_000_000_000), "number of seconds"),
         (lambda c: c.run_until(c.leader), "must be a function"),
         (lambda c: c.check("linearisible"), "neither a consistency model.*raft.election_safety"),
+        (lambda c: c.check("single_node_ca"), "needs a cluster with nodes=1; this one has 3"),
+        (lambda c: SimulatedCluster("crdts", settings={"type": "zzz"}), "no type 'zzz'.*or-set"),
         (lambda c: SimulatedCluster("feed", nodes=1), "nodes must be one of 2, 3"),
         (lambda c: SimulatedCluster("raft-kv", settings={"heartbeat": 1}), "did you mean heartbeat_ns"),
         (lambda c: SimulatedCluster(LazyPrimary), "name the suite"),
