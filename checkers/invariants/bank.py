@@ -11,6 +11,7 @@ from ...histories.event import Kind, Operation
 from ...histories.header import key_name_among
 from ...histories.history import History
 from ...histories.values import Map, to_json
+from ..advice import Advice
 from ..effects import ActionEffects, Effects
 from ..verdict import Anomaly
 from .invariant import (
@@ -104,11 +105,15 @@ class Bank(Invariant):
         partial = [each for each, total in totals if total != expected and not self.may_vary]
         checked = full_reads - (first is not None)
         reason = ""
+        advice = None
         if not checked and (partial or first is not None):
             reason = "fewer than two reads return all accounts, so no totals can be compared"
-            reason += "; pass the initial balances with --initial" if first is not None else ""
+            if first is not None:
+                advice = Advice("pass the initial balances with --initial", "initial")
         coverage = [_partial_reads(partial, history)] if partial else []
-        return ScanResult(checked=checked, undecided_reason=reason, evidence=evidence, notes=notes, coverage=coverage)
+        return ScanResult(
+            checked=checked, undecided_reason=reason, evidence=evidence, notes=notes, coverage=coverage, advice=advice
+        )
 
     def _find_null_balance(self, history: History) -> Anomaly | None:
         for read in completed(history, self.read):

@@ -19,6 +19,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Value, identity, to_json
+from ..advice import Advice
 from ..coverage import account_for_input
 from ..effects import Effects
 from ..evidence import require_evidence
@@ -53,6 +54,7 @@ class ScanResult:
         notes: Remarks for the user.
         vacuous: Why nothing was proven although there were observations, or an empty string.
         coverage: How parts of the history were treated, if not simply checked.
+        advice: The option that would settle `undecided_reason`, or None.
     """
 
     anomaly: Anomaly | None = None
@@ -62,6 +64,7 @@ class ScanResult:
     notes: tuple[str, ...] = ()
     vacuous: str = ""
     coverage: Sequence[CoverageEntry] = ()
+    advice: Advice | None = None
 
 
 Look = ScanResult
@@ -137,6 +140,8 @@ class Invariant(ABC):
             anomaly = self._locate(history, self._shrink(history, anomaly))
         vacuous = result.vacuous if result.checked else f"nothing was proven: the history has no {self.requires}"
         verdict = conclude(anomaly, undecided_reason=result.undecided_reason, vacuous=vacuous, **details)
+        if result.advice is not None and isinstance(verdict, Undecided):
+            verdict = verdict.advising(result.advice)
         return require_evidence(verdict, history, self._effects())
 
     def _effects(self) -> Effects | None:

@@ -6,7 +6,6 @@ apply by default: those of the kind *always* that its campaigns test under all u
 
 from __future__ import annotations
 
-import re
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
@@ -18,7 +17,17 @@ from msgspec.structs import replace
 from ...checkers.assess import assess
 from ...checkers.effects import REGISTER_EFFECTS, ActionEffects
 from ...checkers.evidence import vacuity_reason
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, is_vacuous, most_severe_name, verdict_name
+from ...checkers.verdict import (
+    Anomaly,
+    Refuted,
+    Undecided,
+    Upheld,
+    Verdict,
+    is_vacuous,
+    most_severe_name,
+    verdict_name,
+    without_advice,
+)
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.faults import kinds_of
@@ -144,13 +153,8 @@ def check_script(
 
 
 def _without_options(verdict: Verdict) -> Verdict:
-    """Remove the clauses of a reason that advise an option of a command, which a script cannot pass."""
-    if not isinstance(verdict, Undecided):
-        return verdict
-    reason = re.sub(r"(; |\n)[^;\n]* --\w[^;\n]*", "", verdict.reason)
-    if reason == verdict.reason:
-        return verdict
-    return Undecided(reason, is_vacuous=verdict.is_vacuous, checker=verdict.checker)
+    """Remove the advice on the options of a command, which a script cannot pass."""
+    return without_advice(verdict, *(each.option for each in verdict.advice))
 
 
 def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: Registry) -> dict[str, Verdict]:
