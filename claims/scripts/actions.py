@@ -16,7 +16,7 @@ from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.client_session import resolve
 from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
-from ...histories.values import Value, freeze, thaw
+from ...histories.values import Value, freeze, normalize_numbers, thaw
 from ...impl.node import SECOND
 from .caching import remembering
 
@@ -99,7 +99,8 @@ def bind_call(actions: Mapping[str, Action], name: str, values: Sequence[Value])
 def freeze_all(values: Sequence[Any]) -> list[Value]:
     """Return the arguments of a call as a history holds them, or raise `UsageError`."""
     try:
-        return [freeze(value) for value in values]
+        # The checkers take 1.0 for 1, so the nodes must not be able to tell them apart.
+        return [normalize_numbers(freeze(value)) for value in values]
     except MalformedHistory as error:
         raise UsageError(f"the key and argument of a call must be JSON values: {error}") from None
 

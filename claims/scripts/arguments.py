@@ -131,9 +131,14 @@ def empty_plan(
 
 
 def _check_choices(found: FoundSystem, variant: str, nodes: int, settings: Mapping[str, Any]) -> None:
-    """Raise `UsageError` if a setting that names one of several choices has a value that no campaign uses."""
+    """Raise `UsageError` if a setting that names one of several choices has a value that no campaign uses.
+
+    The same holds for initial data, such as the accounts of the bank.
+    """
     used = campaign_settings(found.system, variant, nodes)
     for name, value in settings.items():
+        if name in used and isinstance(used[name][0], Mapping) and value not in used[name]:
+            raise UsageError(f"{name} cannot be changed, because the model and claims of {found.system.name} assume it")
         if name in used and all(isinstance(each, str) for each in used[name]):
             trials = [each.by for each in found.registry.claims_of(found.system.name) if isinstance(each.by, Trials)]
             choices = {*used[name], *(each.settings[name] for each in trials if name in each.settings)}

@@ -295,12 +295,10 @@ def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
     }
     if name:
         named = [claims[each] for each in ids_matching(name, claims)]
-        if fitting := [claim for claim in named if _size_of(claim) in {None, plan.nodes}]:
+        if fitting := [claim for claim in named if not _unmet_needs(claim, plan)]:
             return fitting
         if named:
-            raise UsageError(
-                f"{named[0].id} needs a cluster with nodes={_size_of(named[0])}; this one has {plan.nodes}"
-            )
+            raise UsageError(f"{named[0].id} needs a cluster with {' and '.join(_unmet_needs(named[0], plan))}")
         raise UsageError(
             f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
             f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
@@ -311,9 +309,16 @@ def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
     raise UsageError(f'{plan.system} has no safety claims; name a consistency model, as in check("linearizable")')
 
 
-def _size_of(claim: Claim) -> int | None:
+def _unmet_needs(claim: Claim, plan: Plan) -> list[str]:
+    """Return the size and the settings that a claim fixes and a script lacks, as arguments of the cluster."""
     assert isinstance(claim.by, Trials)
-    return claim.by.nodes
+    needs = []
+    if claim.by.nodes not in {None, plan.nodes}:
+        needs.append(f"nodes={claim.by.nodes}")
+    settings = {name: value for name, value in claim.by.settings.items() if plan.settings.get(name) != value}
+    if settings:
+        needs.append(f"settings={settings}")
+    return needs
 
 
 def _untested_settings(claim: Claim, plan: Plan, system: System) -> list[str]:

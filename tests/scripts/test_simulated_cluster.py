@@ -347,7 +347,7 @@ def test_the_fixture_finds_a_file_next_to_the_test(simulated_cluster, monkeypatc
         (lambda c: c.sleep(2_000_000_000), "number of seconds"),
         (lambda c: c.run_until(c.leader), "must be a function"),
         (lambda c: c.check("linearisible"), "neither a consistency model.*raft.election_safety"),
-        (lambda c: c.check("single_node_ca"), "needs a cluster with nodes=1; this one has 3"),
+        (lambda c: c.check("single_node_ca"), "needs a cluster with nodes=1"),
         (lambda c: SimulatedCluster("crdts", settings={"type": "zzz"}), "no type 'zzz'.*or-set"),
         (lambda c: SimulatedCluster("feed", nodes=1), "nodes must be one of 2, 3"),
         (lambda c: SimulatedCluster("raft-kv", settings={"heartbeat": 1}), "did you mean heartbeat_ns"),
@@ -358,3 +358,22 @@ def test_the_fixture_finds_a_file_next_to_the_test(simulated_cluster, monkeypatc
 def test_a_wrong_argument_gets_a_message(step, message) -> None:
     with pytest.raises(UsageError, match=message):
         step(SimulatedCluster("raft-kv"))
+
+
+def test_a_claim_about_another_type_is_refused() -> None:
+    cluster = SimulatedCluster("crdts", settings={"type": "pn-counter"})
+    cluster.call("add", 1)
+    with pytest.raises(UsageError, match=r"needs a cluster with settings=.*or-set"):
+        cluster.check("or-set.semantics")
+
+
+def test_initial_data_that_the_claims_assume_cannot_be_changed() -> None:
+    with pytest.raises(UsageError, match="accounts cannot be changed"):
+        SimulatedCluster("bank", settings={"accounts": {"a": 100, "b": 10, "c": 10}})
+
+
+def test_a_whole_float_is_the_integer_for_the_nodes_too() -> None:
+    cluster = SimulatedCluster("raft-kv")
+    cluster.call("put", "x", 1.0)
+    assert cluster.call("cas", "x", 1, 2) is True
+    assert cluster.check("linearizable")
