@@ -132,7 +132,7 @@ def test_the_first_failure_can_be_replayed_while_the_suite_goes_on(upheld, monke
 
     notes = []
     monkeypatch.setattr(Output, "print_note", interrupt_at_the_command)
-    result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--runs", "1000")
+    result = upheld("conform", "raft", "variants.py:Volatile", *QUICK, "--runs", "1000", "--details")
     assert (result.status, " was refuted in run " in notes[0]) == (130, True)
     assert re.search(
         r"^\? raft\..*: .*the test was interrupted", " ".join(result.out.split()).replace(" ? ", "\n? "), re.MULTILINE
