@@ -97,7 +97,8 @@ def test_the_overview_groups_the_commands_by_the_parts_of_the_manual(upheld: Cal
     sections = re.findall(r"^(\w[\w ]*):$", upheld("--help").out, re.MULTILINE)
     navigation = (PROMISES.parents[1] / "mkdocs.yml").read_text().partition("\nnav:")[2]
     parts = re.findall(r"^  - (\w[\w ]*):$", navigation, re.MULTILINE)
-    assert [*sections, "About"] == ["Options", *parts]
+    # The help must fit one screen, so it lists the guide's only command, `verify`, under "Start".
+    assert sections == ["Options", *(part for part in parts if part not in ("The guide", "About"))]
 
 
 FILES = {

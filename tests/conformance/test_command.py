@@ -240,7 +240,7 @@ def test_two_killed_runs_end_the_suite(upheld):
     Path("exits.py").write_text(SINGLE.replace("out.sync()", "__import__('os')._exit(0)"))
     result = upheld("conform", "raft", "exits.py", "--nodes", "1", "--tier", "black-box", "--json")
     assert result.status == 3
-    assert {row["evidence"]["seeds"] for row in json.loads(result.out)["claims"]} == {2}
+    assert {row["runs_undecided"] for row in json.loads(result.out)["claims"]} == {2}
 
 
 def test_a_run_that_is_killed_during_the_search_for_notes_rules_out_no_claim(upheld):
