@@ -9,6 +9,7 @@ To add a world, subclass `World` and register it with `register_world` or an ent
 
 from __future__ import annotations
 
+import os
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -433,3 +434,8 @@ def _infer_plan(path: Path) -> SavedPlan:
     if bytes(fields.get("python", b"null")) != b"null":
         return SavedPlan(path, "services")
     return SavedPlan(path, "exhaustive" if "schedule" in fields else "simulator")
+
+
+def store_root(given: str | os.PathLike[str] | None) -> Path:
+    """Return the folder of saved runs: the given one, or else that of the variable UPHELD_STORE, or else `runs`."""
+    return Path(given or os.environ.get("UPHELD_STORE") or "runs")

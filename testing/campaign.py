@@ -111,10 +111,10 @@ def parse_markers(marks: Sequence[pytest.Mark], file: Path, runs: int | None) ->
         arguments = msgspec.convert({**merged, **({"runs": runs} if runs else {})}, MarkerArguments)
     except msgspec.ValidationError as error:
         raise UsageError(f"{error}. {usage}") from error
-    return msgspec.structs.replace(arguments, system=resolve_system(arguments.system, file))
+    return msgspec.structs.replace(arguments, system=marker_origin(arguments.system, file))
 
 
-def resolve_system(system: str, file: Path) -> str:
+def marker_origin(system: str, file: Path) -> str:
     """Resolve a file relative to the test file's directory, and "" to the test file. Return other names unchanged."""
     return origin_of_file(system or file.name, file.parent) or system
 
@@ -221,9 +221,10 @@ def rerun_command(test: str, **options: object) -> str:
 Asked = MarkerArguments
 again = rerun_command
 asked = parse_markers
-beside = resolve_system
+beside = marker_origin
 docket_of = registry_of
 hold = find_unexpected_results
 judge = run_campaign
+resolve_system = marker_origin
 story = format_failure
 text_of = render_text

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 import unittest
 from collections.abc import Collection
@@ -20,6 +19,7 @@ from ..harness.threads.plan import StressPlan
 from ..harness.threads.preparation import prepare_machine
 from ..harness.threads.properties import property_fields
 from ..harness.threads.validation import validate_must_finish
+from ..harness.world import store_root
 from ..histories.errors import UpheldError, UsageError
 from ..histories.text import as_names
 from ..platforms import shell
@@ -125,7 +125,7 @@ def concurrent_test_case(
                     search = Search(
                         testbed, programs, Coverage(testbed, programs, as_names(accept)), threads, operations
                     )
-                    folder = Path(store or os.environ.get("UPHELD_STORE") or "runs")
+                    folder = store_root(store)
                     result = search.run(self.settings or settings or machine.TestCase.settings, type(self), folder)
             except UpheldError as error:
                 raise self.failureException(f"upheld: {error}") from error.__cause__

@@ -19,6 +19,7 @@ from ...harness.plan import LEADER, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System
+from ...harness.world import store_root
 from ...histories.errors import UpheldError, UsageError
 from ...histories.history import History
 from ...histories.trace import Trace
@@ -192,6 +193,7 @@ class SimulatedCluster:
             sides: Each is a node or a list of nodes. The remaining nodes form one more side.
             fields: `one_way=True` cuts only the messages from the first side, `messages` only those of some kinds, and
                 `mode="hold"` delivers them after the heal. `cut=["n1>n2"]` names directed links in place of sides.
+                A kind is the name of a message class in snake case. The error for an unknown one, such as "?", lists them.
         """
         return self.inject("partition", *sides, **fields)
 
@@ -411,8 +413,7 @@ class SimulatedCluster:
         Args:
             store: The folder of saved runs. Default: the variable UPHELD_STORE, or `runs`.
         """
-        root = Path(store or os.environ.get("UPHELD_STORE") or "runs")
-        return save_script(self.plan, self.history, self._found, Store(root))
+        return save_script(self.plan, self.history, self._found, Store(store_root(store)))
 
     def __enter__(self) -> Self:
         return self
