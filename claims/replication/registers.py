@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
 from msgspec.structs import replace
 
-from ...checkers.evidence import require_evidence
+from ...checkers.evidence import require_evidence, vacuous
 from ...checkers.grouping import group_by
 from ...checkers.linearizability import Linearizable
 from ...checkers.staleness.decision import NoStalerThan, decide
-from ...checkers.verdict import Upheld, Verdict, conclude, is_vacuous, most_severe
+from ...checkers.verdict import Refuted, Upheld, Verdict, conclude, is_vacuous, most_severe
 from ...histories.event import MISSING, Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.values import Value
+from ...impl.replication.catalog.client import READS
 from ...impl.replication.catalog.messages import NOT_FOUND
 from ...specs.model import Call
 
@@ -48,25 +49,61 @@ class ProductModel:
             yield None, None
 
 
+class SearchedProductModel(ProductModel):
+    """A product with its part of a `search`, which takes the word and returns the product if its name matches."""
+
+    actions = ProductModel.actions | {"search"}
+
+    def step(self, state: Value, call: Call) -> Iterator[tuple[Value, Value]]:
+        """Yield the next state and the result of `call`."""
+        if call.action != "search":
+            yield from super().step(state, call)
+            return
+        matches = isinstance(state, tuple) and str(call.argument).lower() in str(state[0]).lower()
+        yield state, state if matches else None
+
+
 def check_products(evidence: Evidence) -> Verdict:
     """Check that writes and bounded reads are linearizable, if each read may take effect up to its bound early."""
     events: list[Event] = []
     history = evidence.history
+    added = dict.fromkeys(each.key for each in history.operations if each.action == "add")
     for each in history.operations:
-        if each.action == "search" or (each.action == "get" and (each.argument is None or each.outcome is not Kind.OK)):
+        bound_ns = _bound_ns(each)
+        if each.action in READS and bound_ns is None:
             continue
         indices = (each.invocation,) if each.completion is None else (each.invocation, each.completion)
         invocation, *completion = (replace(history[at], process=each.invocation, session=None) for at in indices)
-        if each.action == "get" and isinstance(each.argument, int):
-            invocation = replace(invocation, time=max(0, (invocation.time or 0) - each.argument), value=MISSING)
-        events += [invocation, *completion]
+        if bound_ns is not None:
+            invocation = replace(invocation, time=max(0, (invocation.time or 0) - bound_ns), value=MISSING)
+        if each.action == "search":
+            events += _split_search(invocation, completion[0], added)
+        else:
+            events += [invocation, *completion]
     events.sort(key=lambda event: (event.time, event.kind is not Kind.INVOKE))
     by_product = group_by(events, lambda event: event.key).values()
-    verdicts = [Linearizable(ProductModel()).check(History.of_events(product)) for product in by_product]
+    model = SearchedProductModel() if any(event.action == "search" for event in events) else ProductModel()
+    verdicts = [Linearizable(model).check(History.of_events(product)) for product in by_product]
     decided = [verdict for verdict in verdicts if not is_vacuous(verdict)]
     return (
         most_severe(decided, Upheld(checker="linearizability")) if decided else conclude(vacuous="no product was read")
     )
+
+
+def _bound_ns(operation: Operation) -> int | None:
+    """Return the staleness bound of a successful read, or None if it has none or is another operation."""
+    if operation.action in READS and operation.outcome is Kind.OK and isinstance(operation.argument, int):
+        return operation.argument
+    return None
+
+
+def _split_search(invocation: Event, completion: Event, keys: Iterable[Value]) -> Iterator[Event]:
+    """Yield the events of one search for each of these products, and for any other that was found."""
+    hits: Any = completion.value
+    found = dict.fromkeys(keys) | {hit[0]: hit[1:] for hit in hits}
+    for key, product in found.items():
+        yield replace(invocation, key=key, value=invocation.key)
+        yield replace(completion, key=key, value=product)
 
 
 def check_regular_reads(evidence: Evidence) -> Verdict:
@@ -79,12 +116,33 @@ def check_regular_reads(evidence: Evidence) -> Verdict:
 
 
 def check_bounded_staleness(evidence: Evidence) -> Verdict:
-    """Check that every read with a staleness bound meets it. These runs have no clock drift."""
+    """Check that every read with a staleness bound meets it. These runs have no clock drift.
+
+    The stock counts come first, because their anomaly says how stale a read was. They leave out the other fields,
+    removals and searches, so only `check_products` can uphold the bound.
+    """
     history = evidence.history
-    extra: Mapping[str, Any] = history.header.extra
-    unbounded = (each for each in history.operations if each.action == "get" and each.argument is None)
-    checker = NoStalerThan(t_ns=extra["settings"]["max_staleness_ns"])
-    return checker.check(registers(history.without(unbounded), STOCK))
+    bounded = [(each, bound_ns) for each in history.operations if (bound_ns := _bound_ns(each)) is not None]
+    unbounded = (each for each in history.operations if each.action == "get" and not isinstance(each.argument, int))
+    loosest_ns = max([0, *(bound_ns for _, bound_ns in bounded)])
+    stocks = NoStalerThan(t_ns=loosest_ns).check(registers(history.without(unbounded), STOCK))
+    if isinstance(stocks, Refuted):
+        return stocks
+    verdict = check_products(evidence)
+    if isinstance(verdict, Upheld) and not any(
+        _must_see_a_write(read, bound_ns, history) for read, bound_ns in bounded
+    ):
+        return vacuous(verdict, "no read followed a write by more than its bound")
+    return verdict
+
+
+def _must_see_a_write(read: Operation, bound_ns: int, history: History) -> bool:
+    for each in history.operations:
+        is_write = each.action not in READS and each.outcome is Kind.OK and each.result != NOT_FOUND
+        is_covered = read.action == "search" or read.key == each.key
+        if is_write and is_covered and (each.completed_ns or 0) + bound_ns < (read.invoked_ns or 0):
+            return True
+    return False
 
 
 def registers(history: History, field: int) -> History:

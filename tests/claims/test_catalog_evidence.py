@@ -50,7 +50,8 @@ LATER = "invoke add q: ['x',7,7]; ok add q: null;".replace("'", '"')
     ("text", "any_write", "recent"),
     [
         (ADD + 'invoke get p: 1; ok get p: ["Mouse",900,1]', "upheld", "upheld"),
-        (ADD + "invoke get p: 1; ok get p: null", "stale-read", "upheld"),
+        (ADD + "invoke get p: 1; ok get p: null", "stale-read", "overwritten-initial-read"),
+        (ADD + f"invoke get p: {10 * MS}; ok get p: null", "stale-read", "undecided"),
         (ADD + 6 * LATER + "invoke get p: 1; ok get p: null", "stale-read", "overwritten-initial-read"),
         (ADD + 6 * LATER + "invoke get p:; ok get p: null", "stale-read", "undecided"),
     ],
