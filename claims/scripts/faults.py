@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from inspect import getmodule
 from itertools import chain
+from types import FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 import msgspec
@@ -13,7 +15,7 @@ from ...harness.guards import modules_of
 from ...harness.plan import Fault
 from ...harness.system import Variant
 from ...histories.errors import UsageError, no_such
-from ...impl.node import Message
+from ...impl.node import Message, Reply, Request
 from .arguments import to_ns
 
 
@@ -97,14 +99,33 @@ def _check_message_kinds(kinds: Sequence[str], variant: Variant) -> None:
     """Raise `UsageError` for a kind that no message class has, unless the kinds are known only at run time."""
     if not kinds or variant.layer:
         return
-    members = (each for module in modules_of([variant.nodes, variant.client]) for each in vars(module).values())
-    imported = [each for each in members if isinstance(each, type) and issubclass(each, Message)]
+    modules = modules_of([variant.nodes, variant.client])
+    imported = _message_classes(modules)
     if any(hasattr(each, "wrapped_kind") for each in imported):
         return
-    known = {each.__struct_config__.tag for each in _subclasses(Message)}
+    listed = {str(each.__struct_config__.tag) for each in imported}
+    accepted = set(listed)
+    if not all(each.__name__.startswith("upheld.") for each in modules):  # the user's classes may be in any module
+        own = (each for each in _subclasses(Message) if not each.__module__.startswith("upheld."))
+        accepted.update(str(each.__struct_config__.tag) for each in own)
     for kind in kinds:
-        if kind not in known:
-            raise no_such("kind of message", kind, sorted({str(each.__struct_config__.tag) for each in imported}))
+        if kind not in accepted:
+            raise UsageError(f"there is no kind of message {kind!r}; the kinds are {', '.join(sorted(listed))}")
+
+
+def _message_classes(modules: Sequence[ModuleType]) -> set[type[Message]]:
+    """Return the message classes that these modules import, directly or through the built-in implementations."""
+    classes: set[type[Message]] = set()
+    reached = list(modules)
+    for module in reached:  # the list grows
+        for member in vars(module).values():
+            if isinstance(member, type) and issubclass(member, Message):
+                classes.add(member)
+            elif isinstance(member, type | FunctionType | ModuleType):
+                source = getmodule(member)
+                if source and source not in reached and source.__name__.startswith("upheld.impl."):
+                    reached.append(source)
+    return classes - {Message, Request, Reply}
 
 
 def _subclasses(base: type[Message]) -> Iterator[type[Message]]:
