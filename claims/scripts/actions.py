@@ -18,7 +18,7 @@ from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.values import Value, freeze, normalize_numbers, thaw
 from ...impl.node import SECOND
-from .caching import remembering
+from .caching import memoize
 
 SAMPLED_RUNS: Final = 24
 """The number of runs drawn from each workload. A run may leave out some actions."""
@@ -105,18 +105,29 @@ def freeze_all(values: Sequence[Any]) -> list[Value]:
         raise UsageError(f"the key and argument of a call must be JSON values: {error}") from None
 
 
-@remembering
+@memoize
 def actions_of(variant: Variant, plan: Plan) -> Mapping[str, Action]:
     """Return the actions of a variant's workloads with the nodes and settings of a plan, sorted by name."""
     samples: defaultdict[str, list[PlannedOperation]] = defaultdict(list)
-    for operation in sample_operations(variant.workloads.values(), plan):
+    for operation in sample_operations(variant.workloads.values(), stage_of(plan)):
         samples[operation.action].append(operation)
     return {name: _describe(name, samples[name]) for name in sorted(samples)}
 
 
 def plans_all_calls(workload: Workload, plan: Plan) -> bool:
     """Return whether a workload has all actions of a plan, and all kinds of step in its transactions."""
-    return _kinds_of(plan.operations) <= _kinds_of(sample_operations([workload], plan))
+    return _kinds_of(plan.operations) <= _kinds_of(sample_operations([workload], stage_of(plan)))
+
+
+def unplanned_actions(workload: Workload, plan: Plan) -> set[str]:
+    """Return the actions of a plan that a workload lacks. One without calls tests only notes, and so lacks none."""
+    planned = _planned_actions(workload, stage_of(plan))
+    return {each.action for each in plan.operations} - planned if planned else set()
+
+
+@memoize
+def _planned_actions(workload: Workload, stage: Stage) -> frozenset[str]:
+    return frozenset(each.action for each in sample_operations([workload], stage))
 
 
 def _kinds_of(operations: Iterable[PlannedOperation]) -> set[Value]:
@@ -129,9 +140,9 @@ def _kinds_of(operations: Iterable[PlannedOperation]) -> set[Value]:
     return kinds
 
 
-def sample_operations(workloads: Iterable[Workload], plan: Plan) -> Iterator[PlannedOperation]:
-    """Yield the operations of some runs of each workload, for the nodes and settings of a plan."""
-    stage = Stage(
+def stage_of(plan: Plan) -> Stage:
+    """Return a short run with the nodes and settings of a plan, for sampling."""
+    return Stage(
         nodes=plan.node_ids,
         clients=2,
         begin_ns=0,
@@ -140,6 +151,10 @@ def sample_operations(workloads: Iterable[Workload], plan: Plan) -> Iterator[Pla
         final_ns=6 * SECOND,
         settings=plan.settings,
     )
+
+
+def sample_operations(workloads: Iterable[Workload], stage: Stage) -> Iterator[PlannedOperation]:
+    """Yield the operations of some runs of each workload."""
     for workload in workloads:
         for seed in range(SAMPLED_RUNS):
             yield from workload.operations(stage, SeededRng(stream(seed, "actions")))

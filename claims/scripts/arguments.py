@@ -22,7 +22,7 @@ from ..claim import Trials
 from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
 from ..naming import FoundSystem, find_system
-from .caching import remembering
+from .caching import memoize
 
 TIMEOUT_NS: Final = 2 * SECOND
 """The default timeout of a call. It covers an election in the built-in systems."""
@@ -71,7 +71,7 @@ def locate_system(system: Any, suite: str | None, folder: Path) -> FoundSystem:
     return _find_system(system)
 
 
-_find_system: Final = remembering(find_system)
+_find_system: Final = memoize(find_system)
 
 
 def empty_plan(
@@ -146,7 +146,7 @@ def _check_choices(found: FoundSystem, variant: str, nodes: int, settings: Mappi
                 raise no_such(name, str(value), sorted(choices), of=found.system.name)
 
 
-@remembering
+@memoize
 def campaign_settings(system: System, variant: str, nodes: int) -> Mapping[str, list[Any]]:
     """Return the values that each setting has in a campaign that does not fix it: its default, and those of its range."""
     values = {name: [value] for name, value in _complete_settings(system, variant, nodes, {}).items()}
@@ -156,7 +156,7 @@ def campaign_settings(system: System, variant: str, nodes: int) -> Mapping[str, 
     return values
 
 
-@remembering
+@memoize
 def _complete_settings(system: System, variant: str, nodes: int, given: Mapping[str, Any]) -> dict[str, Any]:
     """Add the defaults, and the settings that only a generated plan has, such as quorums that depend on the size."""
     implementation = system.variant(variant)

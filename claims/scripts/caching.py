@@ -10,15 +10,15 @@ from typing import Final, ParamSpec, TypeVar
 P = ParamSpec("P")
 T = TypeVar("T")
 
-REMEMBERED_MAX: Final = 32
+CACHED_RESULTS_MAX: Final = 32
 
 
-def remembering(function: Callable[P, T]) -> Callable[P, T]:
-    """Remember the last results of a function. Unlike `lru_cache`, this only compares arguments: a system has no hash."""
-    recent: deque[tuple[object, T]] = deque(maxlen=REMEMBERED_MAX)
+def memoize(function: Callable[P, T]) -> Callable[P, T]:
+    """Cache the last results of a function. Unlike `lru_cache`, this only compares arguments: a system has no hash."""
+    recent: deque[tuple[object, T]] = deque(maxlen=CACHED_RESULTS_MAX)
 
     @wraps(function)
-    def remembered(*arguments: P.args, **keywords: P.kwargs) -> T:
+    def memoized(*arguments: P.args, **keywords: P.kwargs) -> T:
         for known, result in recent:
             if known == (arguments, keywords):
                 return result
@@ -26,4 +26,4 @@ def remembering(function: Callable[P, T]) -> Callable[P, T]:
         recent.appendleft(((arguments, keywords), result))
         return result
 
-    return remembered
+    return memoized

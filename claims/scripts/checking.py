@@ -10,13 +10,14 @@ from bisect import bisect_right
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
-from ...checkers.effects import REGISTER_EFFECTS, ActionEffects
+from ...checkers.effects import REGISTER_EFFECTS, Effects
 from ...checkers.evidence import vacuity_reason
+from ...checkers.linearizability.observed import effects_of
 from ...checkers.verdict import (
     Anomaly,
     Refuted,
@@ -42,21 +43,19 @@ from ...histories.history import History
 from ...histories.truth import require_upheld
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
+from ...specs.model import Model
 from ..claim import Claim, Trials, ids_matching
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
 from ..registry import Registry
-from .actions import plans_all_calls
+from .actions import plans_all_calls, unplanned_actions
 from .arguments import campaign_settings
+from .sessions import why_no_session_at_risk
+from .updates import CALL_EFFECTS, why_no_update
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
 """The names of the verdicts that come from none of a script's checks."""
-
-CALL_EFFECTS: Final = ActionEffects(
-    observations=(*REGISTER_EFFECTS.observations, "search", "list", "range", "locate", "learn")
-)
-"""The standard effects, with the other reads of the built-in systems."""
 
 NOT_AT_RISK: Final = (
     "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
@@ -162,8 +161,7 @@ def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: 
     system = registry.system(plan.system)
     calls = _calls(evidence)
     if consistency := _consistency_named(name):
-        verdicts = {name: _check_consistency(consistency, model, evidence, system)}
-        return _withhold_passes(verdicts, _why_no_update(calls))
+        return {name: _check_consistency(consistency, model, evidence, system)}
     claims = _select_claims(name, plan, registry)
     if name:
         return {claim.id: _check_claim(claim, plan, evidence, registry) for claim in claims}
@@ -178,23 +176,13 @@ def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: 
     verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in established}
     # Claims about the nodes' notes would pass a system that has done nothing, or whose answers nobody has seen.
     unread = "" if any(map(_has_read, calls)) else vacuity_reason(calls)
-    return _withhold_passes(verdicts, _why_no_update(calls) or unread)
+    return _withhold_passes(verdicts, why_no_update(calls) or unread)
 
 
 def _withhold_passes(verdicts: dict[str, Verdict], reason: str) -> dict[str, Verdict]:
     """If there is a reason why the script proves nothing, give it to each verdict that is upheld or vacuous."""
     passes = [name for name, each in verdicts.items() if reason and (isinstance(each, Upheld) or is_vacuous(each))]
     return verdicts | {name: Undecided(reason, is_vacuous=True, checker=name) for name in passes}
-
-
-def _why_no_update(calls: list[Operation]) -> str:
-    """Return why nothing was proven if no update was acknowledged, or "". Any call that is not a read is an update."""
-    effects = [CALL_EFFECTS.of(each) for each in calls if each.outcome is Kind.OK]
-    if not effects:
-        return vacuity_reason(calls)
-    if any(each.updated or not each.observed for each in effects):
-        return ""
-    return "nothing was proven: no update was acknowledged; make one that succeeds, and then read"
 
 
 def _has_read(call: Operation) -> bool:
@@ -270,20 +258,35 @@ def _check_consistency(name: str, model: str, evidence: Evidence, system: System
     if not any(each.outcome is Kind.OK for each in calls):
         return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
     if model or system.experiment is None:
-        return assess(evidence.history, model=model or None, consistency=name).verdict
+        return _check_with_model(name, model or None, evidence.history)
     own = system.experiment.model
     others = sorted({each.action for each in calls}.difference(own.actions))
     if not others:
-        return assess(evidence.history, model=own, consistency=name).verdict
+        return _check_with_model(name, own, evidence.history)
     with suppress(MalformedHistory):  # the names of the actions suggested a model with other results
-        verdict = assess(evidence.history, consistency=name).verdict
-        if verdict.model or not isinstance(verdict, Undecided):
+        verdict = _check_with_model(name, None, evidence.history)
+        if verdict.model or is_vacuous(verdict) or not isinstance(verdict, Undecided):
             return verdict
     reason = (
         f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}; "
         "call check() without a name to check its claims"
     )
     return Undecided(reason, checker=name)
+
+
+def _check_with_model(name: str, model: Model[Any] | str | None, history: History) -> Verdict:
+    """Return the verdict on a consistency model. It is upheld only if the script put it at risk."""
+    assessment = assess(history, model=model, consistency=name)
+    verdict = assessment.verdict
+    if not isinstance(verdict, Upheld) and not is_vacuous(verdict):
+        return verdict
+    check = assessment.models
+    calls = check.history.operations
+    effects: Effects = CALL_EFFECTS
+    if check.model is not None and all(each.action in check.model.actions for each in calls):
+        effects = effects_of(check.model, check.history) or CALL_EFFECTS
+    reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
+    return Undecided(reason, is_vacuous=True, checker=name) if reason else verdict
 
 
 def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
@@ -347,16 +350,21 @@ def _check_claim(claim: Claim, plan: Plan, evidence: Evidence, registry: Registr
     assert isinstance(claim.by, Trials)
     if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
         return _vacuous(claim, f"the nodes recorded no note {' or '.join(missing)}")
+    workload = registry.system(plan.system).variant(plan.variant).workloads.get(claim.by.workload)
     try:
         verdict = apply_checker(claim.id, claim.by.checker, evidence)
     except MalformedHistory:
-        workload = registry.system(plan.system).variant(plan.variant).workloads.get(claim.by.workload)
         if workload is None or plans_all_calls(workload, plan):
             raise
         return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
     if isinstance(verdict, Refuted):
         return verdict
     reason = _why_not_at_risk(claim, evidence)
+    if not reason and workload is not None and (others := unplanned_actions(workload, plan)):
+        reason = (
+            f"its workload {claim.by.workload} never calls {', '.join(sorted(others))}, so its checker may have ignored "
+            "those calls; check it before them, or add them to the workload"
+        )
     if not reason and is_vacuous(verdict):
         reason = NOT_AT_RISK  # the checker's own reason assumes a campaign or a command
     if not reason and isinstance(verdict, Undecided) and _waits_for_the_end(claim, verdict, evidence):
@@ -370,7 +378,7 @@ def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:
     # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
     if calls and not any(each.outcome is Kind.OK for each in calls):
         return vacuity_reason(calls)
-    if claim.antecedent is None and (reason := _why_no_update(calls)):
+    if claim.antecedent is None and (reason := why_no_update(calls)):
         return reason
     if exception_claim([claim]):
         return "no node raised an exception, which alone proves nothing"

@@ -13,7 +13,7 @@ from script_stores import LazyPrimary, Raises
 
 from upheld import NodeRaised, NondeterministicRun, SimulatedCluster, run_plan
 from upheld.claims.scripts import tracking
-from upheld.claims.scripts.actions import sample_operations
+from upheld.claims.scripts.actions import sample_operations, stage_of
 from upheld.harness.plan import parse_plan, write_plan
 from upheld.harness.simulator.client_session import resolve
 
@@ -47,7 +47,7 @@ def random_script(system: str, seed: int, *, stays_in_claims: bool = False) -> S
     budget = cluster.system.budget.faults
     workloads = cluster.system.variant("reference").workloads.values()
     named = {}
-    for operation in islice(sample_operations(workloads, cluster.plan), 14):
+    for operation in islice(sample_operations(workloads, stage_of(cluster.plan)), 14):
         node = rng.choice(cluster.nodes)
         match rng.choice(["partition", "heal", "crash", "pause", "inject", "sleep", "none", "none"]):
             case "partition":

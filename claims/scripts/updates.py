@@ -1,0 +1,50 @@
+"""Tells whether a script has made an update. Without one, a system that stores nothing would pass.
+
+A system does not declare which of its actions are updates, and an unknown action may be a read. So an update is known by
+its standard name, by a model, or by its effect: the same call has returned two different results.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from ...checkers.effects import REGISTER_EFFECTS, ActionEffects, Effects
+from ...checkers.evidence import vacuity_reason
+from ...checkers.grouping import group_by
+from ...histories.event import Kind, Missing, Operation
+from ...histories.values import identity
+
+OTHER_UPDATES: Final = ("append", "create", "insert", "post", "propose", "reply", "send", "set", "transfer", "update")
+OTHER_READS: Final = ("get-local", "learn", "list", "locate", "range", "search")
+
+CALL_EFFECTS: Final = ActionEffects(
+    updates=(*REGISTER_EFFECTS.updates, *OTHER_UPDATES), observations=(*REGISTER_EFFECTS.observations, *OTHER_READS)
+)
+"""The standard effects, with the other actions of the built-in systems and suites."""
+
+
+def why_no_update(calls: Sequence[Operation], effects: Effects = CALL_EFFECTS) -> str:
+    """Return why nothing was proven if no update is known to have been acknowledged, or ""."""
+    succeeded = [each for each in calls if each.outcome is Kind.OK]
+    if not succeeded:
+        return vacuity_reason(calls)
+    if any(effects.of(each).updated for each in succeeded):
+        return ""
+    unknown = sorted({each.action for each in succeeded if not CALL_EFFECTS.of(each).observed})
+    if not unknown:
+        return "nothing was proven: no update was acknowledged; make one that succeeds, and then read"
+    if _has_changed_result(succeeded):
+        return ""
+    return (
+        f"nothing was proven: no result shows that {' or '.join(unknown)} changed anything; "
+        "make the same read before and after an update"
+    )
+
+
+def _has_changed_result(calls: Sequence[Operation]) -> bool:
+    for repeated in group_by(calls, lambda call: identity((call.action, call.key, call.argument))).values():
+        results = {identity(each.result) for each in repeated if not isinstance(each.result, Missing)}
+        if len(results) > 1:
+            return True
+    return False
