@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from inspect import getmodule
 from itertools import chain
@@ -105,7 +106,8 @@ def _check_message_kinds(kinds: Sequence[str], variant: Variant) -> None:
         return
     listed = {str(each.__struct_config__.tag) for each in imported}
     accepted = set(listed)
-    if not all(each.__name__.startswith("upheld.") for each in modules):  # the user's classes may be in any module
+    packages = {each.__name__.partition(".")[0] for each in modules} - sys.stdlib_module_names
+    if packages != {"upheld"}:  # the user's classes may be in any module
         own = (each for each in _subclasses(Message) if not each.__module__.startswith("upheld."))
         accepted.update(str(each.__struct_config__.tag) for each in own)
     for kind in kinds:
