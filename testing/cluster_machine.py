@@ -3,6 +3,9 @@
 Each example is one script, which is checked in `teardown`. Hypothesis knows only passing, failing and rejected examples,
 so the verdicts map as follows: refuted fails, vacuous is rejected, and any other undecided verdict is kept in a `_Tally`.
 `ClusterMachine.run` reads that at the end, because it must neither be shrunk nor hide a later refutation.
+
+Deleting a step changes the timing of all later ones, so Hypothesis may be unable to shrink a failure that depends on a
+race. If the shrunk example is still long, `run` therefore searches once more, among short examples only.
 """
 
 from __future__ import annotations
@@ -36,6 +39,9 @@ FAULT_KINDS: Final = ("partition", "crash", "pause")
 SLEEPS: Final = (1.0, 0.1, 0.01, 0.001)
 """The durations of the rule `sleep`: longer than an election, about a heartbeat, a round trip and a message delay."""
 
+SHORT_STEPS_MAX: Final = 5
+"""The steps of an example in the second search: enough for a write, a fault, a wait, a second write and a read."""
+
 any_node: Final = st.runner().flatmap(lambda machine: st.sampled_from(machine.cluster.nodes))
 """The strategy for a node of the machine's cluster, as in `@rule(node=any_node)`."""
 
@@ -48,12 +54,18 @@ class _Tally:
         vacuous: The result of the last vacuous example, or "".
         undecided: The result of the first example that was undecided for another reason, or "".
         called, succeeded: The actions that were called, and those that succeeded.
+        error: What Hypothesis raised, or None.
+        failed: The cluster of the shrunk example, or None if there is none.
+        failed_steps: The number of steps of that example.
     """
 
     vacuous: str = ""
     undecided: str = ""
     called: set[str] = field(default_factory=set)
     succeeded: set[str] = field(default_factory=set)
+    error: Exception | None = None
+    failed: SimulatedCluster | None = None
+    failed_steps: int = 0
 
 
 _tally: Final[ContextVar[_Tally | None]] = ContextVar("tally", default=None)
@@ -139,6 +151,7 @@ class ClusterMachine(RuleBasedStateMachine):
             kinds |= {"reboot"}
         self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
         self._values = count(1)
+        self._steps = -1
         self._calls: list[tuple[str, StartedCall]] = []
         self._outer_error = sys.exc_info()[1]
 
@@ -153,21 +166,40 @@ class ClusterMachine(RuleBasedStateMachine):
             report_multiple_bugs=False,  # only one run is saved
             phases=set(given.phases) - {hypothesis.Phase.explain},  # it points into the checkers
         )
-        tally = _Tally()
-        token = _tally.set(tally)
-        try:
-            run_state_machine_as_test(cls, settings=chosen)  # type: ignore[no-untyped-call, unused-ignore]
-        except Unsatisfiable:
-            if not tally.vacuous:
-                raise
+        tally = cls._search(chosen)
+        if tally.failed_steps > SHORT_STEPS_MAX and hypothesis.Phase.shrink in chosen.phases:
+            # The database would drop the long example, which cannot fail in so few steps.
+            short = cls._search(hypothesis.settings(chosen, stateful_step_count=SHORT_STEPS_MAX, database=None))
+            if short.failed is not None and type(short.error) is type(tally.error):
+                tally = short
+        if isinstance(tally.error, Unsatisfiable) and tally.vacuous:
             tally.undecided = f"no example could have been refuted. The last one was\n{tally.vacuous}"
-        finally:
-            _tally.reset(token)
+        elif tally.error is not None:
+            if tally.failed is not None:
+                _save(tally.failed, tally.error)
+            raise tally.error
         if not tally.undecided and (refused := tally.called - tally.succeeded):
             tally.undecided = f"no call of {', '.join(sorted(refused))} succeeded in any example"
         if tally.undecided:
             track(None)
             raise AssertionError(f"{cls.__name__} is undecided: {tally.undecided}")
+
+    @classmethod
+    def _search(cls, settings: hypothesis.settings) -> _Tally:
+        tally = _Tally()
+        token = _tally.set(tally)
+        try:
+            run_state_machine_as_test(cls, settings=settings)  # type: ignore[no-untyped-call, unused-ignore]
+        except Exception as error:  # noqa: BLE001  # `run` raises it
+            tally.error = error
+        finally:
+            _tally.reset(token)
+        return tally
+
+    def check_invariants(self, *arguments: Any, **keywords: Any) -> None:
+        """Count the steps. Hypothesis calls this before the first step and after each one that returns."""
+        self._steps += 1
+        super().check_invariants(*arguments, **keywords)  # type: ignore[no-untyped-call, unused-ignore]
 
     # --- for the user's rules
 
@@ -236,12 +268,12 @@ class ClusterMachine(RuleBasedStateMachine):
         """Wait for the started calls, and check the run. A subclass that overrides this must call it."""
         error = sys.exc_info()[1]
         if error is not None and error is not self._outer_error:  # a rule has failed, or Hypothesis ends the example
-            self._save_if_final(error)
+            self._keep_if_final(error)
             return
         try:
             self._check()
         except Exception as failure:
-            self._save_if_final(failure)
+            self._keep_if_final(failure)
             raise
 
     def _check(self) -> None:
@@ -260,12 +292,26 @@ class ClusterMachine(RuleBasedStateMachine):
             raise AssertionError(str(result))
         tally.undecided = tally.undecided or f"an example could not be checked\n{result}"
 
-    def _save_if_final(self, error: BaseException) -> None:
-        """Save the shrunk example, unless the pytest plugin will."""
-        if is_tracking() or not isinstance(error, Exception) or isinstance(error, HypothesisException):
+    def _keep_if_final(self, error: BaseException) -> None:
+        """Hand the shrunk example to `run`, or save it if the machine was started in another way."""
+        if not isinstance(error, Exception) or isinstance(error, HypothesisException):
             return
-        if hypothesis.currently_in_test_context() and current_build_context().is_final:
-            error.add_note(save_failure(self.cluster))
+        if not (hypothesis.currently_in_test_context() and current_build_context().is_final):
+            return
+        tally = _tally.get()
+        if tally is None:
+            _save(self.cluster, error)
+        else:
+            tally.failed = self.cluster
+            tally.failed_steps = self._steps
+
+
+def _save(cluster: SimulatedCluster, error: Exception) -> None:
+    """Save the run of a failed example, or have the pytest plugin save it."""
+    if is_tracking():
+        track(cluster)
+    else:
+        error.add_note(save_failure(cluster))
 
 
 def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:

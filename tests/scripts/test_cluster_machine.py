@@ -62,6 +62,30 @@ def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
     assert 2 <= len(steps_of(failure)) <= 5
 
 
+@pytest.mark.parametrize("short_fails", [True, False])
+def test_a_long_example_gives_way_to_a_short_one(monkeypatch, tmp_path: Path, short_fails) -> None:
+    class Stubborn(ClusterMachine):
+        """It fails at its seventh call, and with `short_fails` also at the second call of a short example."""
+
+        system = "profiles"
+        faults = ()
+        sleep = recover = None
+
+        @rule()
+        def put(self):
+            value = self.unique()
+            self.call("put", "x", value)
+            is_short = settings().stateful_step_count == 5
+            assert value < (2 if short_fails and is_short else 7)
+
+    monkeypatch.setattr(tracking, "_trackers", [])
+    monkeypatch.setenv("UPHELD_STORE", str(tmp_path))
+    with pytest.raises(AssertionError, match="upheld replay") as failure:
+        Stubborn.run(settings(QUICK, max_examples=5))
+    [saved] = tmp_path.glob("*/script-*/plan.json")
+    assert saved.read_text().count('"put"') == len(steps_of(failure)) == (2 if short_fails else 7)
+
+
 def test_a_store_that_loses_writes_at_a_restart_is_refuted() -> None:
     with pytest.raises(AssertionError, match=r"^refuted: linearizable"):
         users(Forgets, checks="linearizable").run(settings(UNSHRUNK, max_examples=100, stateful_step_count=20))
