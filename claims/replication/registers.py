@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from math import inf
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -19,6 +20,7 @@ from ...histories.values import Value
 from ...impl.replication.catalog.client import READS
 from ...impl.replication.catalog.messages import NOT_FOUND
 from ...specs.model import Call
+from .checkers.replica_reads import may_find, must_find
 
 PRICE: Final = 1
 """Index of the price in a product tuple. Only `add` sets it."""
@@ -59,8 +61,10 @@ class SearchedProductModel(ProductModel):
         if call.action != "search":
             yield from super().step(state, call)
             return
-        matches = isinstance(state, tuple) and str(call.argument).lower() in str(state[0]).lower()
-        yield state, state if matches else None
+        if may_find(str(call.argument), state):
+            yield state, state
+        if not must_find(str(call.argument), state):
+            yield state, None
 
 
 def check_products(evidence: Evidence) -> Verdict:
@@ -129,18 +133,27 @@ def check_bounded_staleness(evidence: Evidence) -> Verdict:
     if isinstance(stocks, Refuted):
         return stocks
     verdict = check_products(evidence)
-    if isinstance(verdict, Upheld) and not any(
-        _must_see_a_write(read, bound_ns, history) for read, bound_ns in bounded
-    ):
+    if isinstance(verdict, Refuted):
+        writes = History.of_events([event for event in history if event.action not in READS])
+        if isinstance(check_products(replace(evidence, history=writes)), Refuted):
+            return conclude(
+                vacuous="the writes alone are not linearizable, so there is no state to compare a read with"
+            )
+    if isinstance(verdict, Upheld) and not _must_see_a_write(bounded, history):
         return vacuous(verdict, "no read followed a write by more than its bound")
     return verdict
 
 
-def _must_see_a_write(read: Operation, bound_ns: int, history: History) -> bool:
+def _must_see_a_write(bounded: Iterable[tuple[Operation, int]], history: History) -> bool:
+    """Return whether one of these reads began more than its bound after a write that it covers."""
+    written_ns: dict[Value, float] = {}
     for each in history.operations:
-        is_write = each.action not in READS and each.outcome is Kind.OK and each.result != NOT_FOUND
-        is_covered = read.action == "search" or read.key == each.key
-        if is_write and is_covered and (each.completed_ns or 0) + bound_ns < (read.invoked_ns or 0):
+        if each.action not in READS and each.outcome is Kind.OK and each.result != NOT_FOUND:
+            written_ns[each.key] = min(written_ns.get(each.key, inf), each.completed_ns or 0)
+    any_written_ns = min(written_ns.values(), default=inf)
+    for read, bound_ns in bounded:
+        first_ns = any_written_ns if read.action == "search" else written_ns.get(read.key, inf)
+        if first_ns + bound_ns < (read.invoked_ns or 0):
             return True
     return False
 

@@ -143,17 +143,26 @@ def _state_change_times(trace: Trace) -> dict[str, list[int]]:
     return times
 
 
+def must_find(word: str, item: object) -> bool:
+    """Return whether this is a whole word of the item's name, ignoring case."""
+    return isinstance(item, tuple) and word.lower() in str(item[0]).lower().split()
+
+
+def may_find(word: str, item: object) -> bool:
+    """Return whether this is any part of the item's name. The guide's catalog finds those, and the reference does not."""
+    return isinstance(item, tuple) and word.lower() in str(item[0]).lower()
+
+
 def _describe_mismatch(search: Operation, get: Operation) -> str:
     """Describe how the two results disagree, or return "" if they agree."""
     word, key, item = str(search.key), to_json(get.key), get.result
     results: Any = search.result
     search_hit = next((each for each in results if identity(each[0]) == identity(get.key)), None)
-    matches = isinstance(item, tuple) and word.lower() in str(item[0]).lower()
     if search_hit is None:
-        return f"The search misses {key}, whose name contains {to_json(word)}" if matches else ""
+        return f"The search misses {key}, whose name contains {to_json(word)}" if must_find(word, item) else ""
     if identity(search_hit[1:]) != identity(item):
         return f"The search and the get return different values for {key}"
-    return "" if matches else f"The search returns {key}, whose name does not contain {to_json(word)}"
+    return "" if may_find(word, item) else f"The search returns {key}, whose name does not contain {to_json(word)}"
 
 
 class ClientsSurvive(SafetyProperty):

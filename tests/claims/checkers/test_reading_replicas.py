@@ -80,18 +80,18 @@ def test_a_client_that_goes_on_as_another_process_may_begin_at_the_same_node() -
 
 # --- search and get
 
-GET = '10 0 invoke get p1: ; 20 0 ok get p1: ["Red_Mouse",3] node=n1 ;'
+GET = '10 0 invoke get p1: ; 20 0 ok get p1: ["Red\\u0020Mouse",3] node=n1 ;'
 
 
 @pytest.mark.parametrize(
     ("notes", "events", "expected"),
     [
         pytest.param("", GET, "undecided", id="no search"),
-        pytest.param("", GET + '30 0 invoke search mouse: ; 40 0 ok search mouse: [["p1","Red_Mouse",3]] node=n1', "upheld", id="found"),
+        pytest.param("", GET + '30 0 invoke search mouse: ; 40 0 ok search mouse: [["p1","Red\\u0020Mouse",3]] node=n1', "upheld", id="found"),
         pytest.param("", GET + "30 0 invoke search mouse: ; 40 0 ok search mouse: [] node=n1", "search-differs", id="not found"),
         pytest.param("", GET + "30 0 invoke search phone: ; 40 0 ok search phone: [] node=n1", "upheld", id="not meant"),
-        pytest.param("", GET + '30 0 invoke search phone: ; 40 0 ok search phone: [["p1","Red_Mouse",3]] node=n1', "search-differs", id="found by another name"),
-        pytest.param("", GET + '30 0 invoke search mouse: ; 40 0 ok search mouse: [["p1","Red_Mouse",4]] node=n1', "search-differs", id="in another state"),
+        pytest.param("", GET + '30 0 invoke search phone: ; 40 0 ok search phone: [["p1","Red\\u0020Mouse",3]] node=n1', "search-differs", id="found by another name"),
+        pytest.param("", GET + '30 0 invoke search mouse: ; 40 0 ok search mouse: [["p1","Red\\u0020Mouse",4]] node=n1', "search-differs", id="in another state"),
         pytest.param("", GET + "30 0 invoke search mouse: ; 40 0 ok search mouse: [] node=n2", "undecided", id="at another node"),
         pytest.param("", GET + "30 1 invoke search mouse: ; 40 1 ok search mouse: [] node=n1", "undecided", id="in another session"),
         pytest.param("@25 n1 state 1 {}", GET + "30 0 invoke search mouse: ; 40 0 ok search mouse: [] node=n1", "undecided", id="changed in between"),
