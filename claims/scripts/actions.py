@@ -125,6 +125,11 @@ def unplanned_actions(workload: Workload, plan: Plan) -> set[str]:
     return {each.action for each in plan.operations} - planned if planned else set()
 
 
+def plans_calls(workload: Workload, plan: Plan) -> bool:
+    """Return whether a workload makes any call with the nodes and settings of a plan."""
+    return bool(_planned_actions(workload, stage_of(plan)))
+
+
 @memoize
 def _planned_actions(workload: Workload, stage: Stage) -> frozenset[str]:
     return frozenset(each.action for each in sample_operations([workload], stage))

@@ -48,7 +48,7 @@ from ..claim import Claim, Trials, ids_matching
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
 from ..registry import Registry
-from .actions import plans_all_calls, unplanned_actions
+from .actions import plans_all_calls, plans_calls, unplanned_actions
 from .arguments import campaign_settings
 from .sessions import why_no_session_at_risk
 from .updates import CALL_EFFECTS, why_no_update
@@ -176,7 +176,25 @@ def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: 
     verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in established}
     # Claims about the nodes' notes would pass a system that has done nothing, or whose answers nobody has seen.
     unread = "" if any(map(_has_read, calls)) else vacuity_reason(calls)
-    return _withhold_passes(verdicts, why_no_update(calls) or unread)
+    unexamined = _why_calls_unexamined(established, verdicts, plan, system)
+    return _withhold_passes(verdicts, why_no_update(calls) or unread or unexamined)
+
+
+def _why_calls_unexamined(claims: Iterable[Claim], verdicts: Mapping[str, Verdict], plan: Plan, system: System) -> str:
+    """Return a reason if only claims whose workloads make no calls are upheld, and the others are vacuous, or else ""."""
+    if not any(isinstance(each, Upheld) for each in verdicts.values()):
+        return ""
+    reason = ""
+    for claim in claims:
+        assert isinstance(claim.by, Trials)
+        workload = system.variant(plan.variant).workloads.get(claim.by.workload)
+        if workload is None or not plans_calls(workload, plan):
+            continue
+        verdict = verdicts[claim.id]
+        if not isinstance(verdict, Undecided) or not verdict.is_vacuous:
+            return ""
+        reason = f"no claim examined the calls; {claim.id}: {verdict.reason}"
+    return reason
 
 
 def _withhold_passes(verdicts: dict[str, Verdict], reason: str) -> dict[str, Verdict]:

@@ -1,4 +1,4 @@
-"""A counter whose actions have no standard names. Its workload and its claim omit `estimate`, which is broken."""
+"""A counter whose actions have no standard names. Its workloads and claims omit `estimate`, which is broken."""
 
 from upheld import Anomaly, Budget, Claim, Refuted, System, Trials, Upheld, Variant
 from upheld.harness.plan import PlannedOperation
@@ -36,6 +36,11 @@ class Counting:
         return [PlannedOperation(0, stage.begin_ns, "bump"), PlannedOperation(0, stage.final_ns, "tally")]
 
 
+class NoCalls(Counting):
+    def operations(self, stage, rng):
+        return []
+
+
 def check_nonnegative(evidence):
     if any(each.result < 0 for each in evidence.history.operations if each.action == "tally"):
         return Refuted(Anomaly("negative", ("The count is negative.",)))
@@ -44,7 +49,7 @@ def check_nonnegative(evidence):
 
 SYSTEM = System(
     name="tally",
-    variants={"reference": Variant(nodes=Idle, client=Tally, workloads={"counting": Counting()})},
+    variants={"reference": Variant(nodes=Idle, client=Tally, workloads={"counting": Counting(), "idle": NoCalls()})},
     budget=Budget(faults=frozenset({"partition"})),
 )
 CLAIMS = [
@@ -52,5 +57,10 @@ CLAIMS = [
         id="tally.nonnegative",
         statement="No call returns a negative count.",
         by=Trials(check_nonnegative, system="tally", workload="counting", faults="storm"),
-    )
+    ),
+    Claim(
+        id="tally.notes",
+        statement="This stands for a claim about notes, which ignores the calls.",
+        by=Trials(lambda _: Upheld(), system="tally", workload="idle", faults="storm"),
+    ),
 ]

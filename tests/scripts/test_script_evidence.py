@@ -37,6 +37,26 @@ def test_the_staleness_bound_covers_every_write_and_bounded_read(write, wait, re
     assert cluster.check("catalog.staleness_bound").verdict == expected
 
 
+@pytest.mark.parametrize(("claim", "bound"), [("staleness_bound", BOUND_NS), ("search_matches_get", None)])
+def test_a_search_need_not_find_a_part_of_a_word(claim, bound) -> None:
+    cluster = SimulatedCluster("catalog", validate_calls=False)
+    cluster.call(*ADD)
+    cluster.sleep(0.4)
+    cluster.call("get", "p1", bound, at="n1")
+    assert cluster.call("search", "lam", bound, at="n1") == []
+    assert cluster.check(claim)
+
+
+def test_a_wrong_result_of_a_write_does_not_refute_the_staleness_bound() -> None:
+    cluster = SimulatedCluster("catalog", mutants="answers-nil")
+    cluster.call(*ADD)
+    cluster.call("update", "p9", [None, 1, 2])
+    cluster.sleep(0.4)
+    cluster.call("get", "p1", BOUND_NS)
+    assert cluster.check("staleness_bound").verdict == "undecided"
+    assert cluster.check("applies_writes").verdict == "refuted"
+
+
 def test_a_read_within_its_bound_of_every_write_does_not_test_the_bound() -> None:
     cluster = SimulatedCluster("catalog")
     cluster.call(*ADD)
@@ -88,11 +108,12 @@ def test_a_read_with_a_custom_name_is_no_update(simulated_cluster) -> None:
     assert cluster.check()
 
 
-def test_a_claim_is_not_upheld_on_actions_that_its_workload_lacks(simulated_cluster) -> None:
+@pytest.mark.parametrize("names", [["tally.nonnegative"], []])
+def test_a_claim_is_not_upheld_on_actions_that_its_workload_lacks(simulated_cluster, names) -> None:
     cluster = simulated_cluster("script_tally.py", validate_calls=False)
     for action in ("tally", "bump", "tally"):
         cluster.call(action)
     assert cluster.call("estimate") == -1
-    result = cluster.check("tally.nonnegative")
+    result = cluster.check(*names)
     assert result.is_vacuous
     assert "never calls estimate" in str(result)
