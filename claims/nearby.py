@@ -31,7 +31,6 @@ from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT
 from ..harness.plan import Expectation, Plan, SavedOptions, parse_plan, write_plan
-from ..harness.shrinking.budget import count_events
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
 from ..harness.simulator.run import Run
 from ..harness.swarm import ROUNDS
@@ -142,7 +141,7 @@ class _Search:
         group, (prop,) = self.group, self.group.properties
         runs = [group.run(plan)]
         if error := find_fatal_error(runs[0], group.traits, [prop.checker]):
-            return Attempt(runs[0], Undecided(error.explain("in a nearby plan")), count_events(runs[0]))
+            return Attempt(runs[0], Undecided(error.explain("in a nearby plan")), runs[0].event_count)
         run, verdict = decide_shrunk(group, prop, runs[0], runs)
         if isinstance(verdict, Refuted) and not self._meets_preconditions(run, verdict):
             verdict = Undecided("the run is outside the preconditions of the claim", is_vacuous=True)
@@ -151,7 +150,7 @@ class _Search:
             verdict = NOT_AT_RISK  # shrinking removed the reads that a pass needs; the original plan has them
         if isinstance(verdict, Upheld) and not count_at_risk(prop.claim, prop.antecedent, run.evidence):
             verdict = NOT_AT_RISK
-        return Attempt(run, verdict, sum(map(count_events, runs)))
+        return Attempt(run, verdict, sum(each.event_count for each in runs))
 
     def _meets_preconditions(self, run: Run, verdict: Refuted) -> bool:
         """Return whether a correct system would have had to pass this run.

@@ -14,7 +14,6 @@ import msgspec
 
 from ...checkers.verdict import Refuted
 from ...histories.node_error import NodeError
-from ..shrinking.budget import count_events
 from ..shrinking.failure import anomaly_time_ns
 from ..simulator.run import Run, run_plan
 from ..steps.selection import is_liveness
@@ -106,6 +105,6 @@ def _repeated_messages(run: Run, system: System) -> list[str]:
     since_ns = (max((each for each in changes_ns if each < run.ended_ns), default=0) + run.ended_ns) // 2
     sends, nodes = run.sends, plan.node_ids
     if sends is None:
-        sends = run_plan(plan, system, events_max=count_events(run) + 1, records_sends=True).sends or ()
+        sends = run_plan(plan, system, events_max=run.event_count + 1, records_sends=True).sends or ()
     counts = Counter((receiver, kind) for at_ns, receiver, kind in sends if at_ns >= since_ns and receiver in nodes)
     return sorted({kind for (_, kind), number in counts.items() if number > 1})

@@ -41,7 +41,6 @@ from ..programs.go.build import forget_builds
 from ..programs.memory import find_out_of_memory
 from ..programs.protocol import SAVED_LOCATIONS
 from ..programs.time_control import UncontrolledTime, time_mode_name
-from ..shrinking.budget import count_events
 from ..shrinking.failure import recovery_ns
 from ..simulator.run import Run
 from ..simulator.triggers import Observer
@@ -180,7 +179,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
 
         def attempt(varied: Plan) -> Attempt[Plan]:
             checked, verdict = check_nearby_run(cls().run(let_clients_finish(varied)), plan, original)
-            return Attempt(checked.run.plan, verdict, count_events(checked.run))
+            return Attempt(checked.run.plan, verdict, checked.run.event_count)
 
         keeps_times = "unavailable" in plan.expect.anomaly.values()  # a correct program may not outlast longer faults
         unfinished = [plan] if _may_need_more_time(exact) else []

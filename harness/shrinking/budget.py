@@ -40,10 +40,6 @@ SERVICE_MACHINES: Final = Weights(event=20, start=2_000, client=2_000)  # each m
 MAELSTROM_NODES: Final = Weights(event=20, start=5_000)  # a start usually loads an interpreter
 
 
-def count_events(run: Run) -> int:
-    return len(run.order) // 2
-
-
 @dataclass
 class WorkBudget:
     """The work that one search may spend, and has spent. Whoever runs a candidate must `charge` its run."""
@@ -60,6 +56,6 @@ class WorkBudget:
         """Add the work of a run, whether or not it failed."""
         starts = len(run.evidence.trace.of_kind("start", "restart"))
         clients = len({operation.client for operation in run.plan.operations})
-        self.spent += self.weights.event * count_events(run)
+        self.spent += self.weights.event * run.event_count
         self.spent += self.weights.start * starts
         self.spent += self.weights.client * clients

@@ -26,7 +26,7 @@ from ...histories.trace import LIFECYCLE
 from ..plan import Plan, write_plan
 from ..randomness import SeededRng, stream
 from ..simulator.run import Run
-from .budget import REPLAYS_MAX, REPLAYS_MIN, WorkBudget, count_events
+from .budget import REPLAYS_MAX, REPLAYS_MIN, WorkBudget
 from .failure import Failure, Simplify
 from .faults import (
     convert_to_event_triggers,
@@ -208,16 +208,16 @@ class ShrinkSearch:
         No candidate has more operations, faults or nodes than the current plan.
         """
         best, rng = self.failure, SeededRng(stream(self.failure.plan.seed, "shrinking"))
-        replays = min(REDUCTION_REPLAYS_MAX, REDUCTION_EVENTS_MAX // max(1, count_events(best.run)))
+        replays = min(REDUCTION_REPLAYS_MAX, REDUCTION_EVENTS_MAX // max(1, best.run.event_count))
         self._replays_max = self.replays + replays
         for _ in range(replays):
-            if self.is_out_of_budget or count_events(best.run) <= SHORT_RUN_EVENTS:
+            if self.is_out_of_budget or best.run.event_count <= SHORT_RUN_EVENTS:
                 return
             if self._attempt(draw_shorter_plan(best, rng)):
                 yield from (best for _ in self._run_pass(truncate_run))
-                if self.failure.plan.nodes < best.plan.nodes or count_events(self.failure.run) < count_events(best.run):
+                if self.failure.plan.nodes < best.plan.nodes or self.failure.run.event_count < best.run.event_count:
                     yield from (best for _ in self._run_to_fixpoint(SHORTENING))
-            self.failure = best = min(best, self.failure, key=lambda each: (count_events(each.run), each.plan.nodes))
+            self.failure = best = min(best, self.failure, key=lambda each: (each.run.event_count, each.plan.nodes))
             yield best
 
     def confirm(self) -> ShrinkResult:

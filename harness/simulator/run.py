@@ -173,6 +173,11 @@ class Run:
     server_messages: int = 0
     sends: Sequence[tuple[int, str, str]] | None = field(default=None, repr=False)
 
+    @property
+    def event_count(self) -> int:
+        """The number of simulator events."""
+        return len(self.order) // 2
+
 
 def run_plan(
     plan: Plan,

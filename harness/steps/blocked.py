@@ -41,7 +41,7 @@ def describe_blocked(run: Run, system: System, verdict: Refuted) -> list[str]:
     connection = find_goroutine_connection(system.variant(run.plan.variant, run.plan.mutants))
     if connection is None or not is_liveness(verdict.anomaly.kind, verdict.evidence):
         return []
-    events = len(run.order) // 2
+    events = run.event_count
     waits = Waits(period=1 + events // EVENTS_PER_PERIOD)
     try:
         with connection.inspecting(waits):

@@ -38,7 +38,7 @@ def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> S
     variant = system.variant(run.plan.variant, run.plan.mutants)
 
     def record_with(recorder: Recorder) -> StepRecord:
-        return record_by_rerun(run, verdicts, recorder, partial(_run, run.plan, system, recorder, len(run.order) // 2))
+        return record_by_rerun(run, verdicts, recorder, partial(_run, run.plan, system, recorder, run.event_count))
 
     connection = find_goroutine_connection(variant)
     if connection is None:

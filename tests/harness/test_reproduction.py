@@ -16,7 +16,6 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Delivery, Fault, Plan, PlannedOperation, read_plan
-from upheld.harness.shrinking.budget import count_events
 from upheld.harness.shrinking.shrink import ShrinkResult, ShrinkSearch, shrink, weight
 from upheld.histories.evidence import Evidence
 from upheld.impl.node import MS
@@ -197,7 +196,7 @@ def test_a_run_is_shortened_within_the_preconditions_of_its_claim(system: str, m
     reproduce = Reproduction(group=group, prop=group.properties[0], kind=kind)
     failure, reproduce = reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)
     *_, shortest = ShrinkSearch(failure, reproduce, 0).reduce_events()
-    assert count_events(shortest.run) < count_events(failure.run)
+    assert shortest.run.event_count < failure.run.event_count
     assert shortest.plan.nodes == nodes
     assert weight(shortest.plan) <= weight(failure.plan)
     assert failure.preconditions.allows(shortest.plan)

@@ -13,7 +13,7 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.reproduction import Reproduction, ShrinkStep
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Fault, Link, Phases, Plan, PlannedOperation
-from upheld.harness.shrinking.budget import REPLAYS_MIN, Weights, WorkBudget, count_events
+from upheld.harness.shrinking.budget import REPLAYS_MIN, Weights, WorkBudget
 from upheld.harness.shrinking.failure import Failure
 from upheld.harness.shrinking.services import SERVICE_STRATEGIES
 from upheld.harness.shrinking.shrink import STRATEGIES, ShrinkResult, Strategy, shrink
@@ -83,7 +83,7 @@ def test_work_counts_events_starts_restarts_and_clients() -> None:
     run = run_plan(toys.plan_of(crash, operations=additions(2), nodes=3), SYSTEM)
     work = WorkBudget(Weights(event=2, start=10_000, client=1_000_000))
     work.charge(run)
-    assert work.spent == 2 * count_events(run) + 4 * 10_000 + 1_000_000
+    assert work.spent == 2 * run.event_count + 4 * 10_000 + 1_000_000
 
 
 def has_many_operations(evidence: Evidence) -> Verdict:
