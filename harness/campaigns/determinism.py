@@ -32,6 +32,7 @@ from ..programs.child import ProgramKilled
 from ..simulator.run import Run, run_plan
 from ..styles.calibration import known_calibrations
 from ..system import System
+from .executors.processes import OUT_OF_MEMORY
 
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
 """A sequence of (virtual time in nanoseconds, description)."""
@@ -41,9 +42,8 @@ PlanWithSystem: TypeAlias = tuple[Plan, str]
 
 HASH_SEEDS: Final = ("1", "2", "3")
 
-OUT_OF_MEMORY: Final = 112
 PROGRAM_KILLED: Final = 113
-"""The exit statuses of a fresh process whose run has no result."""
+"""The exit status of a fresh process whose run raised `ProgramKilled`."""
 
 OTHER_ENVIRONMENT: Final[Mapping[str, str]] = {
     "COMPUTERNAME": "another",

@@ -28,6 +28,7 @@ from typing import IO, Final
 from ...plan_listeners import reporting_plans
 from .contract import Job, add_line
 from .processes import (
+    OUT_OF_MEMORY,
     WorkerProcess,
     connect_to_parent,
     end_with_parent,
@@ -41,9 +42,6 @@ from .processes import (
 )
 from .watchdog import Watchdog, WorkerMonitor
 from .work import SINGLE_THREADED, SeedRunner, WorkerReply
-
-OUT_OF_MEMORY: Final = 112
-"""The exit status of a worker that exceeded its memory limit."""
 
 WINDOWS_EXCEPTION_MIN: Final = 0x8000_0000
 """From this value on, an exit status is the code of a crash on Windows, such as 0xC0000005 for an access violation."""
@@ -214,9 +212,8 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
                 for number, seed in enumerate(seeds, start=1):
                     position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
                     reply = _run_seed(runner, watchdog, pickled, seed)
-                    if (
-                        watchdog and peak_memory() > memory_max
-                    ):  # The seed has caught its `MemoryError`, or had none yet.
+                    # The seed may have caught its `MemoryError`, or stayed below the kernel's higher limit.
+                    if watchdog and peak_memory() > memory_max:
                         os._exit(OUT_OF_MEMORY)
                     position[:] = bytes(POSITION_BYTES)
                     connection.send(reply)
