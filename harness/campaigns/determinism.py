@@ -30,7 +30,7 @@ from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
 from ..programs.child import ProgramKilled
 from ..simulator.run import Run, run_plan
-from ..styles.calibration import known_calibrations
+from ..styles.calibration import CODE_MEASUREMENTS
 from ..system import System
 from .executors.processes import OUT_OF_MEMORY
 
@@ -266,7 +266,7 @@ def _from_fresh_process(
     texts = [write_plan(plan) for plan, _ in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],
-        input=pickle.dumps((texts, sources_in_use(), known_calibrations(None))),
+        input=pickle.dumps((texts, sources_in_use(), CODE_MEASUREMENTS)),
         capture_output=True,
         env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},
         check=False,
@@ -295,7 +295,7 @@ def main() -> None:
         request, *references = sys.argv[1:]
         texts, sources, measurements = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
         record_imports(sources)
-        known_calibrations(None).update(measurements)
+        CODE_MEASUREMENTS.update(measurements)
         plans = map(parse_plan, texts)
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
         result: Any = (

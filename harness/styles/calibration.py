@@ -4,7 +4,7 @@ The runs use no mutants, so a mutant gets the plans of its reference. They are l
 never by time, so the result is the same on every machine.
 
 A command makes these runs once, and hands the results to its other processes with each pickled `RunGroup`. The probe
-runs of labs and services travel in the same cache; see `measure_once`.
+runs of labs and services travel in the same way; see `measure_once`.
 """
 
 from __future__ import annotations
@@ -80,27 +80,23 @@ class Calibration:
         return {kind: count for kind, count in sent.items() if f"message:{kind}" in self.counts}
 
 
-_CALIBRATIONS: Final[dict[int, dict[str, Any]]] = {id(None): {}}
+CODE_MEASUREMENTS: Final[dict[str, Any]] = {}
+"""The measurements from which systems are built, by a key that identifies the code. Add to it before loading a system."""
+
+_CALIBRATIONS: Final[dict[int, dict[str, Any]]] = {}
 """The results by the identity of the system, which is not hashable, and by the options."""
 
 
-def known_calibrations(system: System | None) -> dict[str, Any]:
-    """Return this process's cache for a system, by the options of the plans. Add the results of other processes to it.
-
-    The cache for None has the measurements from which systems are built. Add to it before you load the system.
-    """
+def known_calibrations(system: System) -> dict[str, Any]:
+    """Return this process's cache for a system, by the options of the plans. Add the results of other processes to it."""
     if id(system) not in _CALIBRATIONS:
         _CALIBRATIONS[id(system)] = {}
         finalize(system, _CALIBRATIONS.pop, id(system))
     return _CALIBRATIONS[id(system)]
 
 
-def measure_once(system: System | None, key: str, measure: Callable[[], T]) -> T:
-    """Return the result of `measure`, which must be picklable, from `known_calibrations` if it is there.
-
-    Without a system, the key must identify the code that is measured.
-    """
-    known = known_calibrations(system)
+def measure_once(known: dict[str, Any], key: str, measure: Callable[[], T]) -> T:
+    """Return the result of `measure`, which must be picklable, cached in `CODE_MEASUREMENTS` or `known_calibrations`."""
     if key not in known:
         known[key] = measure()
     result: T = known[key]

@@ -12,7 +12,7 @@ import msgspec
 
 from ....harness.programs.bridge.executable import Executable
 from ....harness.programs.labs.build import has_code
-from ....harness.styles.calibration import measure_once
+from ....harness.styles.calibration import CODE_MEASUREMENTS, measure_once
 from ....harness.system import Budget, System
 from ....histories.errors import UsageError
 from ....impl.node import MS, Rng
@@ -73,7 +73,8 @@ def build_for_lab(build: Callable[[Implementation], Built], core: Implementation
     assert executable.lab_folder is not None
     folder, words = executable.lab_folder, executable.command[1:]
     options = parse_options(words)
-    measured = measure_once(None, repr((executable.digest, words)), lambda: _measure(build(core)[0], folder, options))
+    key = repr((executable.digest, words))
+    measured = measure_once(CODE_MEASUREMENTS, key, lambda: _measure(build(core)[0], folder, options))
     timeouts, missing = measured.timeouts, measured.missing
     system, claims = build(
         replace(

@@ -19,7 +19,7 @@ from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...simulator.run import Run, run_plan
-from ...styles.calibration import measure_once
+from ...styles.calibration import known_calibrations, measure_once
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, Service, kills_clients, must_finish, targets_among
@@ -198,7 +198,7 @@ class Planner:
             timing = self._measure(self._probe(empty), crashable)
             return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes))
 
-        measured = measure_once(self.tested_system, write_plan(empty).decode(), measure)
+        measured = measure_once(known_calibrations(self.tested_system), write_plan(empty).decode(), measure)
         self._host.packages.update(measured.packages)
         self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
         return measured.timing
