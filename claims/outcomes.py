@@ -121,7 +121,14 @@ class Outcomes:
         ending = self.runner.describe_ending(campaign, claim.id)
         shortfalls = find_shortfalls(campaign.properties[claim.id], campaign, ending)
         blocking = [each for each in shortfalls if not each.is_accepted]
-        account = RunAccount(claim=claim, campaign=campaign, ending=ending, blocking=blocking, registry=self.registry)
+        account = RunAccount(
+            claim=claim,
+            campaign=campaign,
+            ending=ending,
+            blocking=blocking,
+            registry=self.registry,
+            limits=self.runner.options.engine.limits,
+        )
         outcome, reason = _decide(account)
         system = campaign.group.system.name
         tally = account.tally

@@ -9,6 +9,8 @@ from functools import partial
 import msgspec
 
 from ..harness.campaigns.campaign import Campaign
+from ..harness.campaigns.executors import Limits
+from ..harness.campaigns.executors.work import HANG_TIMEOUT_S, MEMORY_MAX
 from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, list_unfired, list_unserved
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
@@ -35,6 +37,7 @@ class RunAccount:
         ending: How the command ended.
         blocking: The shortfalls of the claim that are not accepted.
         registry: The registry of the claim.
+        limits: The limits of each run.
     """
 
     claim: Claim
@@ -42,6 +45,7 @@ class RunAccount:
     ending: Ending
     blocking: Sequence[Shortfall]
     registry: Registry
+    limits: Limits
 
     @property
     def totals(self) -> RunTotals:
@@ -163,7 +167,17 @@ class RunAccount:
         else:
             start = ["run", display_path(origin) if origin else by.system]
             start += ["--claim", self.claim.id] if is_for_claim else []
-        return shell.join(["upheld", *start, *words, *seeds])
+        return shell.join(["upheld", *start, *words, *seeds, *_list_limit_options(self.limits)])
+
+
+def _list_limit_options(limits: Limits) -> list[str]:
+    """Return the options for the limits that differ from the defaults."""
+    words = []
+    if limits.hang_s != HANG_TIMEOUT_S:
+        words += ["--run-timeout", f"{limits.hang_s:.10g}s"]
+    if limits.memory_max != MEMORY_MAX:
+        words += ["--memory", f"{limits.memory_max >> 20}M"]
+    return words
 
 
 def list_group_options(group: RunGroup, by: Trials) -> list[str]:

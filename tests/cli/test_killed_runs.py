@@ -153,6 +153,13 @@ def test_a_killed_run_is_named_beside_a_failure(upheld, monkeypatch):
     assert "a run was also killed: seed 0 hung" in " ".join(result.out.split())
 
 
+@pytest.mark.parametrize("limit", ["", " --run-timeout 90.5s"], ids=["default", "other timeout"])
+def test_the_command_that_reruns_a_seed_keeps_the_limits(upheld, monkeypatch, limit):
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("cell "), is_stuck=True)
+    result = upheld("run", EXAMPLES / "cell.py", "--runs", 1, "--json", *limit.split())
+    assert f"--seed 0 --runs 1{limit}\n" in json.loads(result.out)["claims"][0]["reason"]
+
+
 def test_commands_say_what_to_do_with_a_killed_run(upheld, monkeypatch):
     lose_seeds(monkeypatch, lambda job: job.key.startswith("cell "), is_stuck=True)
     assert upheld("run", EXAMPLES / "cell.py", "--runs", 1).status == 3
@@ -200,6 +207,7 @@ def test_a_handler_that_catches_its_memory_error_is_killed_too(command, tmp_path
     write_changed(tmp_path / "node.py", CELL, ON_START, body)
     status, output = command("run", "node.py", "--jobs", 1, "--runs", 1, "--memory", "250M", "--faults", "calm")
     assert (status, "run was killed" in output, "of memory" in output) == (3, True, True), output
+    assert "--seed 0 --runs 1 --memory 250M" in output
 
 
 @pytest.mark.slow
