@@ -55,7 +55,7 @@ class RunId(NamedTuple):
     Attributes:
         source: Where the plan comes from.
         seed: The seed from which the plan was first generated.
-        plan: The plan, or None if the source is `seed`.
+        plan: The plan, or None if the source is `seed` or the run was killed before it had one.
         name: The name of the folder if the source is `saved`, or else "".
     """
 

@@ -70,19 +70,19 @@ def test_workers_receive_the_calibration_with_the_group(calibrating: Calibrating
 
 
 @pytest.mark.parametrize(
-    ("act", "hang_s", "reason"),
+    ("act", "hang_s", "reason", "killed"),
     [
-        pytest.param(lambda: os._exit(0), None, "tried to kill its process", id="exit"),
-        pytest.param(spin, 1, "hung for more than 1 s", id="hang", marks=pytest.mark.slow),
+        pytest.param(lambda: os._exit(0), None, "tried to kill its process", 3, id="an exit also kills two seeds"),
+        pytest.param(spin, 1, "hung for more than 1 s", 1, id="a hang ends the test", marks=pytest.mark.slow),
     ],
 )
-def test_the_seeds_that_need_a_killed_calibration_are_killed(
-    calibrating: Calibrating, act: Callable[[], object], hang_s: float | None, reason: str
+def test_a_killed_calibration_counts_as_a_killed_run(
+    calibrating: Calibrating, act: Callable[[], object], hang_s: float | None, reason: str, killed: int
 ) -> None:
     calibrating(act)
     row = run(engine=Inline(hang_s=hang_s))
-    assert (row.verdict, row.runs_undecided, KNOWN) == ("undecided", 2, {})
-    assert f"seed 1 has no plan, because the calibration {reason}" in row.reason
+    assert (row.verdict, row.runs_undecided, KNOWN) == ("undecided", killed, {})
+    assert f"a trial run {reason}" in row.reason
 
 
 def test_a_worker_process_reports_a_seed_without_a_plan_as_lost(calibrating: Calibrating, monkeypatch: Any) -> None:

@@ -94,7 +94,7 @@ def test_the_first_timeout_ends_the_test(upheld, monkeypatch, options, seeds):
     assert any("determinism" in key for key in others) == bool(options)
 
 
-def lose_seeds(monkeypatch, is_lost: Callable[[Job], bool], *, is_stuck: bool = False) -> None:
+def lose_seeds(monkeypatch, is_lost: Callable[[Job], bool], *, is_stuck: bool = False, has_plan: bool = True) -> None:
     """Make the inline executor report each seed of some jobs as hung, after it has run."""
     run = Inline._run
 
@@ -104,7 +104,8 @@ def lose_seeds(monkeypatch, is_lost: Callable[[Job], bool], *, is_stuck: bool = 
             result = run(self, job, seed)
         if not is_lost(job):
             return result
-        return SeedResult(job.key, seed, None, f"seed {seed} hung", write_plan(plans[-1]), is_stuck)
+        plan = write_plan(plans[-1]) if has_plan else b""
+        return SeedResult(job.key, seed, None, f"seed {seed} hung", plan, is_stuck)
 
     monkeypatch.setattr(Inline, "_run", lose)
 
@@ -122,8 +123,9 @@ def test_a_campaign_that_the_hang_of_another_one_ends_does_not_pass(upheld, monk
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "status"), [((), 3), (("--accept", "killed"), 0)], ids=["default", "accepted"])
-def test_a_killed_trial_prevents_a_pass(upheld, monkeypatch, options, status):
-    lose_seeds(monkeypatch, lambda job: job.key.startswith("trying "))
+@pytest.mark.parametrize("has_plan", [True, False], ids=["in a run", "before its first run"])
+def test_a_killed_trial_prevents_a_pass(upheld, monkeypatch, options, status, has_plan):
+    lose_seeds(monkeypatch, lambda job: job.key.startswith("trying "), has_plan=has_plan)
     result = upheld("conform", "crdt-counter", f"{EXAMPLES / 'suites' / 'crdts.py'}:Counter", "--runs", 3, *options)
     assert result.status == status, result
     assert options or "a trial run hung" in " ".join(result.out.split())
@@ -156,7 +158,7 @@ def test_a_killed_run_is_named_beside_a_failure(upheld, monkeypatch):
 @pytest.mark.parametrize("limit", ["", " --run-timeout 90.5s"], ids=["default", "other timeout"])
 def test_the_command_that_reruns_a_seed_keeps_the_limits(upheld, monkeypatch, limit):
     lose_seeds(monkeypatch, lambda job: job.key.startswith("cell "), is_stuck=True)
-    result = upheld("run", EXAMPLES / "cell.py", "--runs", 1, "--json", *limit.split())
+    result = upheld("run", EXAMPLES / "cell.py", "--runs", 1, "--json", "--executor", "inline", *limit.split())
     assert f"--seed 0 --runs 1{limit}\n" in json.loads(result.out)["claims"][0]["reason"]
 
 
