@@ -18,6 +18,7 @@ from ...checkers.assess import assess
 from ...checkers.effects import REGISTER_EFFECTS, Effects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.linearizability.observed import effects_of
+from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import (
     Anomaly,
     Refuted,
@@ -304,7 +305,24 @@ def _check_with_model(name: str, model: Model[Any] | str | None, history: Histor
     if check.model is not None and all(each.action in check.model.actions for each in calls):
         effects = effects_of(check.model, check.history) or CALL_EFFECTS
     reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
-    return Undecided(reason, is_vacuous=True, checker=name) if reason else verdict
+    if reason:
+        return Undecided(reason, is_vacuous=True, checker=name)
+    return _withhold_unbounded(name, verdict)
+
+
+def _withhold_unbounded(name: str, verdict: Verdict) -> Verdict:
+    """Withhold the pass of a staleness model if a read was stale. Some bound fits even the loss of all data."""
+    for measure, model in MODEL_OF.items():
+        unit = UNITS[measure]
+        strictest = 1 if measure == "k" else 0
+        least = verdict.evidence.get(unit, strictest)
+        if name == model and isinstance(verdict, Upheld) and least != strictest:
+            reason = (
+                f"the reads are stale by {unit}={least}, and this model sets no limit; "
+                f'compare the evidence["{unit}"] of its verdict with your own'
+            )
+            return Undecided(reason, evidence=verdict.evidence, checker=name)
+    return verdict
 
 
 def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
@@ -378,7 +396,9 @@ def _check_claim(claim: Claim, plan: Plan, evidence: Evidence, registry: Registr
     if isinstance(verdict, Refuted):
         return verdict
     reason = _why_not_at_risk(claim, evidence)
-    if not reason and workload is not None and (others := unplanned_actions(workload, plan)):
+    # A checker that has reached a limit stays undecided, so that no other claim can carry the pass.
+    has_finished = isinstance(verdict, Upheld) or is_vacuous(verdict)
+    if not reason and has_finished and workload is not None and (others := unplanned_actions(workload, plan)):
         reason = (
             f"its workload {claim.by.workload} never calls {', '.join(sorted(others))}, so its checker may have ignored "
             "those calls; check it before them, or add them to the workload"

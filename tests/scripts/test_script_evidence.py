@@ -117,3 +117,18 @@ def test_a_claim_is_not_upheld_on_actions_that_its_workload_lacks(simulated_clus
     result = cluster.check(*names)
     assert result.is_vacuous
     assert "never calls estimate" in str(result)
+
+
+@pytest.mark.parametrize(("name", "unit"), [("k-atomic", "k"), ("delta-atomic", "delta_ns"), ("t-visible", "t_ns")])
+def test_a_staleness_model_does_not_pass_lost_data(name, unit) -> None:
+    cluster = SimulatedCluster("quorum", mutants="never-syncs")
+    cluster.call("put", "x", 1)
+    cluster.call("get", "x")
+    assert cluster.check(name)
+    cluster.crash(*cluster.nodes)
+    cluster.restart()
+    assert cluster.call("get", "x") is None
+    result = cluster.check(name)
+    assert result.verdict == "undecided"
+    assert not result.is_vacuous
+    assert result.verdicts[name].evidence[unit] > 1
