@@ -82,6 +82,8 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
         timeout_ns: Its timeout in the simulator, or 0 for the plan's `client_timeout_ns`.
         undoes: An action such as "acquire", or "". The simulator skips this operation unless the client has a success
             of that action, with a result other than false, that it has not yet tried to undo.
+        probe: Marks an attempt in the phase `probes`, which begins when all other operations have ended. A "retry" is
+            made only after a failed attempt. If all attempts at one probe fail, the client skips the later probes.
     """
 
     client: int
@@ -92,6 +94,7 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     node: str = ""
     timeout_ns: Annotated[int, msgspec.Meta(ge=0)] = 0
     undoes: str = ""
+    probe: Literal["", "first", "retry"] = ""
 
 
 class Occurrence(msgspec.Struct, frozen=True):
@@ -380,6 +383,10 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         fences: The mode of the determinism guards.
         all_clocks: Whether the guards also cover `datetime`, and clock functions that were saved outside the module of
             a node, or as a default. Generated plans set it; plans of earlier releases do not.
+        disk_revision: How the files of a service behave. With 1, which generated plans have, a sync blocks only its
+            caller, and a torn overwrite ends at a sector boundary. With 0, it blocks the machine, and there are no sectors.
+        whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
+            its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
             upheld finds the system by name.
         program: The program that each node runs, or None if the nodes are Python objects.
@@ -410,6 +417,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     phases: Phases = Phases()
     fences: Fences = "strict"
     all_clocks: bool = False
+    disk_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+    whole_writes: bool = False
     expect: Expectation = Expectation()
     module: str = ""
     program: Program | None = None
@@ -456,12 +465,12 @@ def label_system(system: str, variant: str, mutants: Iterable[str] = ()) -> str:
 def write_plan(plan: Plan) -> bytes:
     """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 
-    `style`, `fences`, `all_clocks`, `program`, `python` and `script` are omitted if they have their default values.
+    Fields that only some plans use, such as `style`, `fences` and `python`, are omitted if they have their defaults.
     """
     fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del fields["fences"]
-    for optional in ("style", "all_clocks", "program", "python", "script"):
+    for optional in ("style", "all_clocks", "disk_revision", "whole_writes", "program", "python", "script"):
         if not fields[optional]:
             del fields[optional]
     lines = []

@@ -27,6 +27,7 @@ PHASE_LABELS: Final = {
     "storm": "fault injection begins",
     "heal": "fault injection ends: all faults heal",
     "quiet": "quiet: clients send no more requests",
+    "probes": "probes: a client tests whether writes still succeed",
     "final": "final reads begin",
 }
 """The label for the start of each phase of a run."""

@@ -28,6 +28,7 @@ from ..availability import check_availability
 from ..claim import Trials
 from ..services.checker import with_service_coverage
 from ..services.exceptions import check_no_mistakes
+from ..services.splits import propose_whole_writes
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
@@ -149,7 +150,9 @@ def _for_service(claim: SuiteClaim) -> SuiteClaim:
             claim, statement=NO_MISTAKES, by=replace(claim.by, checker=check_no_mistakes), forbids_only_mistakes=True
         )
     checker = _check_no_errors if claim.by.checker is check_availability else claim.by.checker
-    return replace(claim, by=replace(claim.by, checker=_WithCoverage(checker)))
+    return replace(
+        claim, by=replace(claim.by, checker=_WithCoverage(checker), hints=claim.by.hints or propose_whole_writes)
+    )
 
 
 def _check_no_errors(evidence: Evidence) -> Verdict:

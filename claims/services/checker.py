@@ -41,9 +41,11 @@ from .recovery import (
     describe_silent,
     find_crash_loop,
     find_silent,
+    find_unserved_probe,
     find_unserved_writes,
     later_deadline_ns,
     recovery_deadline,
+    split_probes,
 )
 
 FAILED_WRITES_MIN: Final = 3
@@ -63,7 +65,8 @@ class ServiceChecker:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         if error := first_programming_error(error for _, error in evidence.raised):
             return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
-        verdict = self._check_history(evidence)
+        before_probes, probes = split_probes(evidence)
+        verdict = self._check_history(before_probes, has_probes=bool(probes))
         if isinstance(verdict, Refuted):
             return verdict
         fields, crash_loop = finding_fields(verdict), find_crash_loop(evidence)
@@ -79,18 +82,22 @@ class ServiceChecker:
             return hang
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             return verdict
-        unrecovered = self._check_final_phase(evidence, fields)
+        unrecovered = self._check_final_phase(before_probes, probes, fields)
         return self._unless_untested(verdict, evidence) if unrecovered is None else unrecovered
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""
         writes = None if self.workload is None else self.workload.write_actions or self.workload.actions
         early = _split_at(evidence.history, "heal")[0]
-        has_failed = any(each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
-        count = sum(each.outcome is Kind.OK and (writes is None or each.action in writes) for each in early)
-        return count or int(has_failed)  # a service that stays down must not count as vacuous
+        if count := sum(each.outcome is Kind.OK and (writes is None or each.action in writes) for each in early):
+            return count
+        before_probes, probes = split_probes(evidence)
+        final = [*_split_at(before_probes.history, "final")[1], *find_unserved_probe(probes)]
+        return int(
+            any(each.outcome is not Kind.OK for each in final)
+        )  # a service that stays down must not count as vacuous
 
-    def _check_history(self, evidence: Evidence) -> Verdict:
+    def _check_history(self, evidence: Evidence, *, has_probes: bool) -> Verdict:
         history = evidence.history
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
@@ -98,10 +105,12 @@ class ServiceChecker:
         if self.question is None or self.workload is None:
             return add_entries(Upheld(checker="invariant", operations=len(history.operations)), entries)
         checked, set_aside = set_aside_optional_results(history, self.workload.model, {})
-        entries = [*set_aside, *entries, *_failed_writes(history, self.workload)]
+        entries = [*set_aside, *entries, *(() if has_probes else _failed_writes(history, self.workload))]
         return add_entries(assess(checked, self.question).verdict, entries)
 
-    def _check_final_phase(self, evidence: Evidence, fields: dict[str, Any]) -> Verdict | None:
+    def _check_final_phase(
+        self, evidence: Evidence, probes: Sequence[Operation], fields: dict[str, Any]
+    ) -> Verdict | None:
         """Return the verdict for a service that does not serve its final operations, or None if it does."""
         final = _split_at(evidence.history, "final")[1]
         groups, nodes = self._find_unserved_clients(final), self.service.targets or evidence.trace.nodes
@@ -112,15 +121,25 @@ class ServiceChecker:
             problem = f"for c{session}, {describe_unread(unserved)}"
         elif unserved := find_silent(final):
             problem, groups, nodes = describe_silent(unserved), {None: unserved}, [str(unserved[0].node)]
+        elif unserved := find_unserved_probe(probes):
+            problem = describe_unread(unserved)
         else:
             return None
-        verdict = check_recovery(self.service, groups.values(), nodes, evidence) if self.service.must_recover else None
+        can_refute = self.service.must_recover and groups
+        verdict = check_recovery(self.service, groups.values(), nodes, evidence) if can_refute else None
         if verdict is not None:
             return verdict
         waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence))
-        advice = RECOVERY_ADVICE if self.service.must_recover else f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}"
+        would_refute = not self.service.must_recover and (groups or self._can_require_writes())
+        advice = f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}" if would_refute else RECOVERY_ADVICE
         reason = f"after all faults had ended, {problem}{waiting}. {advice}"
         return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
+
+    def _can_require_writes(self) -> bool:
+        """Return whether `must_recover` would add final writes."""
+        if self.question is None or self.workload is None:
+            return False
+        return bool(plain_writes(self.workload)) and not any(each.startswith("eventual.") for each in self.question.ids)
 
     def _find_unserved_clients(self, final: Sequence[Operation]) -> dict[object, list[Operation]]:
         """Return the final operations of each client that had to recover, and for which none of them succeeded."""
@@ -182,7 +201,7 @@ def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:
 
 
 def _failed_writes(history: History, workload: Workload) -> Iterator[CoverageEntry]:
-    """Yield a caveat if the service may have become read-only. Writes end too early in the recovery to decide."""
+    """Yield a caveat if a service without probes may have become read-only. Its writes end too early to decide."""
     late = [each for each in _split_at(history, "heal")[1] if each.action in workload.write_actions]
     if len(late) >= FAILED_WRITES_MIN and all(each.outcome is not Kind.OK for each in late):
         name = "no write succeeded after the faults had ended"

@@ -10,7 +10,10 @@ import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import Final
+
+import msgspec
 
 from ...checkers.runs.deadline import Deadline
 from ...checkers.runs.recovery import Recovery, find_unserved
@@ -20,7 +23,7 @@ from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
 from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
-from ...histories.event import Kind, Operation
+from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
@@ -121,6 +124,35 @@ def find_unserved_writes(writes: Sequence[Operation], final: Sequence[Operation]
     """Return the final writes of the actions that neither succeeded nor may have been rejected because of the state."""
     unserved = find_unserved(writes).values()
     return [write for sent in unserved if not any(_may_be_rejection(each, final) for each in sent) for write in sent]
+
+
+def split_probes(evidence: Evidence) -> tuple[Evidence, Sequence[Operation]]:
+    """Return the run with its history up to the phase `probes`, and the operations of that phase.
+
+    Only their outcomes are checked. They would disturb the quiet that eventual consistency needs, and they must not count
+    as evidence that earlier writes survived.
+    """
+    history = evidence.history
+    for index in reversed(range(len(history))):
+        event = history[index]
+        if event.process == PHASES:
+            if event.action != "probes":
+                break
+            probes = [each for each in history.operations if each.invocation > event.index]
+            return msgspec.structs.replace(evidence, history=history[:index]), probes
+    return evidence, ()
+
+
+def find_unserved_probe(probes: Sequence[Operation]) -> list[Operation]:
+    """Return the attempts at the probe that never succeeded, unless the state may have refused it. It is the last one."""
+    failed = list(takewhile(lambda each: each.outcome is not Kind.OK, reversed(probes)))[::-1]
+    written = [each.argument for each in probes if each.action in OVERWRITES and each.outcome is Kind.OK]
+    expected = [each.argument[0] for each in failed if each.action == "cas" and isinstance(each.argument, tuple)]
+    if expected and expected[-1:] != written[-1:]:  # the read before the `cas` was stale, which a weak model allows
+        return []
+    if any(each.action in {"cas", "delete"} and _may_be_rejection(each, probes) for each in failed):
+        return []
+    return failed
 
 
 def _may_be_rejection(write: Operation, final: Sequence[Operation]) -> bool:

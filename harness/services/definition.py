@@ -40,8 +40,8 @@ class Service:
 
     Before the first run, upheld measures how long the service takes to answer after its start, and after the restart of
     a node. The longer time is the time scale. This misses timeouts that delay no client, such as the expiry of a lease
-    or a cache. The recovery deadline is 10 time scales after the faults end. If the final reads fail before it, the run
-    is repeated with them at the deadline. A hang, such as a deadlock or an exhausted pool, is undecided by default,
+    or a cache. The recovery deadline is 10 time scales after the faults end. If final reads or writes fail before it, the
+    run is repeated with them at the deadline. A hang, such as a deadlock or an exhausted pool, is undecided by default,
     because a longer wait might end it.
 
     A run has two to four clients, each on its own machine. If `perform` raises an exception that is not `definite`, the
@@ -76,7 +76,7 @@ class Service:
             client. A call has failed to recover after five attempts on each node, or one more than there were pooled
             connections. So has a client that must be killed because a call after the faults misses the deadline, unless a
             node holds the request and the action may block (with a lock, a queue or no model). Without a model, any one
-            action must succeed. With eventual consistency or a `workload`, no final writes are added.
+            action must succeed. With eventual consistency or a `workload`, failed final writes do not refute.
         consistency: A consistency model or isolation level. Default: linearizable, or strictly serializable. An isolation
             level needs the model `list-append` or `rw-register`.
         actions: The actions that `perform` supports. Default: get and put for `kv`, and otherwise all of the model.
@@ -97,6 +97,7 @@ class Service:
             saved plan records it, and the versions of Python and of the imported libraries. A replay uses the seed, and
             warns if a version differs.
         runs: The default number of runs.
+        split_writes: Whether a TCP write may arrive in two parts, as it may on a real network.
 
     Raises:
         UsageError: An argument is invalid.
@@ -125,6 +126,7 @@ class Service:
     settings: Mapping[str, Any] = field(default_factory=dict)
     hash_seed: int = 0
     runs: int = 100
+    split_writes: bool = True
 
     def __post_init__(self) -> None:
         for name in ("actions", "targets", "faults", "never_crash", "must_finish"):
@@ -159,7 +161,7 @@ class Service:
             self._require(name, f"names from n1 to n{self.nodes}", nodes.issuperset(getattr(self, name)))
         self._require("crashed_max", '"minority" or "all"', str(self.crashed_max) in {"minority", "all"})
         self._require("definite", "a list of exception classes", _is_list_of(self.definite, _is_exception_class))
-        for name in ("cancel", "must_recover"):
+        for name in ("cancel", "must_recover", "split_writes"):
             self._require(name, "True or False", isinstance(getattr(self, name), bool))
         scale = self.time_scale
         is_scale = scale is None or (isinstance(scale, int | float) and 0.1 <= scale <= 86_400)

@@ -4,7 +4,9 @@ The model is a file system with one ordered journal for metadata, such as ext4 w
 
 - A file has the contents and length that it had when its last completed sync began. Without a sync, it is empty.
 - Names (creation, rename, link, deletion) are as they were when the last completed sync of anything began.
-- A torn power loss also keeps a prefix of each file's changed range, and either all or none of the changes to names.
+- Syncs may overlap, and complete in the order in which they began.
+- A torn power loss also keeps each file's truncations and a prefix of its changed range (see `tears`), and either all or
+  none of the changes to names.
 
 Syncs in C code other than the sqlite3 module are invisible. A file that such code created, or that has the format of an
 embedded database, is therefore kept whole. All names are then kept too, since such a sync may just have happened.
@@ -24,6 +26,7 @@ from typing import Any, Final, TypeAlias
 
 from ...histories.trace import UNSYNCED
 from ..randomness import SeededRng
+from .tears import tear, tear_at_any_byte
 from .tree import HOME, TEMPORARY, Tree, scan
 
 MEMORY_FOLDER: Final = "/dev/shm"  # noqa: S108  # only the parent of a private folder
@@ -48,10 +51,17 @@ def memory_folder() -> str | None:
 
 @dataclass(eq=False)
 class _File:
-    """The durable contents of a file that Python created, and whether the sqlite3 module has opened it."""
+    """A file that Python created.
+
+    Attributes:
+        data: Its durable contents.
+        is_sqlite: Whether the sqlite3 module has opened it.
+        truncations: The lengths to which it was cut since, by the number of the machine's syncs that had begun then.
+    """
 
     data: bytearray = field(default_factory=bytearray)
     is_sqlite: bool = False
+    truncations: dict[int, int] = field(default_factory=dict)
 
 
 _Names: TypeAlias = dict[str, tuple[int, _File | None, str]]
@@ -64,7 +74,9 @@ class Folder:
         path: The working directory. Its parent also holds the home and temporary folders.
     """
 
-    def __init__(self, root: Path, rng: SeededRng) -> None:
+    def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool) -> None:
+        self._has_sectors = has_sectors
+        self._syncs_begun = 0
         self._root, self._rng, self.path = root, rng, root / root.name
         self._create()
 
@@ -89,18 +101,27 @@ class Folder:
         if file := self._files.get(inode):
             file.is_sqlite = True
 
+    def track_truncation(self, inode: int, length: int) -> None:
+        """Record that a file was cut to this length, so that later writes beyond it are appends."""
+        if self._has_sectors and (file := self._files.get(inode)):
+            earlier = file.truncations.get(self._syncs_begun, length)
+            file.truncations[self._syncs_begun] = min(earlier, length)
+
     def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, bytes]]) -> None:
         """Queue the names if they have changed, and the contents of each inode from an offset to its end."""
         writes = [(self._files[inode], offset, data) for inode, offset, data in tails if inode in self._files]
         self._syncs.append((None if tree is None else self._resolve(tree), writes))
+        self._syncs_begun += 1
 
     def complete_sync(self) -> None:
         """Make the oldest queued sync durable."""
         names, writes = self._syncs.popleft()
+        number = self._syncs_begun - len(self._syncs)
         if names is not None:
             self._names = names
         for file, offset, data in writes:
             file.data[offset:] = data
+            file.truncations = {begun: length for begun, length in file.truncations.items() if begun >= number}
 
     def _resolve(self, tree: Tree) -> _Names:
         return {path: (mode, self._files.get(inode), target) for path, (mode, inode, target) in tree.items()}
@@ -117,7 +138,8 @@ class Folder:
             self._names = names
             out.kernel.note(out.address, "approximated", (KEPT_WHOLE,))
         paths = {file: Path(path) for path, (_, file, _) in names.items() if file}
-        changed = {file: data for file, path in paths.items() if (data := path.read_bytes()) != file.data}
+        contents = ((file, path.read_bytes()) for file, path in paths.items())
+        changed = {file: data for file, data in contents if data != file.data or file.truncations}
         out.endpoint.disk.crash()  # its pending write only stands for a sync, and must not count as torn
         if out.endpoint.torn and (changed or names != self._names):
             out.kernel.fire("torn")
@@ -133,6 +155,8 @@ class Folder:
             old = self._root.rename(f"{self._root}.old")
             self._restore_names({file: old / path.relative_to(self._root) for file, path in paths.items()})
             shutil.rmtree(old)
+        for file in self._files.values():
+            file.truncations.clear()
 
     def _losses(self, names: _Names, changed: dict[_File, bytes]) -> Iterator[str]:
         """Describe how each durable file differs from the file that had its name at the power loss."""
@@ -145,16 +169,17 @@ class Folder:
             elif before[1] is not after[1]:
                 yield f"{name} is an older file again: its replacement was not synced"
             elif (file := after[1]) and changed.get(file, file.data) != file.data:
-                yield f"{name} lost unsynced writes: its size was {len(changed[file]):,}, and is {len(file.data):,}"
+                if len(changed[file]) == len(file.data):
+                    yield f"{name} lost unsynced writes: it has older contents of the same size"
+                else:
+                    yield f"{name} lost unsynced writes: its size was {len(changed[file]):,}, and is {len(file.data):,}"
 
     def _tear(self, file: _File, data: bytes) -> None:
-        shared = min(len(data), len(file.data))
-        differences = int.from_bytes(data[:shared]) ^ int.from_bytes(file.data[:shared])
-        start, end = shared - (differences.bit_length() + 7) // 8, len(data)
-        if end == len(file.data):
-            end -= ((differences & -differences).bit_length() - 1) // 8
-        cut = start + self._rng.below(end - start + 1)
-        file.data[: None if len(data) < len(file.data) else cut] = data[:cut]
+        if self._has_sectors:
+            remaining = min(file.truncations.values(), default=len(file.data))
+            file.data[:] = tear(bytes(file.data[:remaining]), data, self._rng)
+        else:
+            file.data[:] = tear_at_any_byte(bytes(file.data), data, self._rng)
 
     def _restore_names(self, existing: dict[_File, Path] | None = None) -> None:
         self._root.mkdir()

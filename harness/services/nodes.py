@@ -33,6 +33,7 @@ from .transport import Transport
 from .watchdog import explain_exit, running_lines
 
 WAKE: Final = "wake"
+FILE_EFFECTS: Final = frozenset({"file", "database", "truncated"})
 
 
 @dataclass(frozen=True)
@@ -87,17 +88,26 @@ class ServiceNode:
         if previous := run.machines.get(self.name):
             self.folder, self._is_restarted = previous.folder, self.name in context.peers
         else:
-            self.folder = Folder(run.root / self.name, SeededRng(stream(run.plan.seed, "torn", self.name)))
+            rng = SeededRng(stream(run.plan.seed, "torn", self.name))
+            self.folder = Folder(run.root / self.name, rng, has_sectors=run.plan.disk_revision > 0)
         if not run.machines:
+            if run.plan.whole_writes:
+                out.note("approximated", "no TCP write was split (`split_writes=False`)")
             for package in sorted(run.server.packages.intersection(run.server.unshared)):
                 self.diagnose(REIMPORTED, package, run.server.unshared[package])
         run.machines[self.name] = self
-        self.effects.update(file=self.folder.track, database=self.folder.track_database, sync=self._sync)
+        self.effects.update(
+            file=self.folder.track,
+            database=self.folder.track_database,
+            truncated=self.folder.track_truncation,
+            sync=self._sync_in_background if run.plan.disk_revision else self._sync,
+        )
         now_ns = context.clock.monotonic_ns()
         boot = {
             "reference": run.reference,
             "reports_imports": not run.server.is_warm,
             "extended_sharing": bool(run.plan.python and run.plan.python.extended_sharing),
+            "disk_revision": run.plan.disk_revision,
             "name": self.name,
             "nodes": context.peers,
             "clients": tuple(f"c{number}" for number in sorted({each.client for each in run.plan.operations})),
@@ -175,6 +185,8 @@ class ServiceNode:
             self._report_exit(process)
         if self._output:
             self._output.collect()
+        if self.out.kernel.plan.disk_revision:
+            effects = self._track_files(effects)
         for kind, *arguments in effects:
             if self.process is process or kind in {"refused", "file", "database"}:  # an effect may trigger a crash
                 self.effects[kind](*arguments)
@@ -191,7 +203,33 @@ class ServiceNode:
             self._refuse(reason)
         self._crash("ProcessExit", reason, running_lines(process.report)[0])
 
+    def _track_files(self, effects: list[channel.Entry]) -> list[channel.Entry]:
+        """Tell the folder what the process did to its files, and return the effects that remain to be applied.
+
+        This comes first because any effect may trigger a power loss, and the real files have all changes by then.
+        """
+        remaining = []
+        for effect in effects:
+            kind = effect[0]
+            if kind in FILE_EFFECTS:
+                self.effects[kind](*effect[1:])
+                continue
+            if kind == "sync":
+                self.folder.begin_sync(*effect[1:])
+            remaining.append(effect)
+        return remaining
+
+    def _sync_in_background(self, *_: Any) -> None:
+        self.out.on_synced = self._complete_background_sync
+        self.out.store("files", None)  # for the faults that act on a write
+        self.out.sync()
+
+    def _complete_background_sync(self) -> None:
+        self.folder.complete_sync()
+        self.out.handle_when_free(self.deliver, ("synced",))
+
     def _sync(self, *changes: Any) -> None:
+        """Block the whole machine for a sync, as a plan with `disk_revision` 0 requires."""
         self.folder.begin_sync(*changes)
         self.out.store("files", None)  # for the faults that act on a write
         self.out.sync()

@@ -275,6 +275,10 @@ class Connection:
             data = inbox.popleft()
             cut = _draw_cut(self._seed, len(data)) if self._split_rate and not self._is_split else 0
             self._is_split = cut > 0
+            if cut and self._owner.out.kernel.plan.whole_writes:
+                inbox.appendleft(data)
+                self._set_timer(self._read_timer, SPLIT_DELAY_NS, self._deliver)
+                return
             if cut:
                 self._trace_framing("split", data[:cut], len(data) - cut)
                 inbox.appendleft(data[cut:])

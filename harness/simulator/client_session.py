@@ -34,6 +34,7 @@ class ClientSession(Session):
 
     Attributes:
         incarnation: The incarnation that performs the current operation.
+        held_probes: The operations that wait for the phase `probes`.
 
     Args:
         front: The object that all clients share, if any.
@@ -55,11 +56,13 @@ class ClientSession(Session):
         self._processes = processes
         self._number = operations[0].client
         super().__init__(network, f"c{self._number}", network.kernel.variant.client)
-        self._front, self._operations, self._clients, self._finished = front, deque(operations), clients, finished
+        self._front, self._clients, self._finished = front, clients, finished
+        self._operations = deque(each for each in operations if not each.probe)
+        self.held_probes = [each for each in operations if each.probe]
         self._pending: PendingOperation | None = None
         self._deadline = self._instant_faults = 0
         self._drops_late = network.kernel.variant.drops_late
-        self._has_deadline_event = self._has_own_timeout = False
+        self._has_deadline_event = self._has_own_timeout = self._has_unserved_probe = False
         self._successes: defaultdict[str, int] = defaultdict(int)
         self._observed: dict[Any, Value] = {}
         self.incarnation: ClientIncarnation | FrontClient = self._new_incarnation()
@@ -93,9 +96,17 @@ class ClientSession(Session):
         if was_done:
             self.plan_next()
 
+    def release_probes(self) -> None:
+        for probe in self.held_probes:
+            self.add(probe)
+        self.held_probes = []
+
     def _begin(self, _: None, __: None) -> None:
         kernel = self._kernel
         planned = self._operations.popleft()
+        if planned.probe and not self._begin_probe(planned):
+            self._advance()
+            return
         if (
             self._drops_late
             and planned.at_ns < kernel.plan.phases.final_ns
@@ -124,6 +135,16 @@ class ClientSession(Session):
             self._has_deadline_event = True
             kernel.at(self._deadline, self._expire)
         self.incarnation.invoke(Invocation(action=planned.action, key=key, argument=argument, node=planned.node))
+
+    def _begin_probe(self, planned: PlannedOperation) -> bool:
+        """Return whether to make this attempt (see `PlannedOperation.probe`)."""
+        if planned.probe == "retry":
+            return self._has_unserved_probe
+        if self._has_unserved_probe:
+            self._operations.clear()
+            return False
+        self._has_unserved_probe = True
+        return True
 
     def _expire(self, _: None, __: None) -> None:
         """Handle a deadline, which may belong to an operation that has already completed."""
@@ -158,6 +179,7 @@ class ClientSession(Session):
         assert self._pending is not None
         if result is not None and not isinstance(result, bool):
             self._observed[identity(self._pending.key)] = result
+        self._has_unserved_probe = False
         self._successes[self._pending.action] += result is not False
         if self._pending.during_fault:
             self._kernel.busy[self._pending.action] += 1

@@ -23,6 +23,9 @@ class NodeIncarnation(Incarnation):
     Attributes:
         disk: The disk as the node sees it, with the wrappers of active faults.
         work_ns: The processing time of each input.
+        on_synced: None, or a function that is called when a sync completes, even during a pause. With it, the node
+            keeps running during its syncs, which complete in the order in which they began. The function must track
+            what each one covers.
     """
 
     def __init__(
@@ -35,7 +38,8 @@ class NodeIncarnation(Incarnation):
     ) -> None:
         super().__init__(network, endpoint, endpoint.address, clock, failed)
         self.disk = disk
-        self.work_ns = self._holds = 0
+        self.work_ns = self._holds = self._last_sync_ends_ns = 0
+        self.on_synced: Callable[[], None] | None = None
         self._effects: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
         self._inputs: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
 
@@ -54,12 +58,17 @@ class NodeIncarnation(Incarnation):
             self.disk.erase(key)
 
     def sync(self) -> None:
-        """Make all writes so far durable. Later effects wait until the sync completes."""
+        """Make all writes so far durable. Later effects wait until the sync completes, unless `on_synced` is set."""
         if self.busy:
             self.postpone(self.resync)
             return
-        self.hold()
-        self.kernel.at(self.kernel.now + self.disk.sync_ns, self._complete_sync, None, None)
+        ends_ns = self.kernel.now + self.disk.sync_ns
+        if self.on_synced is None:
+            self.hold()
+            self.kernel.at(ends_ns, self._complete_sync, None, None)
+        else:
+            self._last_sync_ends_ns = max(self._last_sync_ends_ns, ends_ns)
+            self.kernel.at(self._last_sync_ends_ns, self._complete_background_sync, self.on_synced)
 
     def resync(self) -> None:
         """Start a sync that had to wait, usually for an earlier one of the same handler. Faults can wait for this."""
@@ -73,7 +82,19 @@ class NodeIncarnation(Incarnation):
                 self.kernel.probe.synced(self)
             self.release()
 
+    def _complete_background_sync(self, on_synced: Callable[[], None], _: None) -> None:
+        if self.alive:
+            self.disk.flush()
+        if self.alive:  # a failing disk stops the node
+            on_synced()
+
     # --- waiting
+
+    def handle_when_free(self, step: Callable[..., None], *arguments: Any) -> None:
+        """Handle an input now, or after the deferred ones if the node is busy."""
+        self.hold()
+        self.wait(step, *arguments)
+        self.release()
 
     def hold(self) -> None:
         """Defer effects and inputs until the matching `release`. Holds nest."""

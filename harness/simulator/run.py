@@ -118,8 +118,14 @@ class Simulation:
         self._kernel.stop()
 
     def _stop_if_finished(self) -> None:
-        """Stop the run if the final phase has begun and all clients are done."""
-        if self._kernel.now >= self._kernel.plan.phases.final_ns and all(session.done for session in self._sessions):
+        """Stop the run if the final phase has begun and all clients are done, unless they still have probes to make."""
+        if self._kernel.now < self._kernel.plan.phases.final_ns or not all(each.done for each in self._sessions):
+            return
+        if any(session.held_probes for session in self._sessions):
+            self._phase("probes", None)
+            for session in self._sessions:
+                session.release_probes()
+        else:
             self._kernel.stop()
 
 
@@ -134,7 +140,7 @@ class Run:
       the value is its targets. The action `forsake` lists the nodes that stay crashed. A partition of
       some kinds of message lists them in the extra field `messages`;
     - membership changes, as `join` and `leave` operations of the process "operator", with the node as the value;
-    - phases (`storm`, `heal`, `quiet`, `final`), as `info` events of the process "phases";
+    - phases (`storm`, `heal`, `quiet`, `final` and, if the plan has any, `probes`), as `info` events of the process "phases";
     - retries, as `info` events of the process "retries".
 
     Attributes:

@@ -42,6 +42,7 @@ from .background import QUIET_STYLES, draw_background
 from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
 from .rounds import rounds
+from .syncs_in_flight import add_crashes_during_syncs
 
 __all__ = ["ROTATION", "STYLES", "draw_plan", "has_rounds", "style_of"]
 
@@ -127,6 +128,7 @@ def draw_plan(
         STYLES[style](draft)
         if crosses_restarts and style != ROUNDS:
             add_delivery_after_restart(draft)
+            add_crashes_during_syncs(draft)
         return draft.finish()
 
     key = repr((variant, beyond_budget, options))

@@ -202,5 +202,6 @@ def _final_reads(draft: Draft) -> list[PlannedOperation]:
     if any(each.undoes for each in plan.operations):
         return []
     final = [each for each in plan.operations if each.at_ns >= plan.phases.final_ns and each.argument is None]
+    final = [each for each in final if not each.probe]
     counts = Counter((each.action, repr(each.key)) for each in final)
     return [each for each in final if counts[each.action, repr(each.key)] > 1]

@@ -27,7 +27,13 @@ from .escaping import visible
 from .recorded_steps import RecordedSteps
 from .steps import Lanes, PageSteps
 
-PHASE_LABELS: Final = {"storm": "faults begin", "heal": "faults end", "quiet": "requests end", "final": "final reads"}
+PHASE_LABELS: Final = {
+    "storm": "faults begin",
+    "heal": "faults end",
+    "quiet": "requests end",
+    "final": "final reads",
+    "probes": "final writes",
+}
 """The label for the start of each phase. The diagram has less room than the terminal's timeline."""
 
 

@@ -13,13 +13,16 @@ from ....histories.values import Map, freeze
 from ....impl.node import MS
 from ....specs.model import Call, Model, acknowledgements, is_by_process
 from ....specs.workloads import Attempt, Client, Workload, workload_for
-from ....specs.workloads.cells import SHARED_KEYS, CellWorkload, calls_for
-from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload
+from ....specs.workloads.cell_calls import OVERWRITES
+from ....specs.workloads.cells import SHARED_KEYS, CellWorkload, TransactionWorkload, calls_for
+from ....specs.workloads.containers import BlockingQueueWorkload, ContainerWorkload, LogWorkload
+from ....specs.workloads.isolation import IsolationWorkload
 from ....specs.workloads.locks import LockWorkload
 from ....specs.workloads.planning import planned_turns
-from ...plan import LAST, PlannedOperation
+from ....specs.workloads.totals import CounterWorkload, SetWorkload
+from ...plan import LAST, Plan, PlannedOperation
 from ...probes import plan_probes
-from ...randomness import SeededRng
+from ...randomness import SeededRng, stream
 from ...system import Stage
 from ...workloads import spread
 
@@ -40,6 +43,16 @@ FIRST_PROBE_VALUE: Final = 1_000_001
 FINAL_READS_MAX: Final = 500
 """A limit for workloads that read until they see a certain result."""
 
+CLOSE_WITH_A_WRITE: Final = (
+    ContainerWorkload,
+    CounterWorkload,
+    IsolationWorkload,
+    LogWorkload,
+    SetWorkload,
+    TransactionWorkload,
+)
+"""The workloads whose `closing` has a write that no state refuses, once the final reads are over."""
+
 
 class _Collector(Client):
     """A client that collects calls, and makes up their outcomes with `answer`."""
@@ -51,6 +64,13 @@ class _Collector(Client):
     def perform(self, call: Call) -> Attempt:
         self.attempts.append(self._answer(call))
         return self.attempts[-1]
+
+
+def _plannable_workload(model: Model[Any], actions: frozenset[str]) -> Workload:
+    workload = workload_for(model, actions)
+    if isinstance(workload, BlockingQueueWorkload):  # its steps depend on results
+        return ContainerWorkload(model, actions)
+    return workload
 
 
 def draw_operations(
@@ -70,10 +90,7 @@ def draw_operations(
     each other and the faults however long the run is. With `has_edge_cases`, the first client begins with those of the
     workload. `may_repeat` is as in `Workload`.
     """
-    workload = workload_for(model, actions)
-    if isinstance(workload, BlockingQueueWorkload):  # its steps depend on results
-        workload = ContainerWorkload(model, actions)
-
+    workload = _plannable_workload(model, actions)
     has_one_key = type(workload) is CellWorkload and rng.happens(1, 2)  # races need contention, and losses many keys
 
     def answer(call: Call) -> Attempt:
@@ -138,6 +155,53 @@ def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[
         workload.step(writer)
     calls = [[each.call for each in writer.attempts[first:] if each.call.action == action] for action in sorted(writes)]
     return [_plan(writer.number, at_ns, call, node) for same in calls for node, call in zip(nodes, cycle(same))]
+
+
+def draw_write_probes(
+    model: Model[Any], actions: frozenset[str], plan: Plan, nodes: Sequence[str], *, has_final_writes: bool
+) -> list[PlannedOperation]:
+    """Return the probes that show whether a service still serves writes, unless its final writes already do.
+
+    They follow the final reads at once, and each ends at its first success, so they add little to a healthy run.
+    """
+    workload = _plannable_workload(model, actions)
+    if has_final_writes and plain_writes(workload):
+        return []
+    rng = SeededRng(stream(plan.seed, "probes"))
+    writer = _Collector(
+        FIRST_PROBE_VALUE, 1, rng, lambda call: Attempt(call, Kind.INFO)
+    )  # the number offsets its values
+    by_node = [_probes_at(node, workload, writer, plan.phases.final_ns) for node in [*nodes] * FINAL_ATTEMPTS]
+    probes = []
+    for first, *retries in zip(*by_node, strict=True):
+        probes.append(replace(first, probe="first"))
+        probes += [replace(each, probe="retry") for each in retries]
+    return probes
+
+
+def _probes_at(node: str, workload: Workload, writer: _Collector, at_ns: int) -> list[PlannedOperation]:
+    """Return one attempt at each probe. There are none if the state may refuse every write."""
+    if isinstance(workload, CellWorkload):
+        writes = plain_writes(workload)
+        unconditional = writes & {*OVERWRITES, "append"}
+        if not unconditional:
+            return []
+        actions = writes if writes == unconditional else workload.actions  # reads show whether a condition holds
+        key = SHARED_KEYS[0] if "get" in workload.model.actions else None
+        values = map(calls_for(workload.model, writes).value, iter(writer.unique, None))
+        probes = plan_probes(actions, [node], client=0, at_ns=at_ns, key=key, values=values)
+        return probes if probes[-1].action in writes else probes[:-1]
+    if not isinstance(workload, CLOSE_WITH_A_WRITE):
+        return []
+    if (
+        isinstance(workload, ContainerWorkload)
+        and workload.size
+        and workload.actions <= workload.write_actions | {"peek"}
+    ):
+        return []  # nothing drains it, so it may be full
+    writer.attempts.clear()
+    workload.closing(writer)
+    return [_plan(0, at_ns, each.call, node) for each in writer.attempts if each.call.action in workload.write_actions]
 
 
 def _final_nodes(stage: Stage) -> Sequence[str]:

@@ -26,7 +26,7 @@ from ..definition import DEADLINE_FACTOR, Service, kills_clients, must_finish, t
 from ..host import ServiceHost
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
-from .operations import draw_calls, draw_operations
+from .operations import draw_calls, draw_operations, draw_write_probes
 from .probing import Probe, ServiceTiming
 
 WORKLOAD: Final = "service"
@@ -128,6 +128,11 @@ class Planner:
             plan = replace(plan, links={"*": Link(Delay("constant", delay_ns, delay_ns))})
         if not kills_clients(service) and rng.happens(1, 2):
             operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
+        if self._model is not None and service.workload is None:
+            targets = targets_among(service, plan.node_ids)
+            operations += draw_write_probes(
+                self._model, self._actions, plan, targets, has_final_writes=self._has_final_writes
+            )
         final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
         final_timeout_ns = 4 * max(timeout_min_ns, scale_ns)
         last_ns = max(each.at_ns for each in operations)
@@ -142,6 +147,8 @@ class Planner:
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
             python=self._interpreter(),
+            disk_revision=1,
+            whole_writes=not self._service.split_writes,
         )
         return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
 
@@ -211,7 +218,15 @@ class Planner:
 
     def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
         phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)
-        return Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases, python=python)
+        return Plan(
+            system=self.system.name,
+            nodes=nodes,
+            settings=dict(settings),
+            phases=phases,
+            python=python,
+            disk_revision=1,
+            whole_writes=not self._service.split_writes,
+        )
 
     def _run_probe(self, plan: Plan, **options: Any) -> Run:
         run = run_plan(plan, self.system, **options)

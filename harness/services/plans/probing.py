@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
-from itertools import count, filterfalse
 from statistics import median_high
 from typing import Final, NamedTuple
 
@@ -33,7 +32,8 @@ DOWNTIME_NS: Final = 100 * MS
 
 USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
 SPLIT_ADVICE: Final = (
-    "It works if no TCP write arrives in two parts. One read may return part of a message, so read until it is complete"
+    "It works if no TCP write arrives in two parts. One read may return part of a message, so read until it is complete. "
+    "To look for other bugs first, set `split_writes=False`"
 )
 
 
@@ -139,10 +139,10 @@ class Probe:
         return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(run)})
 
     def _works_without_splits(self, plan: Plan) -> bool:
-        """Return whether this plan splits TCP writes, and the service works with a seed that does not."""
-        if not splits_writes(plan.seed):
+        """Return whether this plan splits TCP writes, and the service works if it does not."""
+        if plan.whole_writes or not splits_writes(plan.seed):
             return False
-        run = self.run(replace(plan, seed=next(filterfalse(splits_writes, count()))))
+        run = self.run(replace(plan, whole_writes=True))
         return not (self._failing_actions(run) or _down_nodes(run))
 
     def _explain(self, run: Run) -> str:

@@ -62,7 +62,11 @@ class SuitePlanner(Planner):
         plan = workload.adjust(plan, kinds)
         profile = ",".join((plan.profile, *self._service.faults))
         return replace(
-            plan, settings={**plan.settings, **fault_settings(profile, plan.seed)}, python=self._interpreter()
+            plan,
+            settings={**plan.settings, **fault_settings(profile, plan.seed)},
+            python=self._interpreter(),
+            disk_revision=1,
+            whole_writes=not self._service.split_writes,
         )
 
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:

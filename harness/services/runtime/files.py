@@ -12,8 +12,10 @@ from contextlib import suppress
 from fcntl import fcntl as real_fcntl
 from fcntl import flock
 from functools import partial
+from operator import index
 from os import fstat, lstat
 from os import open as real_open
+from os import write as real_write
 from stat import S_ISDIR, S_ISREG
 from typing import Any, Final
 
@@ -64,6 +66,8 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     if is_new:
         file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
         JOURNAL.track(inode, is_created=True)
+    elif flags & os.O_TRUNC and JOURNAL.is_active and is_own(resolved):
+        JOURNAL.track_truncation(fstat(descriptor).st_ino, 0)
     if flags & os.O_DSYNC:
         _used.add("sync")
     if resolved in RANDOM_DEVICES:
@@ -90,7 +94,8 @@ def _open(  # the signature of `open`
         buffer = getattr(stream, "buffer", stream)
         raw: Any = getattr(buffer, "raw", buffer)
         if _is_synchronous(raw.fileno()):
-            raw.write = partial(os.write, raw.fileno())
+            write = _write_from_buffer if raw is not buffer and LINK.disk_revision else os.write
+            raw.write = partial(write, raw.fileno())
         elif _is_random(raw.fileno()):
             raw.read, raw.readinto = os.urandom, _fill_randomly
     return stream
@@ -114,6 +119,13 @@ def _write(write: Callable[..., int], descriptor: int, *arguments: Any, **keywor
     written = write(descriptor, *arguments, **keywords)
     if _is_synchronous(descriptor):
         fsync(descriptor)
+    return written
+
+
+def _write_from_buffer(descriptor: int, data: Any) -> int:
+    """Write and sync without switching threads, because the caller holds the real lock of a buffered file."""
+    written = real_write(descriptor, data)
+    fsync(descriptor, is_exclusive=True)
     return written
 
 
@@ -141,6 +153,8 @@ def _on_open(name: Any, mode: str | None, flags: int) -> None:
         return
     if _is_synchronous(name) if isinstance(name, int) else _before_open(name, flags) in RANDOM_DEVICES:
         refuse("io.FileIO() on a random device or with O_SYNC", "use open() with buffering=0")
+    if flags & os.O_TRUNC and not isinstance(name, int):
+        _track_truncation(name, 0)
 
 
 def _change_name(call: str, name: Any, dir_fd: int | None) -> os.stat_result | None:
@@ -179,14 +193,25 @@ def _on_mkdir(name: Any, _: int, dir_fd: int) -> None:
 
 
 def _on_truncate(name: Any, _: int) -> None:
-    check_change("os.truncate()", path := resolve(name))
-    if status := fstat(name) if isinstance(name, int) else file_status_at(path):
-        JOURNAL.lengths.pop(status.st_ino, None)
+    check_change("os.truncate()", resolve(name))
+
+
+def _track_truncation(name: Any, length: int) -> None:
+    if JOURNAL.is_active and is_own(path := resolve(name)):
+        status = fstat(name) if isinstance(name, int) else file_status_at(path)
+        if status:
+            JOURNAL.track_truncation(status.st_ino, index(length))
+
+
+def _truncate(truncate: Callable[[Any, int], None], path: Any, length: int) -> None:
+    truncate(path, length)
+    _track_truncation(path, length)
 
 
 def _truncate_stream(self: io.FileIO, size: int | None = None, *, truncate: Any = io.FileIO.truncate) -> Any:
-    JOURNAL.lengths.pop(fstat(self.fileno()).st_ino, None)  # it has no audit event
-    return truncate(self, size)
+    length = truncate(self, size)
+    _track_truncation(self.fileno(), length)
+    return length
 
 
 def _on_attribute(event: str, name: Any, *arguments: Any) -> None:
@@ -224,6 +249,7 @@ def install() -> None:
     file_status.install()
     syncs.install()
     file_status.patch_os(open=_os_open)
+    file_status.patch_os(truncate=partial(_truncate, os.truncate), ftruncate=partial(_truncate, os.ftruncate))
     patch(io, open=_open)
     patch_builtin_type(io.FileIO, truncate=_truncate_stream, seek=_seek_stream)
     patch_builtin_type(io.BufferedRandom, seek=_seek_buffer)

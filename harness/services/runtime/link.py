@@ -23,6 +23,7 @@ class Link:
         seed: The seed of this incarnation.
         is_traced: Whether the run has a full trace. It must not change the program's behavior.
         extended_sharing: As in `plan.Interpreter`.
+        disk_revision: As in `plan.Plan`.
         debug_event: The first event for the debugger, or () if the run is not debugged.
         now_ns: The machine's monotonic time at the last event.
         wall_offset_ns: The difference between its wall clock and that time.
@@ -41,6 +42,7 @@ class Link:
         self.descriptor = self.report_descriptor = -1
         self.seed = self.now_ns = self.wall_offset_ns = 0
         self.is_traced = self.extended_sharing = False
+        self.disk_revision = 0
         self.debug_event: channel.Entry = ()
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []

@@ -98,6 +98,10 @@ class Scheduler:
         self._stall_rate, self._stall_max_s = STALLS[self._below(len(STALLS)) if LINK.name in LINK.nodes else 0]
         self._now_ns, self._steps, self._waits, self._is_switching = LINK.now_ns, 0, 0, False
 
+    @property
+    def has_other_threads(self) -> bool:
+        return len(self._threads) > 1
+
     def spawn(self, body: Callable[[], object]) -> Thread:
         """Add a thread. `body` must not raise."""
         self._reseed()

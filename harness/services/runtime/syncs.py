@@ -26,6 +26,7 @@ from .paths import is_own, own_root, path_of
 from .scheduler import SCHEDULER, wait
 
 C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
+EXCLUSIVE_SYNC: Final = "all threads of a node waited for a sync of SQLite, or of a buffered file with O_SYNC"
 
 
 class Journal:
@@ -39,7 +40,7 @@ class Journal:
     """
 
     def __init__(self) -> None:
-        self.is_active = self.has_new_names = False
+        self.is_active = self.has_new_names = self._has_blocked_others = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
         self._begun = self._completed = 0
@@ -60,6 +61,11 @@ class Journal:
         self.track_unseen_writes(inode)
         LINK.emit("database", inode)
 
+    def track_truncation(self, inode: int, length: int) -> None:
+        self.lengths.pop(inode, None)
+        if self.is_active:
+            LINK.emit("truncated", inode, length)
+
     def track_unseen_writes(self, inode: int) -> None:
         self.unseen.add(inode)
         self.lengths.pop(inode, None)
@@ -73,6 +79,9 @@ class Journal:
         """
         if LINK.name not in LINK.nodes:
             return
+        if is_exclusive and LINK.disk_revision and SCHEDULER.has_other_threads and not self._has_blocked_others:
+            self._has_blocked_others = True
+            LINK.emit("approximated", EXCLUSIVE_SYNC)
         tree, tails = None, []
         if self.is_active:
             if self.has_new_names or descriptor < 0:
@@ -137,14 +146,14 @@ def _can_overwrite(inode: int) -> bool:
     return False
 
 
-def fsync(fd: Any) -> None:
+def fsync(fd: Any, *, is_exclusive: bool = False) -> None:
     descriptor = fd if isinstance(fd, int) else fd.fileno()
     status, path = fstat(descriptor), path_of(descriptor)
     if not stat.S_ISREG(status.st_mode) and not stat.S_ISDIR(status.st_mode):
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     if is_own(path):
         inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
-        JOURNAL.sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor)
+        JOURNAL.sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor, is_exclusive=is_exclusive)
 
 
 class _Map(mmap.mmap):

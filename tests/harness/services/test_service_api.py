@@ -139,8 +139,10 @@ def test_a_retry_after_a_reset_is_found_only_with_resets(check, upheld):
 
 
 @pytest.mark.long
-def test_a_service_that_stops_accepting_writes_is_pointed_out(upheld):
-    assert "no write succeeded after" in upheld("run", f"{FILE}:READ_ONLY", "--engine", "inline").out
+def test_a_service_that_stops_accepting_writes_is_undecided(upheld):
+    result = upheld("run", f"{FILE}:READ_ONLY", "--engine", "inline")
+    assert (result.status, "a final write succeeded on no node" in result.out) == (3, True)
+    assert upheld("replay", "latest").status == 3
 
 
 @pytest.mark.long

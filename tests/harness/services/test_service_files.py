@@ -13,21 +13,28 @@ from service_runs import SECOND
 
 from upheld import UsageError
 from upheld.harness.plan import Fault, Occurrence
+from upheld.harness.randomness import SeededRng, stream
 from upheld.harness.services.folders import KEPT_WHOLE, Folder
+from upheld.harness.services.tears import SECTOR_BYTES, tear
 
 pytestmark = pytest.mark.linux("runs simulated services")
 
 PROGRAM = Path(__file__).parent / "programs/file_behaviors.py"
 
 
-def run(*rounds, power_loss=True, faults=(), crash="crash", seed=0):
+def run(*rounds, power_loss=True, faults=(), crash="crash", seed=0, disk_revision=1):
     """Perform each round of steps in its own incarnation."""
     crashes = [
         Fault(fault=crash, nodes=("n1",), at_ns=(i + 1) * SECOND, undo_after_ns=1000) for i in range(len(rounds))
     ]
     settings = {"rounds": rounds, "power_loss": power_loss}
     result = service_runs.run(
-        PROGRAM.name, until_s=len(rounds) + 1, faults=(*faults, *crashes), settings=settings, seed=seed
+        PROGRAM.name,
+        until_s=len(rounds) + 1,
+        faults=(*faults, *crashes),
+        settings=settings,
+        seed=seed,
+        disk_revision=disk_revision,
     )
     assert not result.errors
     return result
@@ -118,8 +125,11 @@ def test_power_losses_agree_with_a_model(seed):
         Fault(fault="disk-slow", on=Occurrence("n1", "sync", 1), amount_ns=SECOND),
     ],
 )
-def test_a_crash_during_a_sync_loses_its_data(fault):
-    assert survivors(*[["write", "a", "1", "a"], ["sync", "a"]] * 2, faults=[fault]) == {"a": "1"}
+@pytest.mark.parametrize("revision", [0, 1])
+def test_a_crash_during_a_sync_loses_its_data(fault, revision):
+    assert survivors(*[["write", "a", "1", "a"], ["sync", "a"]] * 2, faults=[fault], disk_revision=revision) == {
+        "a": "1"
+    }
 
 
 @pytest.mark.slow
@@ -127,6 +137,75 @@ def test_a_torn_write_keeps_a_prefix():
     steps, faults = [["write", "a", "1"], ["sync", "a"], ["write", "a", "23", "a"]], [Fault(fault="torn", at_ns=0)]
     assert {survivors(*steps, faults=faults, seed=seed)["a"] for seed in range(12)} == {"1", "12", "123"}
     assert run(steps, faults=faults).fired["torn"] == 1
+
+
+def slow_disk(seconds, **fields):
+    return Fault(fault="disk-slow", on=Occurrence("n1", "store"), amount_ns=round(seconds * SECOND), **fields)
+
+
+WRITE_DURING_SYNC = [["write", "a", "1"], ["in_thread", "sync", "a"], ["write", "a", "2"]]
+
+
+@pytest.mark.parametrize(("revision", "text"), [(0, "1"), (1, "2")])
+def test_the_plan_says_whether_other_threads_run_during_a_sync(revision, text):
+    assert survivors(*WRITE_DURING_SYNC, faults=[slow_disk(5)], power_loss=False, disk_revision=revision) == {"a": text}
+
+
+def test_a_sync_covers_only_earlier_writes():
+    assert survivors(*WRITE_DURING_SYNC, faults=[slow_disk(0.5)]) == {"a": "1"}
+
+
+def test_a_slow_sync_does_not_undo_a_later_fast_one():
+    assert survivors(*WRITE_DURING_SYNC, ["sync", "a"], faults=[slow_disk(0.5, undo_after_ns=1)]) == {"a": "2"}
+
+
+def test_a_sync_completes_during_a_pause_but_its_caller_waits():
+    pause = Fault(fault="pause", on=Occurrence("n1", "sync"), undo_after_ns=3 * SECOND // 2)
+    for power_loss in (False, True):
+        steps = ["write", "a", "1"], ["sync", "a"], ["write", "a", "2"]
+        assert survivors(*steps, faults=[pause], power_loss=power_loss) == {"a": "1"}
+
+
+def test_threads_can_share_a_buffered_synchronous_file():
+    _, note, files = notes(run([["share_synchronous_buffer"]], faults=[slow_disk(0.3)]))
+    assert "all threads of a node waited" in note
+    assert json.loads(files) == {"a": "11"}
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_tears_have_exactly_the_results_of_the_definition(seed):
+    rng = random.Random(seed)
+    old = rng.randbytes(rng.choice([0, 5, 512, 515, 1100, 1536]))
+    new = bytearray(old)
+    for _ in range(rng.randrange(4)):
+        offset = rng.choice([each for each in (0, 509, 512, 1020, len(new)) if each <= len(new)])
+        new[offset : offset + 6] = rng.randbytes(6)
+    new = bytes(new[: rng.choice([None, None, 513])])
+    cuts = [cut for cut in range(len(new) + 1) if cut % SECTOR_BYTES == 0 or cut >= min(len(old), len(new))]
+    allowed = {new[:cut] + old[cut : len(new)] for cut in cuts}
+    draws, found = SeededRng(stream(seed, "tears")), set()
+    for _ in range(100):
+        found.update(tear(old, new, draws) for _ in range(200))
+        if found >= allowed:
+            break
+    assert found == allowed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("steps", "revision", "texts"),
+    [
+        pytest.param([["write", "a", "34", "r+"]], 1, {"12", "34"}, id="overwrite"),
+        pytest.param([["write", "a", "34", "r+"]], 0, {"12", "32", "34"}, id="without sectors"),
+        pytest.param([["write", "a", "34"]], 1, {"", "3", "34"}, id="O_TRUNC"),
+        pytest.param([["truncate", "a"], ["write", "a", "12", "a"]], 1, {"", "1", "12"}, id="same contents"),
+        pytest.param([["os.truncate", "a", 1], ["write", "a", "4", "a"]], 1, {"1", "14"}, id="os.truncate"),
+    ],
+)
+def test_only_an_unsynced_truncation_tears_a_sector(steps, revision, texts):
+    synced = ["write", "a", "0"], ["write", "a", "12"], ["sync", "a"]
+    options = {"faults": [Fault(fault="torn", at_ns=0)], "disk_revision": revision}
+    assert {survivors(*synced, *steps, seed=seed, **options)["a"] for seed in range(12)} == texts
 
 
 def test_a_wipe_removes_synced_files():

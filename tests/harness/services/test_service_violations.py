@@ -4,15 +4,18 @@ import json
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from upheld import Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.exceptions import check_no_mistakes, find_violation
+from upheld.claims.services.recovery import find_unserved_probe, split_probes
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases, PlannedOperation
 from upheld.harness.services.host import ServiceHost
 from upheld.harness.system import Budget, System, Variant
+from upheld.histories.event import Kind
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
@@ -162,6 +165,47 @@ def test_a_service_that_stops_serving_an_action_is_refuted(action):
     anomaly = next(each.anomaly for each in verdicts if isinstance(each, Refuted))
     assert anomaly.kind == "unavailable"
     assert action in {each.action for each in anomaly.operations}
+
+
+@pytest.mark.parametrize(
+    ("name", "action"), [("PUT", "put"), ("DELETE", "delete"), ("CAS", "cas"), ("EVENTUAL", "write")]
+)
+def test_a_service_that_fails_a_probe_is_undecided(name, action):
+    verdicts = (decide(f"PROBED_{name}", "crash", seed) for seed in range(5))
+    verdict = next(each for each in verdicts if not isinstance(each, Upheld))
+    assert f"a final {action} succeeded on no node (PermissionError" in verdict.reason
+    assert not verdict.until_ns
+
+
+def run_calmly(name):
+    loaded = load(f"{FILE}:{name}")
+    plan = generate_plan(loaded.system, workload="service", profile="calm", seed=0)
+    evidence = run_plan(plan, loaded.system).evidence
+    return evidence, loaded.claims[0].by.checker(evidence)
+
+
+@pytest.mark.parametrize(
+    ("name", "actions"), [("REGISTER", "write"), ("QUEUE", "enqueue"), ("STORE", "put get delete put get cas")]
+)
+def test_a_healthy_service_gets_each_probe_once_after_the_final_reads(name, actions):
+    evidence, verdict = run_calmly(f"PROBED_{name}")
+    earlier, probes = split_probes(evidence)
+    assert isinstance(verdict, Upheld)
+    assert [each.action for each in probes] == actions.split()
+    assert max(each.completed_ns for each in earlier.history.operations) == probes[0].invoked_ns
+
+
+def test_a_probe_that_the_state_may_refuse_does_not_count():
+    put, get, delete, *_, cas = split_probes(run_calmly("PROBED_STORE")[0])[1]
+    for seen, counts in ((put.argument, True), (None, False)):
+        for write in (delete, replace(cas, argument=(seen, 0))):
+            rejected = replace(write, outcome=Kind.FAIL, error="KeyError")
+            assert bool(find_unserved_probe([put, replace(get, result=seen), rejected])) == counts
+
+
+def test_writes_may_fail_until_the_deadline():
+    assert "a final write succeeded on no node" in run_calmly("REPAIRS_SLOWLY")[1].reason
+    assert isinstance(decide("REPAIRS_SLOWLY", "calm", 0), Upheld)
 
 
 def test_a_client_that_finds_a_queue_empty_has_recovered():

@@ -158,6 +158,22 @@ def save(omitted):
         sync(".")
 
 
+def in_thread(name, *arguments):
+    threading.Thread(target=globals()[name], args=arguments).start()
+    time.sleep(0.1)
+
+
+def share_synchronous_buffer():
+    file = os.fdopen(os.open("a", os.O_WRONLY | os.O_CREAT | os.O_SYNC), "wb")
+
+    def append():
+        file.write(b"1")
+        file.flush()
+
+    threading.Timer(0.1, append).start()
+    append()
+
+
 def observe():
     write(Path.home() / "a", "")
     with Path("/dev/urandom").open("rb") as device:

@@ -368,3 +368,17 @@ STORE = replace(
 STOPS_GET, STOPS_PUT, STOPS_DELETE, STOPS_CAS = (
     replace(STORE, settings={"stops": each}) for each in ("get", "put", "delete", "cas")
 )
+
+
+def perform_after_repair(machine, call):
+    """Refuse writes from within the fault phase until shortly before the earliest recovery deadline."""
+    if call.action == "write" and 1001.5 < time.monotonic() < 1011.9:
+        raise PermissionError
+    return perform(machine, call)
+
+
+REPAIRS_SLOWLY = replace(RECOVERS, perform=perform_after_repair, must_recover=False)
+PROBED_STORE, PROBED_PUT, PROBED_DELETE, PROBED_CAS, PROBED_QUEUE, PROBED_REGISTER = (
+    replace(each, must_recover=False) for each in (STORE, STOPS_PUT, STOPS_DELETE, STOPS_CAS, RAISES_IF_EMPTY, RECOVERS)
+)
+PROBED_EVENTUAL = replace(READ_ONLY, consistency="eventual")

@@ -1,0 +1,24 @@
+"""The hint that blames a failure of a service on split TCP writes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...checkers.verdict import Anomaly
+from ...harness.campaigns.hints import Hint
+from ...harness.services.transport import splits_writes
+from ...harness.simulator.run import Run
+
+SPLIT_HINT: Final = (
+    "This run passes if no TCP write arrives in two parts. Check that the code reads until a message is complete. "
+    "To look for other bugs first, set `split_writes=False`."
+)
+
+
+def propose_whole_writes(run: Run, _: Anomaly, /) -> Iterator[Hint]:
+    """Yield the hint if the run may have split a write."""
+    if splits_writes(run.plan.seed) and not run.plan.whole_writes:
+        yield Hint(SPLIT_HINT, replace(run.plan, whole_writes=True))
