@@ -30,7 +30,7 @@ from .catalog import suite_named
 from .exceptions import with_exception_claim
 from .implementation import Implementation
 from .programs import build_for_program
-from .suite import Suite, SuiteClaim
+from .suite import SERVICE_SUITES, Suite, SuiteClaim
 
 PACKAGE: Final = __name__.partition(".")[0]
 
@@ -132,9 +132,10 @@ def _only_implementation(suite: Suite, source: str) -> str:
     candidates = described or default or services or defined or imported
     file = display_path(source)
     if not candidates:
-        raise UsageError(
-            f"{file} defines no implementation; the suite {suite.name} takes {suite.takes}; {skeleton_hint(suite)}"
-        )
+        hint = skeleton_hint(suite)
+        if suite.name in SERVICE_SUITES:
+            hint += ". A server with its own sockets needs no rewrite: describe it as a Service (docs/services.md)"
+        raise UsageError(f"{file} defines no implementation; the suite {suite.name} takes {suite.takes}; {hint}")
     if len(set(map(id, candidates.values()))) > 1:
         raise UsageError(
             f"{file} defines several implementations: {', '.join(candidates)}; "

@@ -33,19 +33,7 @@ from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
 from .stores.timing import settings_of
-from .suite import Suite, SuiteClaim
-
-SUITES: Final = (
-    "linearizable-store",
-    "primary-backup",
-    "quorum-store",
-    "available-store",
-    "sharded-store",
-    "transactions",
-    "raft",
-    "multi-paxos",
-)
-"""The suites that take a service."""
+from .suite import SERVICE_SUITES, Suite, SuiteClaim
 
 CAP_SUITES: Final = ("linearizable-store", "available-store")
 EXPERIMENT: Final = Experiment(
@@ -74,8 +62,8 @@ def build_for_service(
     require_platform(Feature.SERVICES)
     service = implementation.nodes
     assert isinstance(service, Service)
-    if suite.name not in SUITES:
-        raise UsageError(f"the suite {suite.name} takes no Service; those that do are {', '.join(SUITES)}")
+    if suite.name not in SERVICE_SUITES:
+        raise UsageError(f"the suite {suite.name} takes no Service; those that do are {', '.join(SERVICE_SUITES)}")
     _reject(service, "targets", "never_crash", "initial", why="it uses and crashes every node, and keys start absent")
     _reject(implementation, "client", "operator", "services", "mutants", "masks", why="they are for simulated nodes")
     if "membership" in implementation.features:

@@ -23,6 +23,18 @@ HANDLER_RACES: Final = "races inside a handler"
 ELECTION_NOTES: Final = frozenset({"leads", "voted", "restored", "term"})
 """The kinds of note that nodes record whether or not they serve clients."""
 
+SERVICE_SUITES: Final = (
+    "linearizable-store",
+    "primary-backup",
+    "quorum-store",
+    "available-store",
+    "sharded-store",
+    "transactions",
+    "raft",
+    "multi-paxos",
+)
+"""The suites that take a service."""
+
 
 @dataclass(frozen=True, kw_only=True)
 class SuiteClaim(Claim):
