@@ -124,7 +124,8 @@ class Options:
             if ":" not in name and "*" not in name:
                 example = f"{name.rpartition('.')[2]}:*"
                 raise UsageError(f"{name!r} is not the id of a failure; copy one from the output, or write {example!r}")
-        known = (ACCEPT_ALL, "undecided", "killed", "corpus-killed", "exceptions", "panic", "assertions", *FAULTS)
+        gaps = ("undecided", "killed", "corpus-killed", "exceptions", "panic", "assertions", "localhost")
+        known = (ACCEPT_ALL, *gaps, *FAULTS)
         object.__setattr__(self, "accept", split_faults(self.accept, FAULTS))
         if self.faults is not None:
             object.__setattr__(self, "faults", ",".join(split_faults(self.faults, FAULTS)))

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from ...histories.errors import UsageError
 from ...usercode.signatures import signature_of
+from ..commands.addresses import parse_addresses
 from ..fault_names import split_faults
 from .machine import Machine, ServiceCall
 
@@ -84,6 +85,8 @@ class Service:
         workload: Generates the operations and final reads, in place of the model's workload. It is an object such as
             `GetsAndPuts()`, whose `operations(stage, rng)` include reads at `stage.final_ns`.
         nodes: The number of nodes, which are named n1, n2, ...
+        addresses: The node that owns each fixed address or host name in the program, as in
+            `{"localhost:5001": "n1", "db2": "n2"}`. Every machine reaches the owner there.
         targets: The nodes that clients contact. Default: all.
         faults: The kinds or profiles of faults to inject. To add to the default, write `[*DEFAULT_FAULTS, "power-loss"]`.
         never_crash: The nodes that no fault crashes, such as an in-memory stand-in for a database.
@@ -127,6 +130,7 @@ class Service:
     hash_seed: int = 0
     runs: int = 100
     split_writes: bool = True
+    addresses: Mapping[str, str] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         for name in ("actions", "targets", "faults", "never_crash", "must_finish"):
@@ -159,6 +163,7 @@ class Service:
         nodes = {f"n{number + 1}" for number in range(self.nodes)}
         for name in ("targets", "never_crash"):
             self._require(name, f"names from n1 to n{self.nodes}", nodes.issuperset(getattr(self, name)))
+        parse_addresses(self.addresses, nodes)
         self._require("crashed_max", '"minority" or "all"', str(self.crashed_max) in {"minority", "all"})
         self._require("definite", "a list of exception classes", _is_list_of(self.definite, _is_exception_class))
         for name in ("cancel", "must_recover", "split_writes"):

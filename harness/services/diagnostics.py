@@ -7,6 +7,7 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
+from .localhost import describe_misdialed
 
 ATTEMPTED: Final = "attempted"
 """A connection that goes to no other machine. The facts are its address, and whether something listened there."""
@@ -33,7 +34,8 @@ LINES_MAX: Final = 3
 
 ISOLATION_ADVICE: Final = (
     "The network is simulated, so real servers are unreachable, also on localhost. "
-    "Start a stand-in on a node and connect to its name, or test real servers with `upheld live`"
+    "Start a stand-in on a node and connect to its name, or test real servers with `upheld live`. "
+    "If the address belongs to a node, declare it in `addresses`"
 )
 
 
@@ -67,6 +69,8 @@ def count_pooled(session: object, evidence: Evidence, *, before_ns: int) -> int:
 
 def describe_unreachable(evidence: Evidence) -> str:
     """Return a message about the addresses outside the simulation that machines tried, or "" if there are none."""
+    if misdialed := describe_misdialed(evidence.diagnostics, evidence.trace.nodes, with_clients=True):
+        return misdialed
     attempts = [(note.node, *note.facts) for note in evidence.diagnostics if note.kind == ATTEMPTED]
     reached = {address for _, address, is_reached in attempts if is_reached}
     missed = sorted({str(address) for _, address, _ in attempts if address not in reached})

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from errno import ECONNREFUSED, ECONNRESET, ETIMEDOUT
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import Any, Final, Literal, NamedTuple, Protocol
 
 from ...histories.trace import FRAMING, RESET
@@ -20,6 +20,7 @@ from ...impl.node import MS, SECOND
 from ..randomness import stream
 from .channel import Entry
 from .diagnostics import CONNECTED
+from .localhost import LISTENED, MISDIALED
 from .segments import Segment, SegmentKind
 
 RETRANSMIT_MIN_NS: Final = 200 * MS
@@ -96,6 +97,8 @@ class Transport:
         self.effects: dict[str, Callable[..., object]] = {
             "listen": self.listeners.__setitem__,
             "unlisten": self.listeners.pop,
+            "listened": partial(owner.diagnose, LISTENED),
+            "misdialed": partial(owner.diagnose, MISDIALED),
             "connect": self._connect,
             "tcp": self._call,
             "udp": self._send_datagram,

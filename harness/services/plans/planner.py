@@ -15,6 +15,7 @@ from ....impl.node import MS, SECOND, Rng
 from ....specs.model import Model, acknowledgements, model_name
 from ....specs.workloads import workload_class
 from ....specs.workloads.cells import CellWorkload
+from ...commands.addresses import parse_addresses
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import QUANTILES, SeededRng, delays, stream
@@ -51,6 +52,7 @@ class _Measurement(NamedTuple):
     timing: ServiceTiming
     packages: frozenset[str]
     failing_probes: tuple[Plan, ...]
+    misdialed: str
 
 
 class Planner:
@@ -61,6 +63,7 @@ class Planner:
         tested_system: The system whose plans it adjusts, with whose calibrations its measurements are kept.
         given_workload: The service's own workload, or None if it uses that of its model.
         failing_probes: The plans that measured the timing, and showed a mistake in the service.
+        misdialed: Why the nodes of the latest plan cannot reach each other, or "".
     """
 
     def __init__(
@@ -78,6 +81,7 @@ class Planner:
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
         self.failing_probes: list[Plan] = []
+        self.misdialed = ""
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         self._host = host = ServiceHost(
             reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model, is_strict=is_strict
@@ -201,13 +205,17 @@ class Planner:
         empty = self._empty_plan(plan.nodes, plan.settings, Interpreter(self._service.hash_seed, extended_sharing=True))
 
         def measure() -> _Measurement:
+            parse_addresses(self._service.addresses, plan.node_ids)  # the run may have fewer nodes than the service
             crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
-            timing = self._measure(self._probe(empty), crashable)
-            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes))
+            probe = self._probe(empty)
+            timing = self._measure(probe, crashable)
+            misdialed = probe.find_misdialed(timing)
+            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes), misdialed)
 
         measured = measure_once(known_calibrations(self.tested_system), write_plan(empty).decode(), measure)
         self._host.packages.update(measured.packages)
         self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
+        self.misdialed = measured.misdialed
         return measured.timing
 
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:

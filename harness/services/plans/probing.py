@@ -22,6 +22,7 @@ from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run
 from ..diagnostics import describe_unreachable, describe_waiting
+from ..localhost import describe_misdialed
 from ..transport import splits_writes
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
@@ -29,6 +30,8 @@ RECOVERY_WAITS_NS: Final = (SECOND, 8 * SECOND, 32 * SECOND)
 POLLS: Final = 8
 TIMEOUT_NS: Final = 2 * SECOND
 DOWNTIME_NS: Final = 100 * MS
+CALM_SCALES: Final = 8
+"""The length of the run that looks for misdialed peers, in time scales. It is about that of the longest usual run."""
 
 USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
 SPLIT_ADVICE: Final = (
@@ -93,6 +96,19 @@ class Probe:
         restarted = () if self.scale_ns else dict.fromkeys((*crashable[:1], *crashable[-1:]))
         scale_ns = max([timing.scale_ns, *(self._recovery_ns(node, serving, timing) for node in restarted)])
         return timing._replace(scale_ns=scale_ns)
+
+    def find_misdialed(self, timing: ServiceTiming) -> str:
+        """Return a message if, without faults, a node looks for a peer on its own localhost, or else ""."""
+        if self.plan.nodes == 1:
+            return ""
+        operations = [
+            replace(each, client=0, at_ns=timing.startup_ns, node=node)
+            for node in self.targets
+            for each in self.samples
+        ]
+        last = replace(operations[0], at_ns=timing.startup_ns + CALM_SCALES * timing.scale_ns)
+        run = self._run([*operations, last], TIMEOUT_NS + timing.latency_ns)
+        return describe_misdialed(run.evidence.diagnostics, self.plan.node_ids)
 
     def uncontacted_nodes(self, timing: ServiceTiming) -> list[str]:
         """Return the nodes to which a connected client sends nothing, although its operation names them."""

@@ -127,6 +127,11 @@ class SuiteWorkload:
         """The actions that must succeed in some run."""
         return getattr(self.given_workload, "actions", ())
 
+    @property
+    def misdialed(self) -> str:
+        """As in `Planner`."""
+        return self.planner.misdialed
+
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the operations of the suite."""
         return list(self.given_workload.operations(stage, rng))

@@ -13,11 +13,13 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
+from ...commands.addresses import parse_addresses
 from ..definition import is_async
 from ..machine import Machine, ServiceCall
 from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
 from .link import LINK
+from .network.declared import declare
 from .scheduler import wait
 
 
@@ -27,6 +29,8 @@ def run_role(reference: str) -> NoReturn:
     client = _Client(machine)
     try:
         service = _load(reference)
+        if addresses := getattr(service, "addresses", None):
+            declare(parse_addresses(addresses, machine.nodes))
         if machine.name in machine.nodes:
             _run_node(service, machine)
         client.run(service)

@@ -33,6 +33,7 @@ class DatagramSocket(Endpoint):
     """A datagram socket. Sending never blocks. UDP drops what arrives while the receive buffer is full."""
 
     kind = SOCK_DGRAM
+    protocol = "UDP"
 
     def __init__(self, family: int) -> None:
         super().__init__(family)
@@ -50,6 +51,10 @@ class DatagramSocket(Endpoint):
             self._groups.add(inet_ntoa(value[:4]))
         elif (level, name) == (IPPROTO_IP, IP_DROP_MEMBERSHIP):
             self._groups.discard(inet_ntoa(value[:4]))
+
+    def bind(self, address: Address) -> None:
+        super().bind(address)
+        self.report_listening()
 
     def connect(self, target: Address) -> None:
         self.local, self.remote = self.route(target)
@@ -107,6 +112,7 @@ class DatagramSocket(Endpoint):
                     _deliver(data, source, target)
         elif is_local(host):
             if not _deliver(data, source, target):
+                self.report_misdialed(target)
                 self._on_refused(target)
         elif host in hosts():
             LINK.emit("udp", hosts()[host], source[1], port, data, "")

@@ -12,10 +12,12 @@ from pathlib import Path
 from stat import S_IFSOCK
 from typing import Any, ClassVar, Final, Self, TypeAlias
 
+from ....commands.addresses import LOOPBACK
 from ..imports import note_machine_dependence
 from ..link import LINK
+from .declared import find_declared, find_owner
 from .descriptors import File, os_error
-from .names import ANY, LOOPBACK, is_group, is_local, resolve, source_for
+from .names import ANY, is_group, is_local, own_address, resolve, source_for
 
 Address: TypeAlias = tuple[str, Any]
 """An IP address and a port. For a Unix socket, it is the name as it was given and the absolute path."""
@@ -41,6 +43,7 @@ class Endpoint(File):
 
     file_type = S_IFSOCK
     kind: ClassVar[int]
+    protocol: ClassVar[str]
 
     def __init__(self, family: int) -> None:
         super().__init__()
@@ -98,12 +101,13 @@ class Endpoint(File):
             raise TypeError("AF_INET address must be a pair (host, port)")
         if not 0 <= (port := index(address[1])) <= 0xFFFF:
             raise OverflowError("port must be 0-65535")
-        return resolve(address[0]), port
+        host = resolve(address[0])
+        return find_owner(host, port) or host, port
 
     def format(self, address: Address) -> Any:
         """Convert an address to the form that programs use."""
         if not self.is_unix:
-            return address
+            return find_declared(*address) or address[0], address[1]
         return os.fsencode(address[0]) if address[0].startswith("\0") else address[0]
 
     def route(self, target: Address) -> tuple[Address, Address]:
@@ -113,12 +117,26 @@ class Endpoint(File):
             if not port.startswith("\0") and not (Path(port).exists() if _has_file(port) else self.bound_to(target)):
                 raise os_error(ENOENT)
             return self.local, target
+        if host in {ANY, own_address()}:  # on one computer, these lead where localhost does
+            host = find_owner(LOOPBACK, port) or host
         host = LOOPBACK if host == ANY else host
         source = source_for(host)
         self.ensure_bound()
         if self.local[0].startswith("127.") and not is_local(host):
-            raise os_error(EINVAL)
+            if not find_declared(host, port):
+                raise os_error(EINVAL)
+            self.local = source, self.local[1]  # the reply comes from another machine
         return (source, self.local[1]) if self.local[0] == ANY or is_group(self.local[0]) else self.local, (host, port)
+
+    def report_listening(self) -> None:
+        if not self.is_unix:
+            LINK.emit("listened", self.protocol, self.local[1])
+
+    def report_misdialed(self, target: Address) -> None:
+        """Report that nothing listens at an address of this machine. The traffic may be meant for another node."""
+        if not self.is_unix:
+            host, port = target
+            LINK.emit("misdialed", self.protocol, port, "localhost" if host in {LOOPBACK, own_address()} else host)
 
     def ensure_bound(self) -> None:
         if not self.local[1]:

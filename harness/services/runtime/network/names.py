@@ -26,15 +26,16 @@ from functools import cache
 from os import uname
 from typing import Any, Final
 
+from ....commands.addresses import LOOPBACK
 from ...machine import address_of
 from ..imports import current_import, note_machine_dependence
 from ..link import LINK
 from ..patching import patch
 from ..uname_calls import discards_host_name
+from .declared import NAMES
 from .descriptors import os_error
 
 ANY: Final = "0.0.0.0"  # noqa: S104  # nothing real is bound
-LOOPBACK: Final = "127.0.0.1"
 BROADCASTS: Final = ("255.255.255.255", "10.0.255.255")
 ALIASES: Final = {"": ANY, "localhost": LOOPBACK, "<broadcast>": BROADCASTS[0]}
 PROTOCOLS: Final = {_socket.SOCK_STREAM: _socket.IPPROTO_TCP, _socket.SOCK_DGRAM: _socket.IPPROTO_UDP}
@@ -52,7 +53,8 @@ def own_name() -> str:
 
 
 def own_address() -> str:
-    return resolve(own_name())
+    name = own_name()
+    return address_of(name) if LINK.name else LOOPBACK
 
 
 def is_local(address: str) -> bool:
@@ -93,6 +95,9 @@ def _parse_numeric(host: str) -> str:
 def resolve(host: object) -> str:
     """Return the IPv4 address for a name or an address."""
     name = _text(host).lower().removesuffix(".")
+    if name in NAMES:
+        note_machine_dependence("resolves a machine's name")
+        return NAMES[name]
     if name in LINK.nodes or name in LINK.clients:
         note_machine_dependence("resolves a machine's name")
         return address_of(name)

@@ -14,6 +14,7 @@ from typing import Any, Final, Literal
 from ...machine import address_of
 from ..errors import scrub
 from ..link import LINK
+from .declared import find_declared
 from .descriptors import ALL_EVENTS, POLLRDHUP, os_error
 from .endpoints import Address, Endpoint
 from .names import hosts, is_local, own_address
@@ -41,6 +42,7 @@ class Stream(Endpoint):
     """
 
     kind = SOCK_STREAM
+    protocol = "TCP"
 
     def __init__(self, family: int) -> None:
         super().__init__(family)
@@ -81,6 +83,7 @@ class Stream(Endpoint):
         self.ensure_bound()
         self.require_free(self.local)
         self.is_listening, self._backlog = True, max(backlog, 0)
+        self.report_listening()
         self._admit()
 
     def accept(self) -> Stream:
@@ -144,6 +147,7 @@ class Stream(Endpoint):
                 listener._callers.append(self)
                 listener._admit()
             else:
+                self.report_misdialed(self.remote)
                 self.on_error(ECONNREFUSED)
         elif host in hosts():
             LINK.emit("connect", number := LINK.seed + next(_numbers), hosts()[host], self.local[1], port)
@@ -154,6 +158,8 @@ class Stream(Endpoint):
 
     def _report_attempt(self, target: Address, *, is_reached: bool) -> None:
         """Report a connection that goes to no other machine. It may be meant for a real server."""
+        if find_declared(*target):
+            return
         LINK.emit("attempted", scrub(target[1] if self.is_unix else f"{target[0]}:{target[1]}"), is_reached)
 
     def finish_connect(self) -> None:
