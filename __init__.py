@@ -29,10 +29,9 @@ if TYPE_CHECKING:
     from .claims.running import generate_plan, run_plan
     from .claims.scripts.calls import CallFailed, OutcomeUnknown, Refused
     from .claims.scripts.cluster import SimulatedCluster
+    from .harness.commands.server import Answer, Server
     from .harness.plan import Fault, Plan
-    from .harness.servers.clients import Answer
     from .harness.servers.cluster import ServerCluster
-    from .harness.servers.node import Server
     from .harness.servers.starting import cluster
     from .harness.services.definition import Service
     from .harness.simulator.driver import NodeRaised
@@ -157,9 +156,8 @@ _MODULES = {
     "claims.scripts.cluster": ("SimulatedCluster",),
     "harness.simulator.driver": ("NodeRaised",),
     "harness.plan": ("Fault", "Plan"),
-    "harness.servers.clients": ("Answer",),
+    "harness.commands.server": ("Answer", "Server"),
     "harness.servers.cluster": ("ServerCluster",),
-    "harness.servers.node": ("Server",),
     "harness.services.definition": ("Service",),
     "harness.servers.starting": ("cluster",),
     "claims.exhaustive.scope": ("Scope",),

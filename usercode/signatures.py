@@ -15,3 +15,12 @@ def signature_of(function: Callable[..., Any], *, follow_wrapped: bool = True) -
 
         return inspect.signature(function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF)
     return inspect.signature(function, follow_wrapped=follow_wrapped)
+
+
+def accepts_arguments(function: Callable[..., Any], count: int) -> bool:
+    """Return whether `function` can be called with this number of positional arguments."""
+    try:
+        signature_of(function).bind(*range(count))
+    except (TypeError, ValueError):
+        return False
+    return True

@@ -19,44 +19,14 @@ from ...specs.workloads import Attempt, Workload
 from ..clients.call_thread import CallThread
 from ..clients.recording import RecordingClient
 from ..clients.stalls import Stalls
+from ..commands.server import Answer, Server, takes_server
 from ..randomness import SeededRng, stream
-from .calls import accepts_arguments
 from .faults import FaultTargets
-from .node import Server
-
-__all__ = ["Answer"]
 
 T = TypeVar("T")
 
 RETRY_DELAY_S: Final = 0.1
 """The delay before a call that must succeed is tried again."""
-
-
-@dataclass(frozen=True)
-class Answer:
-    """A result, with the node that gave it. Return this from a client that does not always ask the server it is given.
-
-    Otherwise the history names the wrong node, and an answer that seems to come from a paused or isolated node makes
-    the verdict undecided.
-
-    Attributes:
-        result: The result of the operation.
-        node: A `Server`, its name, or its address as `"host:port"` or `(host, port)`. None if it is not known.
-    """
-
-    result: Any
-    node: Server | str | tuple[str, int] | None
-
-
-def takes_server(ask: Callable[..., Any]) -> bool:
-    """Return True for the signature `ask(call, server)`, and False for `ask(call)`.
-
-    Raises:
-        UsageError: The function has neither signature.
-    """
-    if not (accepts_arguments(ask, 2) or accepts_arguments(ask, 1)):
-        raise UsageError("the client must be a function ask(call, server) that performs one operation")
-    return accepts_arguments(ask, 2)
 
 
 def nodes_of_client(number: int, nodes: Sequence[T], clients: int) -> Sequence[T]:

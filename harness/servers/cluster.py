@@ -21,6 +21,7 @@ from ...impl.node import SECOND, Rng
 from ...specs.model import Call, Model
 from ...specs.workloads import checked_actions
 from ..clients.client import with_initial_value, with_keyword_hints
+from ..commands.server import REFUSED, Server
 from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
 from ..threads.modeled.subject import Subject
@@ -28,16 +29,13 @@ from .custom_faults import FaultFunction
 from .evidence import FAKETIME_HINT
 from .faults import ACTIONS, FaultTargets
 from .generation import draw_covering_faults, draw_faults, draw_operations, fault_names, plan_final_reads
-from .node import LiveNode, Server, accepts_connections
+from .node import LiveNode, accepts_connections
 from .plans import CLIENTS_MAX, SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
 from .runner import ServerPlan, ServerRunner
 from .verdicts import is_eventual
 
 __all__ = ["REFUSED", "ServerCluster"]
-
-REFUSED: Final = (ConnectionRefusedError,)
-"""The default definite failures: the request was never sent, so it had no effect."""
 
 OVERLAP_MAX: Final = 10
 SETTLE_S: Final = 1.0

@@ -11,9 +11,10 @@ from typing import Any, TypeAlias
 
 from ...histories.errors import UsageError
 from ...histories.open_operation import describe_exception
-from .calls import UserCalls, accepts_arguments
+from ...usercode.signatures import accepts_arguments
+from ..commands.calls import UserCalls
+from ..commands.server import Server
 from .network import Effect
-from .node import Server
 
 FaultFunction: TypeAlias = Callable[..., Any]
 """`function(server)` or `function(server, servers)`. The code after a `yield` ends the fault."""

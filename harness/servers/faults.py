@@ -16,17 +16,18 @@ from msgspec.structs import replace
 
 from ...histories.errors import UsageError, no_such
 from ...histories.text import escape
+from ..commands.calls import UserCalls
+from ..commands.server import Server
 from ..faults import FAULTS, PROFILES
 from ..plan import LEADER, Fault
 from ..randomness import SeededRng, stream
-from .calls import UserCalls
 from .clocks import libfaketime
 from .custom_faults import CustomFault, FaultFunction, fault_name
 from .disks import why_no_lazyfs
 from .file_faults import FILE_FAULTS, damage
 from .hosts import LocalHost
 from .network import Effect, EndFault, ServerNetwork
-from .node import LiveNode, Server, stop_all
+from .node import LiveNode, stop_all
 from .power_loss import LossResult, OpenFiles, linked_outside, why_unsuitable
 
 REACH_THE_SERVER: Final = "for a server in a container or on another host, use `hosts` and `via`"

@@ -12,9 +12,9 @@ from ...histories.event import Kind
 from ...specs.model import Call
 from ...specs.workloads import Attempt, Client
 from ..clients.call_thread import in_background
+from ..commands.server import Server
 from ..randomness import SeededRng, stream
 from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read
-from .node import Server
 
 
 class FinalReader(Client):

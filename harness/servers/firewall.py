@@ -17,12 +17,10 @@ from typing import Final
 
 from ...checkers.advice import Advice
 from ...histories.errors import UsageError
+from ..commands.placeholders import FIRST_PORT
 from ..plan import Fault
 from .network import Effect, EndFault, ServerNetwork, affected_links
 from .node import LiveNode
-
-FIRST_PORT: Final = 20_000
-"""The default port of every node. Labeled ports follow it."""
 
 NEEDS_PROXY: Final = frozenset({"delay", "hold", "slow"})
 

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import re
 import threading
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Callable, Collection, Mapping
 from itertools import permutations
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from ...checkers.advice import Advice
-from ...histories.errors import no_such
+from ..commands.placeholders import Placeholders
 from ..plan import Fault
 from ..simulator.rules import PartitionRule
 from .node import LiveNode
-
-PLACEHOLDER: Final = re.compile(r"\{(\{[\w.:]+\})\}|(?<!\$)\{(?:(n\d+)\.)?([a-z]+)(?::(\w+))?\}")
-"""Matches a placeholder such as `{port}` or `{n1.address:peer}`, or one that is escaped with double braces."""
 
 Links: TypeAlias = frozenset[tuple[str, str]]
 """A set of (sender, receiver) pairs."""
@@ -60,7 +56,7 @@ def affected_links(fault: Fault, nodes: Collection[str]) -> Links:
     return frozenset(link for link in links if not set(link).isdisjoint(fault.nodes))
 
 
-class ServerNetwork(ABC):
+class ServerNetwork(Placeholders):
     """The ports and addresses of the nodes, each allocated on first use.
 
     Attributes:
@@ -71,20 +67,9 @@ class ServerNetwork(ABC):
     bypass_remedy: Advice
 
     def __init__(self, nodes: Mapping[str, LiveNode]) -> None:
+        super().__init__(nodes, Path.cwd())
         self.bypasses: list[str] = []
-        self._nodes, self._here, self._lock = nodes, Path.cwd(), threading.RLock()
-
-    @abstractmethod
-    def host(self, node: str, /) -> str:
-        """Return the address on which `node` must listen."""
-
-    @abstractmethod
-    def port(self, node: str, label: str = "", /) -> int:
-        """Return the port on which `node` must listen. Each label names an additional port."""
-
-    @abstractmethod
-    def advertised_port(self, node: str, label: str, caller: str, /) -> int:
-        """Return the port at which `caller`, or any node if that is "", reaches a port of `node`."""
+        self._nodes, self._lock = nodes, threading.RLock()
 
     @abstractmethod
     def why_unsupported(self, name: str, /) -> str:
@@ -102,37 +87,9 @@ class ServerNetwork(ABC):
         """Return the ports that lead to the main port of `node`."""
         return {self.port(node)}
 
+    def folder(self, node: str, /) -> str:
+        return self._nodes[node].host.folder
+
     def fill(self, node: str, text: str) -> str:
-        """Return `text` with the placeholders expanded for `node`.
-
-        Raises:
-            UsageError: A placeholder or node is unknown.
-        """
         with self._lock:
-            return PLACEHOLDER.sub(
-                lambda match: match[1] or self._expand(match[2] or node, match[3], match[4] or ""), text
-            )
-
-    def _expand(self, node: str, word: str, label: str) -> str:
-        if node not in self._nodes:
-            raise no_such("node", node, self._nodes)
-
-        def address(to: str, caller: str = "") -> str:
-            host = self.host(to)
-            return f"{f'[{host}]' if ':' in host else host}:{self.advertised_port(to, label, caller)}"
-
-        expansions: dict[str, Callable[[], object]] = {
-            "node": lambda: node,
-            "number": lambda: node[1:],
-            "host": lambda: self.host(node),
-            "port": lambda: self.port(node, label),
-            "peers": lambda: ",".join(address(other, node) for other in self._nodes if other != node),
-            "address": lambda: address(node),
-            "addresses": lambda: ",".join(map(address, self._nodes)),
-            "proxy": lambda: self.advertised_port(node, label, ""),
-            "folder": lambda: self._nodes[node].host.folder,
-            "here": lambda: self._here,
-        }
-        if word not in expansions:
-            raise no_such("placeholder", word, expansions)
-        return str(expansions[word]())
+            return super().fill(node, text)

@@ -8,45 +8,14 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import NamedTuple
 
-from ...histories.errors import UsageError
+from ..commands.server import Server
 from .clocks import CLEANUP_COMMAND, FakeClock
 from .hosts import Host, Processes
 from .power_loss import LossResult, OpenFiles
 from .processes import ProcessSpec, log_tail
 from .sockets import descriptors, tcp_sockets
-
-__all__ = ["Server"]
-
-
-def _not_in_a_cluster(_: str | Sequence[str]) -> str:
-    """Raise `UsageError`. A cluster gives each of its servers a function that runs the command."""
-    raise UsageError("this server does not belong to a cluster, so it cannot run commands")
-
-
-@dataclass(frozen=True, kw_only=True)
-class Server:
-    """A server of a cluster, as seen by clients and start commands.
-
-    Attributes:
-        name: The node name: n1, n2, ...
-        host: The host on which it listens.
-        port: The port on which it listens. Clients connect directly, so partitions do not affect them.
-        folder: Its working directory. For a server on another host, the files that are copied there before it starts.
-        log: The file with its standard output and standard error.
-        fill: Expands the placeholders in a string, as in the start command.
-        run: Runs a shell command, or a list of arguments, on its host and in its folder, and returns the output.
-    """
-
-    name: str
-    host: str
-    port: int
-    folder: Path
-    log: Path
-    fill: Callable[[str], str] = field(repr=False, compare=False)
-    run: Callable[[str | Sequence[str]], str] = field(default=_not_in_a_cluster, repr=False, compare=False)
 
 
 def accepts_connections(server: Server, timeout_s: float) -> bool:

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Final, TypeAlias
 
 from ...histories.errors import UsageError, no_such
-from .firewall import FIRST_PORT, FirewallNetwork
+from ..commands.placeholders import FIRST_PORT, split_command
+from .firewall import FirewallNetwork
 from .hosts import Host, LocalHost
 from .namespaces import private_network
 from .network import ServerNetwork
@@ -26,14 +26,6 @@ Prefix: TypeAlias = str | Sequence[str] | Callable[[str], str | Sequence[str]]
 """The command that opens a shell on a host when `sh` is appended, or a function that returns it for a host."""
 
 Placement: TypeAlias = tuple[ServerNetwork, dict[str, Host]]
-
-
-def split_command(command: str | Sequence[str]) -> list[str]:
-    """Return the words of a command, or raise `UsageError`."""
-    try:
-        return shlex.split(command) if isinstance(command, str) else [str(word) for word in command]
-    except ValueError as error:
-        raise UsageError(f"the command {command!r} cannot be split into words: {error}") from error
 
 
 def place_locally(

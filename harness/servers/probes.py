@@ -18,8 +18,9 @@ from ...impl.node import SECOND
 from ...specs.model import Call
 from ...specs.workloads import Workload
 from ..clients.call_thread import CallThread
+from ..commands.server import Server
 from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read
-from .node import Server, accepts_connections
+from .node import accepts_connections
 
 PROBES_PER_NODE: Final = 2
 """One probe can read while the other waits for a write."""

@@ -22,13 +22,14 @@ from ...specs.model import Call, Model, is_pure
 from ...specs.workloads import Attempt, Workload, workload_for
 from ..clients.call_thread import in_background
 from ..clients.loop import OVERDUE_MAX_S, ClientLoop
+from ..commands.server import Server
 from ..plan import Fault, Plan, PlannedOperation
 from .clients import RETRY_DELAY_S, ClientContext, LiveClient, is_read, nodes_of_client
 from .explain import format_fault
 from .faults import FaultTargets, requested_name
 from .final_reads import FinalReader
 from .nemesis import Nemesis
-from .node import LiveNode, Server, accepts_connections
+from .node import LiveNode, accepts_connections
 from .opening import OpeningResult, run_opening
 from .plans import settings_of
 from .probes import PROBES_PER_NODE, Probes

@@ -28,11 +28,11 @@ from ...specs.workloads.locks import set_long_holds
 from ...usercode.stopping import RunControl
 from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
+from ..commands.server import Answer, takes_server
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
 from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
 from ..world import PlanRunner
-from .clients import Answer, takes_server
 from .faults import ACTIONS, FaultTargets, requested_name
 from .plans import check_live_plan, settings_of
 from .run import LiveRun

@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -17,15 +17,17 @@ from ...histories.errors import UsageError
 from ...histories.open_operation import describe_exception
 from ...histories.sizes import parse_size
 from ...impl.node import SECOND
+from ..commands.calls import UserCalls
+from ..commands.placeholders import split_command, with_absolute_paths
+from ..commands.server import Server
 from ..platform_support import Feature, require_platform
-from .calls import UserCalls
 from .clocks import FakeClock, libfaketime
 from .cluster import ServerCluster
 from .custom_faults import FaultFunction
 from .disks import lazy_disk, why_no_lazyfs
 from .faults import FaultTargets
-from .node import LiveNode, Server, stop_all
-from .placement import Prefix, place_locally, place_remotely, split_command
+from .node import LiveNode, stop_all
+from .placement import Prefix, place_locally, place_remotely
 from .plans import nanoseconds
 from .power_loss import NativeDisk, why_unsuitable
 from .remote import SSH, Attachment, RemoteHost
@@ -247,20 +249,8 @@ def _prepare(node: LiveNode, command: str | Sequence[str]) -> None:
     elif isinstance(host, RemoteHost):
         host.upload(server.folder)
     else:
-        node.command = _with_absolute_paths(node.command, server)
+        node.command = with_absolute_paths(node.command, Path.cwd(), server.folder)
         _chown_and_sync(node)
-
-
-def _with_absolute_paths(words: Sequence[str], server: Server) -> list[str]:
-    """Return the command with absolute paths for local files, since a server runs in another folder."""
-
-    def make_absolute(word: str) -> str:
-        with suppress(OSError):  # too long for a file name
-            if {".", "/"} & set(word) and Path(word).is_file() and not (server.folder / word).exists():
-                return str(Path(word).absolute())
-        return word
-
-    return [make_absolute(word) for word in words]
 
 
 def _chown_and_sync(node: LiveNode) -> None:

@@ -28,7 +28,7 @@ from .sqlite import SqliteSession
 from .url import SECRET_NAME, DatabaseUrl, parse_url
 
 if TYPE_CHECKING:
-    from ..servers.node import Server
+    from ..commands.server import Server
 
 SESSIONS: Final[Mapping[str, type[Session]]] = {
     "sqlite": SqliteSession,

@@ -10,17 +10,7 @@ from concurrent.futures import Future, wait
 from functools import partial
 from typing import Any
 
-from ...usercode.signatures import signature_of
 from ..clients.call_thread import in_background
-
-
-def accepts_arguments(function: Callable[..., Any], count: int) -> bool:
-    """Return whether `function` can be called with this number of positional arguments."""
-    try:
-        signature_of(function).bind(*range(count))
-    except (TypeError, ValueError):
-        return False
-    return True
 
 
 class UserCalls:

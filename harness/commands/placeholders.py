@@ -1,0 +1,94 @@
+"""Splits the command of a server into words, and expands its placeholders."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from ...histories.errors import UsageError, no_such
+
+PLACEHOLDER: Final = re.compile(r"\{(\{[\w.:]+\})\}|(?<!\$)\{(?:(n\d+)\.)?([a-z]+)(?::(\w+))?\}")
+"""Matches a placeholder such as `{port}` or `{n1.address:peer}`, or one that is escaped with double braces."""
+
+FIRST_PORT: Final = 20_000
+"""The default port of every node. Labeled ports follow it."""
+
+
+def split_command(command: str | Sequence[str]) -> list[str]:
+    """Return the words of a command, or raise `UsageError`."""
+    try:
+        return shlex.split(command) if isinstance(command, str) else [str(word) for word in command]
+    except ValueError as error:
+        raise UsageError(f"the command {command!r} cannot be split into words: {error}") from error
+
+
+def with_absolute_paths(words: Sequence[str], here: Path, folder: Path) -> list[str]:
+    """Return the command with absolute paths for the files in `here`, since a server runs in its own `folder`."""
+
+    def make_absolute(word: str) -> str:
+        with suppress(OSError):  # too long for a file name
+            if {".", "/"} & set(word) and (here / word).is_file() and not (folder / word).exists():
+                return str(here / word)
+        return word
+
+    return [make_absolute(word) for word in words]
+
+
+class Placeholders(ABC):
+    """The values of the placeholders for the nodes with these names. Each kind of network supplies the addresses."""
+
+    def __init__(self, names: Collection[str], here: Path) -> None:
+        self._names, self._here = names, here
+
+    @abstractmethod
+    def host(self, node: str, /) -> str:
+        """Return the address on which `node` must listen."""
+
+    @abstractmethod
+    def port(self, node: str, label: str = "", /) -> int:
+        """Return the port on which `node` must listen. Each label names an additional port."""
+
+    @abstractmethod
+    def advertised_port(self, node: str, label: str, caller: str, /) -> int:
+        """Return the port at which `caller`, or any node if that is "", reaches a port of `node`."""
+
+    @abstractmethod
+    def folder(self, node: str, /) -> str:
+        """Return the working directory of `node`."""
+
+    def fill(self, node: str, text: str) -> str:
+        """Return `text` with the placeholders expanded for `node`.
+
+        Raises:
+            UsageError: A placeholder or node is unknown.
+        """
+        return PLACEHOLDER.sub(lambda match: match[1] or self._expand(match[2] or node, match[3], match[4] or ""), text)
+
+    def _expand(self, node: str, word: str, label: str) -> str:
+        if node not in self._names:
+            raise no_such("node", node, self._names)
+
+        def address(to: str, caller: str = "") -> str:
+            host = self.host(to)
+            return f"{f'[{host}]' if ':' in host else host}:{self.advertised_port(to, label, caller)}"
+
+        expansions: dict[str, Callable[[], object]] = {
+            "node": lambda: node,
+            "number": lambda: node[1:],
+            "host": lambda: self.host(node),
+            "port": lambda: self.port(node, label),
+            "peers": lambda: ",".join(address(other, node) for other in self._names if other != node),
+            "address": lambda: address(node),
+            "addresses": lambda: ",".join(map(address, self._names)),
+            "proxy": lambda: self.advertised_port(node, label, ""),
+            "folder": lambda: self.folder(node),
+            "here": lambda: self._here,
+        }
+        if word not in expansions:
+            raise no_such("placeholder", word, expansions)
+        return str(expansions[word]())
