@@ -22,10 +22,11 @@ from typing import Final
 from ..histories.errors import UsageError
 from .ownership import PACKAGE, display_path, owner
 from .packages import identify_package
-from .sources import IMPORTED_BY, read_source, sources_on_disk
+from .sources import IMPORTED_BY, read_source, record_imports, sources_on_disk
 
 IMPORT_FUNCTIONS: Final = frozenset({"import_module", "__import__", "spec_from_file_location", "run_path"})
-NEVER_TRUE: Final = frozenset({"TYPE_CHECKING", "typing.TYPE_CHECKING", "__name__ == '__main__'"})
+TYPE_CHECKS: Final = frozenset({"TYPE_CHECKING", "typing.TYPE_CHECKING"})
+NEVER_TRUE: Final = TYPE_CHECKS | {"__name__ == '__main__'"}
 """Conditions that are false in an imported module."""
 
 
@@ -84,6 +85,25 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
     return UserCode(digest, frozenset(found), sources, tuple(in_order), versions)
 
 
+def record_program(origin: str, folder: Path, *, started_by: str) -> bool:
+    """Record that a file depends on a program which other processes run as `__main__`, and pin the program's sources.
+
+    `origin` is the path of a script or the name of a module, which imports from `folder`. Return whether it exists.
+    """
+    if str(folder) not in sys.path:
+        sys.path.append(str(folder))
+    specs = _Specs()
+    if (package := specs[origin]) and package.submodule_search_locations is not None:
+        origin += ".__main__"
+    spec = specs[origin]
+    if spec is None or spec.origin is None:
+        return False
+    IMPORTED_BY[started_by].add(origin)
+    IMPORTED_BY[spec.origin] |= _imports(spec.name, spec.parent or "", read_source(spec.origin), TYPE_CHECKS)
+    record_imports(find_user_code([origin]).sources)
+    return True
+
+
 @cache
 def source_digest(source: bytes) -> str:
     """Return a digest of a source file that does not depend on its line ends."""
@@ -121,10 +141,10 @@ def _modules_below(folder: Path, package: str) -> Iterator[str]:
 
 
 @cache
-def _imports(module: str, package: str, source: bytes) -> frozenset[str]:
+def _imports(module: str, package: str, source: bytes, never_true: frozenset[str] = NEVER_TRUE) -> frozenset[str]:
     """Return the modules that a module may import and the packages that contain them, with `*` for a computed name."""
     modules: set[str] = set()
-    for name in (module, *imported_names(source)):
+    for name in (module, *imported_names(source, never_true)):
         with suppress(ImportError):  # a relative import outside of a package
             parts = resolve_name(name, package).split(".")
             modules.update(".".join(parts[:end]) for end in range(1, len(parts) + (name != module)))
@@ -132,7 +152,7 @@ def _imports(module: str, package: str, source: bytes) -> frozenset[str]:
 
 
 @cache
-def imported_names(source: bytes) -> frozenset[str]:
+def imported_names(source: bytes, never_true: frozenset[str] = NEVER_TRUE) -> frozenset[str]:
     """Return the possibly relative names that a module imports, as in `.package.name`, with `*` if it computes one."""
     try:
         nodes: list[ast.AST] = [ast.parse(source)]
@@ -149,6 +169,6 @@ def imported_names(source: bytes) -> frozenset[str]:
             case ast.Call(ast.Name(called) | ast.Attribute(_, called), arguments) if called in IMPORT_FUNCTIONS:
                 is_named = "import" in called and arguments and isinstance(arguments[0], ast.Constant)
                 names.add(str(ast.literal_eval(arguments[0])) if is_named else "*")
-        is_skipped = isinstance(node, ast.If) and ast.unparse(node.test) in NEVER_TRUE
+        is_skipped = isinstance(node, ast.If) and ast.unparse(node.test) in never_true
         nodes += node.orelse if isinstance(node, ast.If) and is_skipped else ast.iter_child_nodes(node)
     return frozenset(names)

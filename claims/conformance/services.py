@@ -29,6 +29,7 @@ from ..claim import Trials
 from ..services.checker import with_service_coverage
 from ..services.exceptions import check_no_mistakes
 from ..services.splits import propose_whole_writes
+from ..services.startup import check_setup, unless_unsent
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
@@ -161,5 +162,7 @@ class _WithCoverage:
     checker: RunChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        verdict = with_service_coverage(self.checker(evidence), evidence)
+        if (unformed := check_setup(evidence)) is not None:
+            return unformed
+        verdict = with_service_coverage(unless_unsent(self.checker(evidence), evidence), evidence)
         return verdict if settings_of(evidence).get("power_loss") else add_entries(verdict, [NO_POWER_LOSS])

@@ -47,6 +47,7 @@ from .recovery import (
     recovery_deadline,
     split_probes,
 )
+from .startup import check_setup
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -65,6 +66,8 @@ class ServiceChecker:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         if error := first_programming_error(error for _, error in evidence.raised):
             return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
+        if (unformed := check_setup(evidence)) is not None:
+            return unformed
         before_probes, probes = split_probes(evidence)
         verdict = self._check_history(before_probes, has_probes=bool(probes))
         if isinstance(verdict, Refuted):

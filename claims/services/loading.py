@@ -11,7 +11,7 @@ from typing import Any, Final
 from ...checkers.assessment import Question
 from ...harness.clients.client import with_initial_value
 from ...harness.modules import import_plugin, resolve_model, split_origin
-from ...harness.services.definition import Service
+from ...harness.services.definition import Service, cluster_of
 from ...harness.services.plans.faults import fault_kinds
 from ...harness.services.plans.planner import WORKLOAD, Planner
 from ...harness.traits import SERVICE_TRAITS, TRAITS_ATTRIBUTE
@@ -83,7 +83,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
 def _workload_of(service: Service, model: Model[Any], question: Question) -> Workload:
     if is_about_isolation(question) and "txn" not in model.actions:
         raise UsageError('an isolation level needs transactions; pass model="list-append" or model="rw-register"')
-    is_plain_store = type(model) is KeyValue and service.workload is None
+    is_plain_store = type(model) is KeyValue and service.workload is None and not cluster_of(service)
     workload = workload_for(model, service.actions or (("get", "put") if is_plain_store else None))
     if workload.initial_read is not None:
         raise UsageError(f"the model {model_name(model)} needs its initial value; pass `initial`")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from ...histories.errors import UsageError
@@ -46,3 +46,12 @@ def _parse_address(text: object) -> tuple[str, int]:
 def is_numeric(host: str) -> bool:
     """Return whether a host is an IPv4 address, and not a name."""
     return host.replace(".", "").isdigit()
+
+
+def ports_by_node(port: int | Sequence[int], nodes: Collection[str]) -> dict[str, int]:
+    """Return the port of each node, given one for all or a list, or raise `UsageError`."""
+    if isinstance(port, int):
+        return dict.fromkeys(nodes, port)
+    if len(port) != len(nodes):
+        raise UsageError(f"`port` is {list(port)}, but the number of nodes is {len(nodes)}; give one port for each")
+    return dict(zip(nodes, port, strict=True))

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import inspect
 import json
+import sys
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, dataclass, field, fields, replace
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal
 
-from ...histories.errors import UsageError
+from ...histories.errors import UsageError, no_such
 from ...usercode.signatures import signature_of
 from ..commands.addresses import parse_addresses
+from ..commands.description import OTHER_NODES, ClusterDescription, Command
+from ..commands.server import REFUSED, Server, takes_server
 from ..fault_names import split_faults
 from .machine import Machine, ServiceCall
 
@@ -30,6 +34,8 @@ NODES_MAX: Final = 254
 @dataclass(frozen=True, eq=False)
 class Service:
     """A Python service to test in the simulator. Assign it to a name at the top level of a module.
+
+    For a server with a command line, use `Service.from_command`.
 
     Each function may be sync or async. A list of names may also be one string with commas.
 
@@ -106,7 +112,7 @@ class Service:
         UsageError: An argument is invalid.
     """
 
-    start: Callable[[Machine], object]
+    start: Callable[[Machine], object] | ClusterDescription
     perform: Callable[[Any, ServiceCall], object]
     connect: Callable[[Machine], object] | None = None
     _: KW_ONLY
@@ -143,8 +149,11 @@ class Service:
             object.__setattr__(self, name, tuple(sorted(set(names))))
         if isinstance(self.definite, type):
             object.__setattr__(self, "definite", (self.definite,))
-        self._require("start", "a function of (machine)", _takes(self.start, 1))
-        self._require("perform", "a function of (client, call)", _takes(self.perform, 2))
+        if isinstance(self.start, ClusterDescription):
+            takes_server(self.perform)
+        else:
+            self._require("start", "a function of (machine)", _takes(self.start, 1))
+            self._require("perform", "a function of (client, call)", _takes(self.perform, 2))
         self._require("connect", "a function of (machine)", self.connect is None or _takes(self.connect, 1))
         is_invariant = self.invariant is None or (_takes(self.invariant, 1) and not _is_async(self.invariant))
         self._require("invariant", "a sync function of (machine)", is_invariant)
@@ -174,11 +183,75 @@ class Service:
         self._require("settings", "a dictionary of JSON values", _is_json_object(self.settings))
         self._require("initial", "a JSON value", _is_json_object({"": self.initial}))
 
+    @classmethod
+    def from_command(
+        cls,
+        command: Command | Mapping[str, Command],
+        ask: Callable[..., Any],
+        *,
+        ready: Callable[[Server], object] | None = None,
+        setup: Callable[[Any], object] | None = None,
+        leader: Callable[[Server], object] | None = None,
+        files: Mapping[str, str] | None = None,
+        port: int | Sequence[int] | None = None,
+        in_order: bool = False,
+        **options: Any,
+    ) -> Service:
+        """Describe a service by its command line and a client, for the simulator and for `upheld live`.
+
+            SERVICE = Service.from_command("python node.py {port} {peers}", ask, actions="get,put")
+
+        Args:
+            command: The command that starts a node, with the placeholders of `upheld.cluster`. Its paths are relative
+                to the calling file. A dictionary gives one for each node, and under "*" one for all others.
+            ask: `ask(call, server)` performs one operation without retries, and returns its result.
+            ready: Returns whether a server with an open port is ready. An exception means "not yet".
+            setup: Called with the servers once all ports are open, and before `ready`.
+            leader: Returns whether a server is the leader. If given, faults can target the leader.
+            files: The text of each file that a node finds in its folder at the first start. It may have placeholders.
+            port: The port for clients, if the program does not take `{port}`: a list with a port of localhost for each
+                node, or one number for nodes that have their own addresses.
+            in_order: Whether each node first starts when the port of the one before it is open.
+            **options: The keyword arguments of `Service`. As in `upheld live`, `actions` defaults to all those of the
+                model, `ConnectionRefusedError` is always `definite`, and `TimeoutError` never is.
+
+        Raises:
+            UsageError: An argument is invalid.
+        """
+        known = [each.name for each in fields(cls) if each.kw_only]
+        if unknown := options.keys() - known:
+            raise no_such("option", min(unknown), known, of="Service.from_command")
+        caller = sys._getframe(1).f_code.co_filename  # noqa: SLF001  # no public equivalent
+        cluster = ClusterDescription(
+            commands=command if isinstance(command, Mapping) else {OTHER_NODES: command},
+            file=Path(caller).resolve(),
+            files=files or {},
+            port=port,
+            in_order=in_order,
+            ready=ready,
+            setup=setup,
+            leader=leader,
+        )
+        options.setdefault("nodes", cluster.default_nodes)
+        service = cls(cluster, ask, **options)
+        return replace(service, definite=(*REFUSED, *definite_errors(service)))
+
     def _require(self, name: str, expected: str, is_valid: object) -> None:
         if not is_valid:
             value = getattr(self, name)
             text = f"{value.__name__}{signature_of(value)}" if inspect.isfunction(value) else repr(value)
             raise UsageError(f"Service: `{name}` must be {expected}, got {text:.80}")
+
+
+def cluster_of(service: Service) -> ClusterDescription | None:
+    """Return the commands of a service, or None if a function starts its nodes."""
+    return service.start if isinstance(service.start, ClusterDescription) else None
+
+
+def definite_errors(service: Service) -> tuple[type[BaseException], ...]:
+    """Return the exceptions which mean that an operation had no effect."""
+    assert not isinstance(service.definite, type), "the constructor makes it a collection"
+    return tuple(service.definite)
 
 
 def is_async(service: Service) -> bool:

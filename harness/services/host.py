@@ -17,8 +17,11 @@ from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
+from .definition import Service, cluster_of
+from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
+from .startup import Admin, CommandClient, CommandNode, Startup, SuiteCommandClient
 
 SERVERS_MAX: Final = 4
 """The number of fork servers that a thread keeps for later runs."""
@@ -28,6 +31,7 @@ class _ThreadState(threading.local):
     def __init__(self) -> None:
         self.servers: dict[tuple[ServiceHost, int, bool], ForkServer] = {}
         self.run: ServiceRun
+        self.startup: Startup
 
 
 _STATE: Final = _ThreadState()
@@ -43,6 +47,7 @@ class ServiceHost:
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
+        described: The service, if commands start its nodes.
         packages: The installed top-level packages that the warm-up imported.
     """
 
@@ -51,12 +56,21 @@ class ServiceHost:
     cancel: bool = True
     model: Model[Any] | None = None
     is_strict: bool = False
+    described: Service | None = None
     packages: set[str] = field(default_factory=set)
 
     def node(self, context: Context) -> ServiceNode:
+        if self.described:
+            return CommandNode(context, lambda: _STATE.run, lambda: _STATE.startup)
         return ServiceNode(context, lambda: _STATE.run)
 
+    def admin(self, context: Context) -> Admin:
+        return Admin(context, lambda: _STATE.run, lambda: _STATE.startup)
+
     def client(self, context: Context) -> ServiceClient:
+        if self.described:
+            kind = SuiteCommandClient if self.is_strict else CommandClient
+            return kind(context, lambda: _STATE.run, lambda: _STATE.startup, cancel=self.cancel, model=self.model)
         client = SuiteClient if self.is_strict else ServiceClient
         return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
 
@@ -69,6 +83,8 @@ class ServiceHost:
         ):
             if sys.platform == "linux":
                 os.sched_setaffinity(server.pid, os.sched_getaffinity(0))
+            if (service := self.described) and (cluster := cluster_of(service)):
+                _STATE.startup = Startup(service, cluster, Layout(cluster, service.addresses, plan.node_ids))
             run = _STATE.run = ServiceRun(self.reference, server, plan, Path(root).resolve())
             try:
                 yield

@@ -10,9 +10,14 @@ from typing import Any, Final, NamedTuple
 OUTPUT_SUFFIX: Final = ".output"
 """Added to the path of a machine's folder, it gives the file that receives what the machine prints."""
 
+ADMIN: Final = "admin"
+"""The machine that forms a cluster which commands start."""
+
 
 def address_of(name: str) -> str:
     """Return the IPv4 address of a node such as `n1`, or of a client such as `c0`."""
+    if name == ADMIN:
+        return "10.0.2.1"
     return f"10.0.0.{name[1:]}" if name.startswith("n") else f"10.0.1.{int(name[1:]) + 1}"
 
 

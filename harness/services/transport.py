@@ -99,6 +99,7 @@ class Transport:
             "unlisten": self.listeners.pop,
             "listened": partial(owner.diagnose, LISTENED),
             "misdialed": partial(owner.diagnose, MISDIALED),
+            "close_all": self.close_all,
             "connect": self._connect,
             "tcp": self._call,
             "udp": self._send_datagram,

@@ -23,12 +23,15 @@ from ...simulator.run import Run, run_plan
 from ...styles.calibration import known_calibrations, measure_once
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import DEADLINE_FACTOR, Service, kills_clients, must_finish, targets_among
+from ..definition import DEADLINE_FACTOR, Service, cluster_of, kills_clients, must_finish, targets_among
 from ..host import ServiceHost
+from ..layout import Layout
+from ..machine import ADMIN
+from ..programs import find_programs
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .operations import draw_calls, draw_operations, draw_write_probes
-from .probing import Probe, ServiceTiming
+from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
 
 WORKLOAD: Final = "service"
 
@@ -83,13 +86,23 @@ class Planner:
         self.failing_probes: list[Plan] = []
         self.misdialed = ""
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
+        if cluster := cluster_of(service):
+            nodes = [f"n{number + 1}" for number in range(service.nodes)]
+            find_programs(cluster, Layout(cluster, service.addresses, nodes))
+        has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
-            reference=reference, warm_up=self._warm_up, cancel=service.cancel, model=model, is_strict=is_strict
+            reference=reference,
+            warm_up=self._warm_up,
+            cancel=service.cancel,
+            model=model,
+            is_strict=is_strict,
+            described=service if cluster else None,
         )
         variant = Variant(
             nodes=host.node,
             client=host.client,
             host=host,
+            services={ADMIN: host.admin} if has_admin else {},
             workloads={WORKLOAD: self},
             settings=service.settings,
             runs=service.runs,
@@ -260,6 +273,7 @@ class Planner:
             samples=ordered,
             targets=targets_among(self._service, plan.node_ids),
             scale_ns=round((self._service.time_scale or 0) * SECOND),
+            advice=COMMAND_ADVICE if cluster_of(self._service) else USUAL_ADVICE,
         )
 
 

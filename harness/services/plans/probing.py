@@ -34,6 +34,10 @@ CALM_SCALES: Final = 8
 """The length of the run that looks for misdialed peers, in time scales. It is about that of the longest usual run."""
 
 USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
+COMMAND_ADVICE: Final = (
+    "Check the command and the client, and list what it supports in `actions`. If the program has fixed ports, set "
+    "`port`. If it needs longer to start, set `time_scale`"
+)
 SPLIT_ADVICE: Final = (
     "It works if no TCP write arrives in two parts. One read may return part of a message, so read until it is complete. "
     "To look for other bugs first, set `split_writes=False`"
@@ -58,6 +62,7 @@ class Probe:
         samples: A few operations of each action.
         targets: The nodes that clients contact.
         scale_ns: The time scale that the user gave, or 0.
+        advice: What to check if the service does not work for an unknown reason.
     """
 
     run: Callable[..., Run]
@@ -65,6 +70,7 @@ class Probe:
     samples: Sequence[PlannedOperation]
     targets: Sequence[str]
     scale_ns: int
+    advice: str
 
     def start_up(self) -> Run:
         """Try the samples on each node, later and later, until each action succeeds. Return the last run."""
@@ -171,9 +177,7 @@ class Probe:
             *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
             *(describe_waiting(failed[-1], run.evidence) if failed else ()),
             *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
-            SPLIT_ADVICE
-            if self._works_without_splits(run.plan)
-            else describe_unreachable(run.evidence) or USUAL_ADVICE,
+            SPLIT_ADVICE if self._works_without_splits(run.plan) else describe_unreachable(run.evidence) or self.advice,
         ]
         return "\n".join(map(escape, lines))
 

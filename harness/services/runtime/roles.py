@@ -9,13 +9,14 @@ import json
 import sys
 from collections import deque
 from collections.abc import Iterable, Mapping
+from functools import partial
 from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
 from ...commands.addresses import parse_addresses
-from ..definition import is_async
-from ..machine import Machine, ServiceCall
+from ..definition import cluster_of, is_async
+from ..machine import ADMIN, Machine, ServiceCall
 from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
 from .link import LINK
@@ -29,9 +30,14 @@ def run_role(reference: str) -> NoReturn:
     client = _Client(machine)
     try:
         service = _load(reference)
-        if addresses := getattr(service, "addresses", None):
+        if cluster := cluster_of(service):
+            from .commands import with_functions  # noqa: PLC0415  # other services must not pay for it
+
+            service = with_functions(service, cluster, machine, lambda: client.process)
+            client.never_definite = (TimeoutError,)
+        elif addresses := getattr(service, "addresses", None):
             declare(parse_addresses(addresses, machine.nodes))
-        if machine.name in machine.nodes:
+        if machine.name in {*machine.nodes, ADMIN}:
             _run_node(service, machine)
         client.run(service)
     except BaseException as error:  # noqa: BLE001  # it would end a real process too
@@ -84,7 +90,9 @@ class _Client:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._task: asyncio.Task[None] | None = None
         self._service: Any = None
-        LINK.handlers.update(invoke=self._on_invoke, cancel=self._on_cancel)
+        self.process = 0
+        self.never_definite: tuple[type[BaseException], ...] = ()
+        LINK.handlers.update(invoke=self._on_invoke, cancel=self._on_cancel, process=partial(setattr, self, "process"))
 
     def run(self, service: Any) -> NoReturn:
         self._service = service
@@ -130,7 +138,8 @@ class _Client:
             result = await self._awaited(result) if inspect.isawaitable(result) else result
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001  # it is part of the history
             report_assertion(error, f"while performing {call.action}")
-            is_definite = not self._connections or isinstance(error, tuple(service.definite))
+            is_declared = isinstance(error, tuple(service.definite)) and not isinstance(error, self.never_definite)
+            is_definite = not self._connections or is_declared
             LINK.emit("failed", number, is_definite, *describe(error))
             return
         try:

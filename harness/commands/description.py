@@ -1,0 +1,114 @@
+"""The description of a cluster by command lines. It is data, so that any world can read it before anything starts."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from pathlib import Path
+from typing import Any, Final, NamedTuple, TypeAlias
+
+from ...histories.errors import UsageError
+from ...usercode.signatures import accepts_arguments
+from .addresses import PORT_MAX
+from .placeholders import split_command, with_absolute_paths
+from .server import Server
+
+Command: TypeAlias = str | Sequence[str]
+
+OTHER_NODES: Final = "*"
+DEFAULT_NODES: Final = 3
+
+
+class CommandLine(NamedTuple):
+    """A command, as the variables that it sets and the program with its arguments."""
+
+    environment: Mapping[str, str]
+    words: Sequence[str]
+
+    @property
+    def is_python(self) -> bool:
+        """Whether the program is the interpreter that runs upheld."""
+        return self.words[0] in {"python", "python3"}
+
+
+@dataclass(frozen=True, kw_only=True, eq=False)
+class ClusterDescription:
+    """The arguments of `Service.from_command` that start the servers. `file` is the module that gave them."""
+
+    commands: Mapping[str, Command]
+    file: Path
+    files: Mapping[str, str]
+    port: int | Sequence[int] | None
+    in_order: bool
+    ready: Callable[[Server], object] | None
+    setup: Callable[[Any], object] | None
+    leader: Callable[[Server], object] | None
+
+    def __post_init__(self) -> None:
+        for node, command in self.commands.items():
+            _require("command", 'keyed by "n1", "n2", ... or "*"', node, re.fullmatch(r"n[1-9]\d*|\*", str(node)))
+            _require(
+                "command", "a string, a list of words, or one for each node", command, isinstance(command, Sequence)
+            )
+        _require("files", "a dictionary from names to texts", self.files, isinstance(self.files, Mapping))
+        for name, text in self.files.items():
+            is_inside = isinstance(name, str) and {"", ".", ".."}.isdisjoint(name.split("/"))
+            _require("files", "keyed by paths inside a node's folder", name, is_inside)
+            _require("files", "a dictionary from names to texts", text, isinstance(text, str))
+        if self.port is not None:
+            ports = self.port if isinstance(self.port, Sequence) else [self.port]
+            are_valid = all(type(each) is int and 0 < each <= PORT_MAX for each in ports)
+            _require(
+                "port", "a port, or a list of different ports", self.port, are_valid and len(set(ports)) == len(ports)
+            )
+        _require("in_order", "True or False", self.in_order, isinstance(self.in_order, bool))
+        for name, parameter in (("ready", "server"), ("setup", "servers"), ("leader", "server")):
+            function = getattr(self, name)
+            _require(name, f"a function of ({parameter})", function, function is None or accepts_arguments(function, 1))
+
+    @property
+    def here(self) -> Path:
+        """The folder to which paths in the commands are relative."""
+        return self.file.parent
+
+    @property
+    def default_nodes(self) -> int:
+        """The number of nodes if the user gives none."""
+        if isinstance(self.port, Sequence):
+            return len(self.port)
+        named = [int(node[1:]) for node in self.commands if node != OTHER_NODES]
+        return max([*named, DEFAULT_NODES if OTHER_NODES in self.commands else 1])
+
+    @property
+    def has_startup(self) -> bool:
+        """Whether clients must wait until the cluster has been formed."""
+        return bool(self.in_order or self.ready or self.setup)
+
+    def command_line(self, server: Server) -> CommandLine:
+        """Return the command of a server with its placeholders expanded, or raise `UsageError`."""
+        command = self.commands.get(server.name, self.commands.get(OTHER_NODES, ""))
+        words = [server.fill(word) for word in split_command(command)]
+        if words[:1] == ["env"]:
+            del words[0]
+        assignments = list(takewhile(re.compile(r"\w+=").match, words))
+        if len(assignments) == len(words):
+            raise UsageError(f"{server.name} has no command; give one such as 'python node.py {{port}} {{peers}}'")
+        return CommandLine(dict(each.split("=", 1) for each in assignments), words[len(assignments) :])
+
+    def resolve_paths(self, words: Sequence[str], server: Server) -> list[str]:
+        """Return the words with absolute paths for the files beside the description."""
+        return with_absolute_paths(words, self.here, server.folder)
+
+    def write_files(self, server: Server) -> None:
+        """Put the initial files into a server's folder."""
+        for name, text in self.files.items():
+            path = server.folder / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(server.fill(text), encoding="utf-8")
+
+
+def _require(name: str, expected: str, value: object, is_valid: object) -> None:
+    if not is_valid:
+        raise UsageError(f"Service: `{name}` must be {expected}, got {value!r:.80}")

@@ -1,0 +1,106 @@
+"""The addresses and programs of simulated nodes that commands start. Every process computes the same ones.
+
+As in `upheld live`, the nodes seem to share localhost, unless they all have the same `port`.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+from functools import partial
+from itertools import count, dropwhile
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from ...histories.errors import UsageError
+from ..commands.addresses import LOOPBACK, parse_addresses, ports_by_node
+from ..commands.description import ClusterDescription, CommandLine
+from ..commands.placeholders import FIRST_PORT, Placeholders
+from ..commands.server import Server
+from .machine import OUTPUT_SUFFIX, address_of
+
+IGNORED_OPTIONS: Final = frozenset({"-u", "-B"})
+"""The interpreter's options that do not change what a program does."""
+
+
+class PythonProgram(NamedTuple):
+    """The path of a script or the name of a module, and its arguments."""
+
+    target: str
+    arguments: Sequence[str]
+    is_module: bool
+
+
+def read_program(command: CommandLine) -> PythonProgram:
+    """Return the program that a command runs, or raise `UsageError` if the simulator cannot run it."""
+    match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
+        case ["-m", module, *arguments] if command.is_python:
+            return PythonProgram(module, arguments, is_module=True)
+        case [script, *arguments] if command.is_python and script.endswith(".py"):
+            return PythonProgram(script, arguments, is_module=False)
+    raise UsageError(
+        f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py` and `python -m MODULE`; "
+        "test this service on real processes with `upheld live`"
+    )
+
+
+class Layout(Placeholders):
+    """The placeholders of a simulated cluster whose machines have their folders in `root`.
+
+    Attributes:
+        owners: The owner of each declared address, and of each port on localhost that a placeholder names.
+        servers, commands: Those of each node.
+
+    Raises:
+        UsageError: The description does not fit these nodes, or has an unknown placeholder.
+    """
+
+    def __init__(
+        self, cluster: ClusterDescription, addresses: object, nodes: Sequence[str], root: Path = Path()
+    ) -> None:
+        super().__init__(nodes, cluster.here)
+        self.owners = parse_addresses(addresses, nodes)
+        self._root = root
+        self._shares_localhost = not isinstance(cluster.port, int) or len(nodes) == 1
+        self._ports: dict[tuple[str, str], int] = {}
+        if cluster.port is not None:
+            for node, port in ports_by_node(cluster.port, nodes).items():
+                self._assign(node, "", port)
+        self.servers = {node: self._server(node) for node in nodes}
+        # Ports are assigned on first use, so every machine expands all texts, in the same order.
+        self.commands = {node: cluster.command_line(self.servers[node]) for node in nodes}
+        for node in nodes:
+            for text in cluster.files.values():
+                self.fill(node, text)
+
+    def host(self, node: str, /) -> str:
+        return LOOPBACK if self._shares_localhost else address_of(node)
+
+    def port(self, node: str, label: str = "", /) -> int:
+        if (node, label) not in self._ports:
+            taken = {*self._ports.values(), *(port for _, port in self.owners)}
+            port = next(each for each in count(FIRST_PORT + 1) if each not in taken)
+            for each in [node] if self._shares_localhost else self._names:
+                self._assign(each, label, port)
+        return self._ports[node, label]
+
+    def advertised_port(self, node: str, label: str, _: str, /) -> int:
+        return self.port(node, label)
+
+    def folder(self, node: str, /) -> str:
+        return str(self._root / node / node)
+
+    def _assign(self, node: str, label: str, port: int) -> None:
+        self._ports[node, label] = port
+        if self._shares_localhost and self.owners.setdefault((LOOPBACK, port), node) != node:
+            raise UsageError(f"`port` gives {port} to {node}, but `addresses` gives it to another node; change one")
+
+    def _server(self, node: str) -> Server:
+        return Server(
+            name=node,
+            host=self.host(node),
+            port=self.port(node),
+            folder=Path(self.folder(node)),
+            log=Path(self.folder(node) + OUTPUT_SUFFIX),
+            fill=partial(self.fill, node),
+        )

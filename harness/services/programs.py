@@ -1,0 +1,24 @@
+"""Finds the programs that the commands of a service run, before any machine starts."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ...histories.errors import UsageError
+from ...usercode.digests import record_program
+from ...usercode.ownership import display_path
+from ..commands.description import ClusterDescription
+from .layout import Layout, read_program
+
+
+def find_programs(cluster: ClusterDescription, layout: Layout) -> None:
+    """Make the nodes' programs part of the user's code, or raise `UsageError` if the simulator cannot run one."""
+    for command in layout.commands.values():
+        program = read_program(command)
+        origin = program.target if program.is_module else str((cluster.here / program.target).resolve())
+        folder = cluster.here if program.is_module else Path(origin).parent
+        if not record_program(origin, folder, started_by=str(cluster.file)):
+            raise UsageError(
+                f"the command runs {program.target}, which was not found; "
+                f"name it relative to the folder of {display_path(cluster.file)}"
+            )

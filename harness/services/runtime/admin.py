@@ -1,0 +1,74 @@
+"""The main thread of the machine that calls `setup`, `ready` and `leader`; see `services.startup`."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from typing import Final
+
+from ...commands.calls import UserCalls
+from ...commands.description import ClusterDescription
+from ...commands.server import Server
+from .errors import describe
+from .link import LINK
+
+SETUP_TIMEOUT_S: Final = 30.0
+READY_TIMEOUT_S: Final = 5.0
+READY_INTERVAL_S: Final = 0.1
+LEADER_INTERVAL_S: Final = 0.5
+
+
+class SimulatedServers(list[Server]):
+    """What `setup` receives in place of a `ServerCluster`."""
+
+    def __init__(self, servers: Iterable[Server], ready: Callable[[Server], object] | None, calls: UserCalls) -> None:
+        super().__init__(servers)
+        self.servers, self._ready, self._calls = list(self), ready, calls
+
+    def wait(self, *, ready: bool = True) -> None:
+        """Wait until each server has passed the readiness check. Their ports are already open."""
+        for server in self.servers:
+            while ready and (problem := self._why_not_ready(server)):
+                LINK.emit("not_ready", f"for {server.name}, `ready` {problem}")
+                time.sleep(READY_INTERVAL_S)
+
+    def _why_not_ready(self, server: Server) -> str:
+        try:
+            if self._ready and not self._calls.call_within(self._ready, server, timeout_s=READY_TIMEOUT_S):
+                return "returned false"
+        except Exception as error:  # noqa: BLE001  # a starting server may cause any exception
+            return _describe_raised(error)
+        return ""
+
+
+def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
+    """Form the cluster, and then keep looking for its leader."""
+    LINK.declared_assertions = (AssertionError,)  # in these functions, any exception only means "no"
+    calls = UserCalls()
+    running = SimulatedServers(servers, cluster.ready, calls)
+    if cluster.setup:
+        try:
+            calls.call_within(cluster.setup, running, timeout_s=SETUP_TIMEOUT_S)
+        except Exception as error:  # noqa: BLE001  # a fault may have caused it
+            LINK.emit("not_ready", f"`setup` {_describe_raised(error)}")
+            return
+        LINK.emit("passed", "setup")
+    running.wait()
+    LINK.emit("passed", "ready")
+    while cluster.leader:
+        LINK.emit("leader", _find_leader(cluster.leader, running.servers, calls))
+        time.sleep(LEADER_INTERVAL_S)
+
+
+def _find_leader(leader: Callable[[Server], object], servers: Iterable[Server], calls: UserCalls) -> str:
+    for server in servers:
+        with suppress(Exception):
+            if calls.call_within(leader, server, timeout_s=LEADER_INTERVAL_S):
+                return server.name
+    return ""
+
+
+def _describe_raised(error: Exception) -> str:
+    kind, message, location = describe(error)
+    return f"raised {kind} at {location}: {message}"

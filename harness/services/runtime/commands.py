@@ -1,0 +1,86 @@
+"""Turns the commands and the client of `Service.from_command` into the functions that a machine calls."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any, Final, NamedTuple, NoReturn
+
+from ....histories.values import Value, freeze
+from ...commands.description import ClusterDescription
+from ...commands.server import Answer, Server, takes_server
+from ..definition import Service, is_async
+from ..layout import Layout, read_program
+from ..machine import ADMIN, Machine, ServiceCall
+from .admin import administer
+from .errors import refusing
+from .link import LINK
+from .main_program import run_main
+from .network.declared import declare
+from .network.names import hosts
+
+FILES_WRITTEN: Final = ".upheld-files"
+"""A file in a node's home folder. It says that the initial files are durable, so that a restart leaves them alone."""
+
+
+class Call(NamedTuple):
+    """The fields of `upheld.Call`, whose module is too slow for a machine to import."""
+
+    action: str
+    key: Value
+    argument: Value
+    process: int
+
+
+def with_functions(
+    service: Service, cluster: ClusterDescription, machine: Machine, process: Callable[[], int]
+) -> Service:
+    """Declare the cluster's addresses, and return the service with a `start` and a `perform` for this machine."""
+    layout = Layout(cluster, service.addresses, machine.nodes, machine.folder.parents[1])
+    declare(layout.owners)
+    LINK.clients += (ADMIN,)
+    hosts.cache_clear()
+    run = refusing("server.run()", "send the server a request, or use `upheld live`")
+    servers = {name: replace(server, run=run) for name, server in layout.servers.items()}
+    client = _Client(service.perform, servers, process)
+    perform = client.perform_async if is_async(service) else client.perform
+    if machine.name == ADMIN:
+        return replace(service, start=lambda _: administer(cluster, servers.values()), perform=perform, invariant=None)
+    return replace(service, start=partial(_start, cluster, layout), perform=perform)
+
+
+def _start(cluster: ClusterDescription, layout: Layout, machine: Machine) -> NoReturn:
+    server, command = layout.servers[machine.name], layout.commands[machine.name]
+    marker = Path.home() / FILES_WRITTEN
+    if cluster.files and not marker.exists():
+        cluster.write_files(server)
+        os.sync()
+        marker.touch()
+        os.sync()
+    os.environ.update(command.environment)
+    program = read_program(command)
+    run_main(program._replace(arguments=cluster.resolve_paths(program.arguments, server)), cluster.here)
+
+
+class _Client:
+    """Calls `ask` with the arguments that `upheld live` gives it."""
+
+    def __init__(self, ask: Callable[..., Any], servers: Mapping[str, Server], process: Callable[[], int]) -> None:
+        self._ask, self._servers = ask, servers
+        self._takes_server = takes_server(ask)
+        self._process = process
+
+    def perform(self, _: Machine, call: ServiceCall) -> Any:
+        request = Call(call.action, freeze(call.key), freeze(call.argument), self._process())
+        arguments = (request, self._servers[call.node]) if self._takes_server else (request,)
+        return _result_of(self._ask(*arguments))
+
+    async def perform_async(self, machine: Machine, call: ServiceCall) -> Any:
+        return _result_of(await self.perform(machine, call))
+
+
+def _result_of(answer: Any) -> Any:
+    return answer.result if isinstance(answer, Answer) else answer

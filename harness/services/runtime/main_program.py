@@ -1,0 +1,65 @@
+"""Runs a script or a module as the interpreter would, from its arguments to its exit."""
+
+from __future__ import annotations
+
+import atexit
+import gc
+import io
+import runpy
+import sys
+import threading
+from contextlib import suppress
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import NoReturn
+
+from ..layout import PythonProgram
+from .errors import crash, report
+from .link import LINK
+
+
+def run_main(program: PythonProgram, here: Path) -> NoReturn:
+    """Run the program as `__main__`. Its process ends with the last thread that is not a daemon."""
+    try:
+        _execute(program, here)
+    except BaseException as error:  # noqa: BLE001  # the interpreter shuts down in the same way after any
+        if _running_threads() and not isinstance(error, SystemExit):
+            sys.__excepthook__(type(error), error, error.__traceback__)
+            report(error, "in its main thread")
+        _shut_down()
+        crash(error, "in its main thread")
+    _shut_down()
+    LINK.end("crashed", "ProcessExit", "the program ended", Path(program.target).name)
+
+
+def _execute(program: PythonProgram, here: Path) -> None:
+    main = sys.modules["__main__"] = ModuleType("__main__")
+    if program.is_module:
+        sys.argv[:] = ["-m", *program.arguments]
+        sys.path[:0] = [LINK.folder, str(here)]
+        vars(runpy)["_run_module_as_main"](program.target)  # unlike `run_module`, it leaves the module in place
+        return
+    script = (here / program.target).resolve()
+    sys.argv[:] = [str(script), *program.arguments]
+    sys.path.insert(0, str(script.parent))
+    loader = SourceFileLoader("__main__", str(script))
+    vars(main).update(__file__=str(script), __loader__=loader)
+    loader.exec_module(main)
+
+
+def _running_threads() -> list[threading.Thread]:
+    return [each for each in threading.enumerate() if not each.daemon and each is not threading.main_thread()]
+
+
+def _shut_down() -> None:
+    for stop_pool in reversed(vars(threading)["_threading_atexits"]):
+        stop_pool()
+    while threads := _running_threads():
+        threads[0].join()
+    atexit._run_exitfuncs()
+    for each in gc.get_objects():
+        if issubclass(type(each), io.TextIOWrapper | io.BufferedWriter | io.BufferedRandom):
+            with suppress(OSError, ValueError):  # it is closed
+                each.flush()
+    LINK.emit("close_all")

@@ -1,0 +1,95 @@
+"""`Service.from_command`: how its programs start and end, and what is refused."""
+
+from pathlib import Path
+
+import pytest
+from service_runs import SECOND, results
+
+from upheld import Fault, Plan, Service, UsageError, run_plan
+from upheld.claims.registry import load
+from upheld.claims.services.startup import check_setup
+from upheld.harness.campaigns.source import load_user_code
+from upheld.harness.plan import Phases, PlannedOperation
+from upheld.usercode.sources import sources_in_use
+
+ORIGIN = f"{Path(__file__).resolve().parent / 'programs' / 'commands' / 'members.py'}:SERVICE"
+
+
+def run(*calls, **fields):
+    operations = tuple(PlannedOperation(0, at_s * SECOND, action, node=node) for at_s, action, node in calls)
+    system = load(ORIGIN).system
+    phases = Phases(3 * SECOND, 3 * SECOND, 3 * SECOND, 9 * SECOND)
+    return run_plan(Plan(system=system.name, nodes=2, operations=operations, phases=phases, **fields), system)
+
+
+@pytest.mark.slow
+def test_nodes_start_in_order_and_clients_wait_for_the_setup():
+    done = run((0, "look", "n1"), (1, "look", "n1"), (1, "late", "n1"), (1, "look", "n2"))
+    early, first, _, second = results(done)
+    assert early.startswith("the servers are not ready")
+    assert (first["role"], first["argv"], first["config"]) == ("seed-n1", (), "joined")
+    assert (second["role"], second["argv"], second["config"]) == (None, ("127.0.0.1:20003",), "n2 {port}")
+    assert first["main"] is second["main"] is True
+    assert second["started"] >= first["started"] + 0.2
+    assert (first["process"], second["process"]) == (0, 1_000_000)
+    assert check_setup(done.evidence) is None
+
+
+@pytest.mark.slow
+def test_a_program_ends_with_its_last_thread_and_keeps_its_files():
+    done = run((1, "quit", "n1"), (2, "look", "n1"))
+    before, after = results(done)
+    assert (before["log"], after["log"], after["config"]) == ("", "bye", "joined")
+    assert [error.message for error in done.errors] == ["the program ended"]
+
+
+@pytest.mark.slow
+def test_a_power_loss_finds_the_leader_and_spares_its_initial_files():
+    crash = Fault(fault="crash", nodes=("leader",), at_ns=SECOND, undo_after_ns=1)
+    done = run((2, "look", "n2"), faults=(crash,), settings={"power_loss": True})
+    assert [note.node for note in done.evidence.trace.of_kind("crash")] == ["n2"]
+    assert results(done)[0]["config"] == "n2 {port}"
+    assert check_setup(done.evidence) is None
+
+
+@pytest.mark.slow
+def test_a_fault_during_the_setup_sets_the_run_aside():
+    crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND // 3, undo_after_ns=SECOND)
+    done = run((2, "look", "n2"), faults=(crash,))
+    assert "`setup` raised" in results(done)[0]
+    assert check_setup(done.evidence).is_vacuous
+
+
+def test_the_program_and_its_imports_are_digested_and_pinned():
+    load(ORIGIN)
+    sources = load_user_code([ORIGIN]).sources
+    assert {Path(each).name for each in sources} == {"members.py", "member.py", "member_delay.py"}
+    assert sources.keys() <= sources_in_use().keys()
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("command", print), ("files", {"../x": ""}), ("port", [1, 1]), ("port", "80"), ("ready", 1), ("connect", print)],
+)
+def test_an_invalid_argument_is_named(name, value):
+    with pytest.raises(UsageError, match=name):
+        Service.from_command(**{"command": "python x.py", "ask": lambda _: None, name: value})
+
+
+@pytest.mark.parametrize(
+    ("command", "arguments", "message"),
+    [
+        ("run", "'redis-server', ask", "cannot run `redis-server`"),
+        ("run", "'python -O x.py', ask", "`upheld live`"),
+        ("run", "'python gone.py', ask", "gone.py, which was not found"),
+        ("run", "'python -m gone', ask", "gone, which was not found"),
+        ("run", "'python x.py {prot}', ask", "prot"),
+        ("run", "{'n2': 'python x.py'}, ask", "n1 has no command"),
+        ("run", "'python x.py', ask, port=[1, 2], nodes=3", "one port for each"),
+    ],
+)
+def test_what_cannot_run_is_refused(upheld, command, arguments, message):
+    Path("described.py").write_text(f"import upheld\ndef ask(call): ...\nS = upheld.Service.from_command({arguments})")
+    result = upheld(command, "described.py")
+    assert result.status == 2
+    assert message in result.err
