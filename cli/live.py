@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import asdict, dataclass
 from functools import partial
 from pathlib import Path
@@ -10,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Final
 from ..histories.errors import UsageError
 from .options import json_value
 from .output import Output, one_of
-from .parameters import Option
+from .parameters import Argument, Option
 from .real_time_runs import RunReport, run_seeds
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from ..usercode.stopping import RunControl
 
 SESSIONS: Final = ("process", "client")
+SIMULATED_CHECKS: Final = ("invariant", "must_finish", "must_recover")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -39,7 +41,7 @@ class ClusterOptions:
     ] = ""
     client: Annotated[
         str, Option(metavar="FUNCTION", help="Function that performs one operation: file.py:ask(call, server).")
-    ]
+    ] = ""
     nodes: Annotated[int | None, Option(min=1, help="Number of servers. Default: 3, or one per host.")] = None
     ready: Annotated[str | None, Option(metavar="FUNCTION", help="Readiness check: file.py:ready(server).")] = None
     leader: Annotated[str | None, Option(metavar="FUNCTION", help="Leadership check: file.py:leads(server).")] = None
@@ -91,10 +93,13 @@ class ClusterOptions:
 def live(
     output: Output,
     servers: ClusterOptions,
+    service: Annotated[
+        str | None, Argument(help="File or file.py:NAME with a Service.from_command, in place of --start and --client.")
+    ] = None,
     *,
     model: Annotated[
-        str, Option("--model", metavar="M", help="Model to check against: a name or file.py:Model.")
-    ] = "kv",
+        str | None, Option("--model", metavar="M", help="Model to check against: a name or file.py:Model. Default: kv.")
+    ] = None,
     actions: Annotated[
         str | None, Option(metavar="A,B", help="Model actions that the client supports. Default: all.")
     ] = None,
@@ -142,14 +147,28 @@ def live(
     from ..checkers.assessment import Question
     from ..harness.modules import resolve_model
     from ..harness.servers.custom_faults import fault_name
+    from ..harness.servers.described import load_described
     from ..harness.servers.generation import fault_names
     from ..harness.servers.plans import SYSTEM
     from ..harness.servers.world import ClusterConfig
     from ..usercode.loading import load_object
     from ..usercode.locations import relative_word
 
+    if service:
+        service = _find_service(service, servers)
+        described, _ = load_described(service)
+        model = model or (described.model if isinstance(described.model, str) else f"{service}.model")
+        actions = actions or ",".join(described.actions)
+        consistency = consistency or described.consistency
+        if initial is None and described.initial is not None:
+            initial = json.dumps(described.initial)
+        if unchecked := [name for name in SIMULATED_CHECKS if getattr(described, name)]:
+            output.print_note(f"only the simulator checks the service's {' and '.join(unchecked)}")
+    elif not servers.client:
+        raise UsageError("pass a file that describes a service, or --start and --client file.py:ask")
+    model = model or "kv"
     Question(model=resolve_model(model), consistency=consistency)  # fail before any server is started
-    if not (servers.start or servers.attach):
+    if not (service or servers.start or servers.attach):
         raise UsageError("pass --start with the command that starts a server, such as './server --port {port}'")
     if (shared.jobs or 1) > 1 and (servers.hosts or servers.attach):
         raise UsageError("runs with --hosts or --attach use the same servers, so they cannot overlap; omit --jobs")
@@ -157,7 +176,7 @@ def live(
     words = [word.strip() for word in (shared.faults or "").split(",")]
     custom = {source: fault_name(load_object(source)) for source in words if ":" in source}
     faults = ",".join(custom.get(word, word) for word in words)
-    config = ClusterConfig(**asdict(servers), custom_faults=list(custom) or None)
+    config = ClusterConfig(**asdict(servers), custom_faults=list(custom) or None, service=service)
     workload = {
         "actions": [action.strip() for action in actions.split(",")] if actions else None,
         "model": relative_word(model, Path.cwd()),
@@ -179,6 +198,21 @@ def live(
     }
     run = partial(_run_once, config, fault_names(faults, custom.values()), workload, draw)
     return run_seeds(output, shared, SYSTEM, run, "running the servers")
+
+
+def _find_service(name: str, servers: ClusterOptions) -> str:
+    """Return the source of the service that the argument names, or raise `UsageError`."""
+    from ..claims.services.finding import default_service, service_names
+    from ..usercode.loading import load_module, split_source
+
+    for option in ("start", "client", "ready", "leader", "setup", "port", "hosts", "attach"):
+        if getattr(servers, option):
+            raise UsageError(f"{name} describes the servers and the client; omit --{option}")
+    if split_source(name)[1]:
+        return name
+    if names := service_names(load_module(name)):
+        return default_service([f"{name}:{each}" for each in names])
+    raise UsageError(f"{name} defines no service; add one with Service.from_command (docs/services.md)")
 
 
 def _run_once(

@@ -39,6 +39,11 @@ def with_absolute_paths(words: Sequence[str], here: Path, folder: Path) -> list[
     return [make_absolute(word) for word in words]
 
 
+def with_here(text: str, here: Path) -> str:
+    """Return `text` with only `{here}` expanded."""
+    return PLACEHOLDER.sub(lambda match: str(here) if match[3] == "here" else match[0], text)
+
+
 class Placeholders(ABC):
     """The values of the placeholders for the nodes with these names. Each kind of network supplies the addresses."""
 

@@ -77,17 +77,21 @@ class ServerCluster:
     def has_finding(self, value: bool) -> None:
         self.runner.has_finding = value
 
-    def wait(self, *, ready: bool = True) -> None:
+    def wait(self, *, ready: bool = True, nodes: Collection[str] = ()) -> None:
         """Wait until all servers accept connections and, unless `ready` is false, pass the readiness check.
+
+        With `nodes`, wait only for the servers with these names.
 
         Raises:
             UsageError: A server exited or is not ready in time.
         """
-        startup_s, nodes = self._targets.timeout_s, self._targets.nodes.values()
+        if unknown := set(nodes).difference(self._targets.nodes):
+            raise no_such("node", min(unknown), self._targets.nodes)
+        startup_s, members = self._targets.timeout_s, self._targets.nodes.values()
         deadline = time.monotonic() + startup_s
-        for node in nodes:
+        for node in [self._targets.nodes[name] for name in nodes] or members:
             while problem := self._why_not_ready(node.server, max(1.0, deadline - time.monotonic()), asks=ready):
-                for other in nodes:
+                for other in members:
                     if not other.is_running() and other.has_reached_limit:
                         raise _start_failure(other, f"{other.memory_problem} (raise `memory` to allow more)")
                     if not other.is_running() and other.exits:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import socket
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
@@ -48,7 +48,7 @@ class LiveNode:
     """The processes of a server across restarts.
 
     Attributes:
-        server, host, command, user, grace_s: How to start it (see `ProcessSpec`).
+        server, host, command, environment, user, grace_s: How to start it (see `ProcessSpec`).
         memory_max: Its memory limit in bytes, or None.
         has_reached_limit: Whether it was killed at that limit. It then stays down, because a restart could lose data
             that none of the requested faults would have lost.
@@ -67,6 +67,7 @@ class LiveNode:
     user: str
     grace_s: float
     command: Sequence[str] = ()
+    environment: Mapping[str, str] = field(default_factory=dict)
     memory_max: int | None = None
     has_reached_limit: bool = False
     clock: FakeClock | None = None
@@ -98,9 +99,11 @@ class LiveNode:
         """Start the server, unless it is running, has no command, or has to stay down."""
         if self._stops or not self.command or self.is_running() or self.has_reached_limit:
             return
-        spec = ProcessSpec(self.command, self.server.folder, self.grace_s, user=self.user, memory_max=self.memory_max)
+        spec = ProcessSpec(
+            self.command, self.server.folder, self.grace_s, self.environment, user=self.user, memory_max=self.memory_max
+        )
         if self.clock:
-            spec = replace(spec, environment=self.clock.environment, afterwards=CLEANUP_COMMAND)
+            spec = replace(spec, environment={**self.environment, **self.clock.environment}, afterwards=CLEANUP_COMMAND)
         self.processes = self.host.launch(spec)
         self._started_ns, self.first_write_ns = time.time_ns(), math.inf
         if self._pauses:

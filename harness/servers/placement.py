@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final, TypeAlias
 
 from ...histories.errors import UsageError, no_such
+from ..commands.addresses import LOOPBACK, parse_addresses, ports_by_node
 from ..commands.placeholders import FIRST_PORT, split_command
 from .firewall import FirewallNetwork
 from .hosts import Host, LocalHost
@@ -29,18 +30,38 @@ Placement: TypeAlias = tuple[ServerNetwork, dict[str, Host]]
 
 
 def place_locally(
-    stack: ExitStack, members: Mapping[str, LiveNode], root: Path, *, nodes: int, network: str, port: int | None
+    stack: ExitStack,
+    members: Mapping[str, LiveNode],
+    root: Path,
+    *,
+    nodes: int,
+    network: str,
+    port: int | Sequence[int] | None,
+    fixed: Mapping[str, str],
 ) -> Placement:
     """Return the network and the hosts of servers on this machine. `stack` removes them."""
     names = [f"n{number}" for number in range(1, nodes + 1)]
     if network not in NETWORKS:
         raise no_such("network", network, NETWORKS)
+    owners = parse_addresses(fixed, names)
+    if others := [host for host, _ in owners if host != LOOPBACK]:
+        raise UsageError(
+            f"a real server cannot own {others[0]}, because upheld changes neither the host names nor the addresses of "
+            "this machine; pass the program {host} and {peers}, or test it with `upheld run`"
+        )
     if network == "proxy":
-        if port is not None:
+        if isinstance(port, int):
             raise UsageError("on loopback each node needs its own port; omit `port`, or use the network `namespaces`")
         proxied = ProxiedNetwork(members)
         stack.callback(proxied.close)
+        main_ports = {} if port is None else ports_by_node([_checked_port(each) for each in port], names)
+        proxied.fix_ports(main_ports, [number for _, number in owners])
         return proxied, {name: LocalHost(name, root / name, root / f"{name}.log", None) for name in names}
+    if owners or isinstance(port, Sequence):
+        raise UsageError(
+            "each network namespace has its own localhost, so fixed ports there reach no other node; "
+            "use the network `proxy`, with a different `port` for each node"
+        )
     namespaces = dict(zip(names, stack.enter_context(private_network(nodes)).items(), strict=True))
     addresses = {name: (address, _checked_port(port)) for name, (address, _) in namespaces.items()}
     return FirewallNetwork(members, addresses), {

@@ -42,6 +42,7 @@ class ProxiedNetwork(ServerNetwork):
         self._ports: dict[tuple[str, str], int] = {}
         self._proxied: dict[tuple[str, str, str], int] = {}
         self._reservations: list[socket.socket] = []
+        self._has_direct_links = False
         self._pids: dict[int, str] = {}
         self._owners: dict[str | None, str] = {}
 
@@ -50,6 +51,14 @@ class ProxiedNetwork(ServerNetwork):
         self._proxy.close()
         for reservation in self._reservations:
             reservation.close()
+
+    def fix_ports(self, main: Mapping[str, int], direct: Collection[int]) -> None:
+        """Reserve the nodes' `main` ports and those that they dial directly, or raise `UsageError` if one is taken."""
+        for port in sorted({*main.values(), *direct}):
+            if not self._reserve(port, is_fixed=True):
+                raise UsageError(f"the fixed port {port} is not free on {HOST}; stop what uses it, and omit --jobs")
+        self._ports.update({(node, ""): port for node, port in main.items()})
+        self._has_direct_links = bool(direct)
 
     def host(self, _: str, /) -> str:
         return HOST
@@ -75,15 +84,22 @@ class ProxiedNetwork(ServerNetwork):
         return [note] if lag_s > LAG_MAX_S else []
 
     def _free_port(self) -> int:
-        """Return an unused port. Binding an abstract Unix socket reserves it against other clusters."""
+        """Return an unused port."""
         first = os.getpid() * 61 % len(PORTS)
         for port in chain(PORTS[first:], PORTS[:first]):
-            with suppress(OSError), socket.socket(socket.AF_UNIX) as reservation, socket.socket() as probe:
-                reservation.bind(f"\0upheld-port-{port}")
-                probe.bind((HOST, port))
-                self._reservations.append(reservation.dup())
+            if self._reserve(port):
                 return port
         raise UsageError(f"no port from {PORTS[0]} to {PORTS[-1]} is free on {HOST}")
+
+    def _reserve(self, port: int, *, is_fixed: bool = False) -> bool:
+        """Return whether a port is free. Binding an abstract Unix socket reserves it against other clusters."""
+        with suppress(OSError), socket.socket(socket.AF_UNIX) as reservation, socket.socket() as probe:
+            reservation.bind(f"\0upheld-port-{port}")
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, is_fixed)  # the last run leaves it in TIME_WAIT
+            probe.bind((HOST, port))
+            self._reservations.append(reservation.dup())
+            return True
+        return False
 
     # --- who connects to whom
 
@@ -119,6 +135,8 @@ class ProxiedNetwork(ServerNetwork):
     # --- faults
 
     def why_unsupported(self, name: str, /) -> str:
+        if self._has_direct_links:
+            return "the nodes reach each other at fixed addresses, which do not pass the proxy"
         if len(self._nodes) == 1 or not self._proxied:
             return "no node connects to another through {peers} or {address}"
         return why_no_loss() if name == "loss" else ""

@@ -7,7 +7,7 @@ import shutil
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from pathlib import Path
@@ -18,6 +18,7 @@ from ...histories.open_operation import describe_exception
 from ...histories.sizes import parse_size
 from ...impl.node import SECOND
 from ..commands.calls import UserCalls
+from ..commands.description import CommandLine
 from ..commands.placeholders import split_command, with_absolute_paths
 from ..commands.server import Server
 from ..platform_support import Feature, require_platform
@@ -54,13 +55,15 @@ def cluster(
     custom_faults: Sequence[FaultFunction] = (),
     files: str = "*",
     network: str = "proxy",
-    port: int | None = None,
+    port: int | Sequence[int] | None = None,
     hosts: Sequence[str] = (),
     via: Prefix | None = None,
     attach: str = "",
     data: str = "",
     log: str = "",
     memory: str | None = None,
+    in_order: bool = False,
+    addresses: Mapping[str, str] | None = None,
 ) -> Iterator[ServerCluster]:
     """Start a cluster of real servers for the duration of a `with` block.
 
@@ -87,7 +90,8 @@ def cluster(
         custom_faults: Your own fault functions, which plans can then refer to by name.
         files: The pattern of the paths in a node's folder that file faults may damage, such as `*.wal`.
         network: `proxy` for loopback ports, or `namespaces` for a network namespace and an address for each node.
-        port: The port on which each node listens for clients, if it has its own address.
+        port: The port on which each node listens for clients, if it has its own address. On loopback, a list with the
+            fixed port of each node.
         hosts: The hosts of the nodes, each as `host` or `host:port`, if they do not run on this machine. Clients and
             other nodes reach each server at this name or address.
         via: The command that opens a shell on `{host}` when `sh` is appended, or a function that returns it for a
@@ -97,6 +101,9 @@ def cluster(
         data: The folder of an attached server on its host. File faults require this.
         log: The log file of an attached server on its host.
         memory: The memory limit of each server that upheld starts, such as `500M`. Default: `4G`.
+        in_order: Whether each node first starts when the port of the one before it is open.
+        addresses: The fixed ports at which nodes reach each other, as in `{"localhost:5001": "n1"}`. They must be free.
+            Their traffic does not pass the proxy, so network faults are not injected.
 
     Raises:
         UsageError: A server cannot be started, exits, or does not become ready, or this system is not Linux.
@@ -140,7 +147,7 @@ def cluster(
     if nodes < 1 or nodes != (len(hosts) or nodes):
         raise UsageError(f"a cluster needs at least one node, and one host for each if any; got {nodes} nodes")
     _reject_unused(not hosts, "without `hosts`", via=via is not None, attach=attach)
-    _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy")
+    _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy", addresses=addresses)
     _reject_unused(not attach, "without `attach`", data=data, log=log)
     _reject_unused(bool(attach), "with `attach`", memory=memory)
     memory_max = None if attach else parse_size(DEFAULT_MEMORY if memory is None else str(memory), "memory")
@@ -150,12 +157,16 @@ def cluster(
     members: dict[str, LiveNode] = {}
     with ExitStack() as stack:
         if hosts:
+            if isinstance(port, Sequence):
+                raise UsageError("with `hosts`, `port` is one number; write each host as `host:port`")
             attachment, via = Attachment(attach, data, log) if attach else None, SSH if via is None else via
             links, places = place_remotely(
                 stack, members, root, hosts=hosts, via=via, port=port, attachment=attachment, grace_s=grace
             )
         else:
-            links, places = place_locally(stack, members, root, nodes=nodes, network=network, port=port)
+            links, places = place_locally(
+                stack, members, root, nodes=nodes, network=network, port=port, fixed=addresses or {}
+            )
         for name, place in places.items():
             server = Server(
                 name=name,
@@ -193,9 +204,11 @@ def cluster(
             _prepare(node, command(node.server) if callable(command) else command)
         if not hosts:  # another host stops its own server
             stack.callback(stop_all, list(members.values()), kill=False)
+        running = ServerCluster(targets, root, ready)
         for node in members.values():
             node.start()
-        running = ServerCluster(targets, root, ready)
+            if in_order:
+                running.wait(ready=False, nodes=[node.server.name])
         if setup is not None:
             _set_up(setup, running, calls, startup)
         running.wait()
@@ -237,10 +250,15 @@ def _set_up(
         ) from error
 
 
-def _prepare(node: LiveNode, command: str | Sequence[str]) -> None:
+def _prepare(node: LiveNode, command: str | Sequence[str] | CommandLine) -> None:
     """Set the node's command, and put its initial files in place or attach to its server."""
     server, host = node.server, node.host
-    node.command = [server.fill(word) for word in split_command(command)]
+    if isinstance(command, CommandLine):  # its placeholders and paths are already expanded
+        node.environment, node.command = command
+    else:
+        node.command = [server.fill(word) for word in split_command(command)]
+        if not isinstance(host, RemoteHost):
+            node.command = with_absolute_paths(node.command, Path.cwd(), server.folder)
     node.given_files = frozenset(f"./{path.relative_to(server.folder)}" for path in server.folder.rglob("*"))
     if isinstance(host, RemoteHost) and host.attachment:
         node.processes = host.attach(node.command)
@@ -249,7 +267,6 @@ def _prepare(node: LiveNode, command: str | Sequence[str]) -> None:
     elif isinstance(host, RemoteHost):
         host.upload(server.folder)
     else:
-        node.command = with_absolute_paths(node.command, Path.cwd(), server.folder)
         _chown_and_sync(node)
 
 

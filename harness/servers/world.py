@@ -8,6 +8,7 @@ import shlex
 from collections.abc import Callable, Collection
 from contextlib import ExitStack, chdir, suppress
 from dataclasses import asdict, dataclass, replace
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import Any, Final
@@ -24,10 +25,12 @@ from ...usercode.ownership import display_path
 from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store
 from ..clients.update_results import set_aside_optional_results
+from ..commands.server import REFUSED
 from ..plan import read_plan
 from ..platform_support import Feature, require_platform
+from ..services.definition import definite_errors
 from ..world import ReplayOptions, Requirements, SavedRun, World
-from .cluster import REFUSED
+from .described import cluster_arguments, load_described
 from .plans import SYSTEM, settings_of
 from .remote import SSH
 from .runner import ServerPlan, ServerRunner
@@ -61,11 +64,12 @@ class ClusterConfig:
     data: str | None = None
     log: str | None = None
     memory: str | None = None
+    service: str | None = None
 
     @property
     def sources(self) -> list[str]:
         """The functions and classes that it names."""
-        functions = (self.client, self.ready, self.leader, self.setup, *(self.custom_faults or ()))
+        functions = (self.service, self.client, self.ready, self.leader, self.setup, *(self.custom_faults or ()))
         return [each for each in (*functions, *(self.definite or ())) if each]
 
 
@@ -147,12 +151,19 @@ def run_on_new_cluster(
     `faults` determines whether the servers start with libfaketime or on lazyfs. If the run is stopped, `warn` is
     called with its location, and the history so far is checked. The result is None if that gives no verdict.
     """
-    ask, definite = load_object(config.client), [load_exception_class(name) for name in config.definite or ()]
+    definite = [load_exception_class(name) for name in config.definite or ()]
+    if config.service:
+        service, description = load_described(config.service)
+        ask, described = service.perform, cluster_arguments(service, description, config.nodes or service.nodes)
+        definite += definite_errors(service)
+    else:
+        ask, described = load_object(config.client), {}
     ready, leader, setup = (load_object(name) if name else None for name in (config.ready, config.leader, config.setup))
     custom_faults = [load_object(name) for name in config.custom_faults or ()]
     folder = _create_run_folder(store.absolute() / SYSTEM)
-    starting = cluster(
-        config.start,
+    start = partial(
+        cluster,
+        command=config.start,
         nodes=config.nodes,
         ready=ready,
         leader=leader,
@@ -177,7 +188,7 @@ def run_on_new_cluster(
     servers, verdict = None, None
     # The time limit applies only to the inner block, so that it cannot interrupt the stopping of the servers.
     with control.stoppable(enforces_limit=False), ExitStack() as stack, control.stoppable():
-        servers = stack.enter_context(starting)
+        servers = stack.enter_context(start(**described))
         config, servers.names_options = replace(config, nodes=len(servers)), True
         servers.runner.show_progress = lambda text: control.show_progress(f"{SYSTEM}/{folder.name}: {text}")
         (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
@@ -194,6 +205,8 @@ def run_on_new_cluster(
 
 
 def _describe_commands(config: ClusterConfig) -> str:
+    if config.service:
+        return f"the commands of {config.service}"
     if config.hosts:
         commands = " and ".join(f"`{each}`" for each in (config.start, config.attach) if each)
         return f"{commands} on {config.hosts} through `{SSH if config.via is None else config.via}`"
@@ -202,7 +215,7 @@ def _describe_commands(config: ClusterConfig) -> str:
 
 def _encode_config(config: ClusterConfig, folder: Path) -> bytes:
     home = Path.cwd()
-    sources = {name: getattr(config, name) for name in ("client", "ready", "leader", "setup")}
+    sources = {name: getattr(config, name) for name in ("service", "client", "ready", "leader", "setup")}
     fields = {
         **asdict(config),
         **{name: source and relative_word(source, home) for name, source in sources.items()},

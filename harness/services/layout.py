@@ -19,8 +19,8 @@ from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
 from .machine import OUTPUT_SUFFIX, address_of
 
-IGNORED_OPTIONS: Final = frozenset({"-u", "-B"})
-"""The interpreter's options that do not change what a program does."""
+IGNORED_OPTIONS: Final = frozenset({"-u", "-B", "PYTHONUNBUFFERED", "PYTHONDONTWRITEBYTECODE"})
+"""The interpreter's options and variables that do not change what a program does."""
 
 
 class PythonProgram(NamedTuple):
@@ -33,6 +33,9 @@ class PythonProgram(NamedTuple):
 
 def read_program(command: CommandLine) -> PythonProgram:
     """Return the program that a command runs, or raise `UsageError` if the simulator cannot run it."""
+    for name in command.environment:
+        if name.startswith("PYTHON") and name not in IGNORED_OPTIONS:
+            raise UsageError(f"the simulator cannot set {name} for one node; remove it, or use `upheld live`")
     match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
         case ["-m", module, *arguments] if command.is_python:
             return PythonProgram(module, arguments, is_module=True)

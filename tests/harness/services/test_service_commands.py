@@ -1,15 +1,18 @@
 """`Service.from_command`: how its programs start and end, and what is refused."""
 
+import socket
 from pathlib import Path
 
 import pytest
 from service_runs import SECOND, results
 
-from upheld import Fault, Plan, Service, UsageError, run_plan
+from upheld import Call, Fault, Plan, Service, UsageError, cluster, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.startup import check_setup
 from upheld.harness.campaigns.source import load_user_code
 from upheld.harness.plan import Phases, PlannedOperation
+from upheld.harness.servers.described import cluster_arguments
+from upheld.usercode.loading import load_object
 from upheld.usercode.sources import sources_in_use
 
 ORIGIN = f"{Path(__file__).resolve().parent / 'programs' / 'commands' / 'members.py'}:SERVICE"
@@ -81,11 +84,15 @@ def test_an_invalid_argument_is_named(name, value):
     [
         ("run", "'redis-server', ask", "cannot run `redis-server`"),
         ("run", "'python -O x.py', ask", "`upheld live`"),
+        ("run", "'PYTHONPATH=lib python x.py', ask", "cannot set PYTHONPATH"),
         ("run", "'python gone.py', ask", "gone.py, which was not found"),
         ("run", "'python -m gone', ask", "gone, which was not found"),
         ("run", "'python x.py {prot}', ask", "prot"),
         ("run", "{'n2': 'python x.py'}, ask", "n1 has no command"),
         ("run", "'python x.py', ask, port=[1, 2], nodes=3", "one port for each"),
+        ("live", "'python x.py', ask, addresses={'db1': 'n1'}", "cannot own db1"),
+        ("live", "'python x.py', ask, port=5000, addresses={'localhost:5001': 'n1'}", "its own localhost"),
+        ("live", "'python x.py', ask, never_crash='n1'", "only the simulator supports `never_crash`"),
     ],
 )
 def test_what_cannot_run_is_refused(upheld, command, arguments, message):
@@ -93,3 +100,20 @@ def test_what_cannot_run_is_refused(upheld, command, arguments, message):
     result = upheld(command, "described.py")
     assert result.status == 2
     assert message in result.err
+
+
+@pytest.mark.slow
+def test_real_processes_start_from_the_same_description_on_fixed_ports(tmp_path):
+    service = load_object(ORIGIN)
+    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
+        ports = [one.getsockname()[1], other.getsockname()[1]]
+        fixed = {"port": ports, "addresses": {f"localhost:{ports[0]}": "n1"}}
+        arguments = cluster_arguments(service, service.start, 2) | fixed
+        with pytest.raises(UsageError, match="is not free"), cluster(**arguments, folder=tmp_path):
+            pass
+    with cluster(**arguments) as servers:
+        first, second = (service.perform(Call("look"), each).result for each in servers)
+        assert [each.port for each in servers] == ports
+        assert "fixed addresses" in servers.can("partition")
+    assert (first["role"], first["config"], second["config"]) == ("seed-n1", "joined", "n2 {port}")
+    assert second["started"] >= first["started"] + 0.2

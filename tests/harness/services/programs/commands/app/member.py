@@ -22,7 +22,7 @@ def serve(listener):
                 "argv": sys.argv[2:],
                 "role": os.getenv("ROLE"),
                 "started": started,
-                "main": sys.argv[0] == __file__,
+                "main": is_main,
             }
             files = {name: Path(name).read_text() for name in ("config", "log") if Path(name).exists()}
             connection.sendall(json.dumps(facts | files).encode())
@@ -36,6 +36,7 @@ if __name__ == "__main__":
     else:
         from member_delay import DELAY_S
 
+    is_main = sys.argv[0] == __file__
     started = time.time()
     time.sleep(DELAY_S)
     log = Path("log").open("a")  # noqa: SIM115  # only the interpreter's exit flushes it

@@ -1,0 +1,61 @@
+"""Starts the cluster of a `Service.from_command` on real processes."""
+
+from __future__ import annotations
+
+import os
+import sys
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from ...histories.errors import UsageError
+from ...usercode.loading import load_object
+from ..commands.description import ClusterDescription, CommandLine
+from ..commands.placeholders import with_here
+from ..commands.server import Server
+from ..services.definition import Service, cluster_of
+
+
+def load_described(source: str) -> tuple[Service, ClusterDescription]:
+    """Return the service at `file.py:NAME` and its commands, or raise `UsageError` if it cannot run on real servers."""
+    service = load_object(source)
+    cluster = cluster_of(service) if isinstance(service, Service) else None
+    if cluster is None:
+        raise UsageError(f"{source} has no command line; describe it with Service.from_command (docs/services.md)")
+    for option in ("targets", "never_crash", "workload"):
+        if getattr(service, option):
+            raise UsageError(f"{source}: only the simulator supports `{option}`; remove it to test real servers")
+    if service.model is None:
+        raise UsageError(f"{source}: only the simulator can check an invariant; give the service a `model`")
+    return service, cluster
+
+
+def cluster_arguments(service: Service, cluster: ClusterDescription, nodes: int) -> dict[str, Any]:
+    """Return the arguments of `upheld.cluster` that the description decides."""
+    arguments = {
+        "command": partial(_prepare, cluster),
+        "nodes": nodes,
+        "ready": cluster.ready,
+        "setup": cluster.setup,
+        "leader": cluster.leader,
+        "port": cluster.port,
+        "in_order": cluster.in_order,
+        "addresses": service.addresses,
+    }
+    if isinstance(cluster.port, int):
+        arguments |= {"port": [cluster.port]} if nodes == 1 else {"network": "namespaces"}
+    return arguments
+
+
+def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
+    """Write the server's files, and return a command that runs what the simulator would."""
+    fill = server.fill
+    server = replace(server, fill=lambda text: fill(with_here(text, cluster.here)))
+    cluster.write_files(server)
+    command = cluster.command_line(server)
+    words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
+    if command.is_python:
+        words[0] = sys.executable
+        path = environment.get("PYTHONPATH", os.environ.get("PYTHONPATH"))
+        environment["PYTHONPATH"] = os.pathsep.join(filter(None, (str(cluster.here), path)))
+    return CommandLine(environment, words)
