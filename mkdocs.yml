@@ -98,6 +98,7 @@ nav:
           - reference/plans.md
           - reference/conform.md
           - reference/services.md
+          - reference/service-commands.md
           - reference/stress.md
           - reference/maelstrom.md
           - reference/exercise.md
