@@ -221,7 +221,7 @@ class Service:
         known = [each.name for each in fields(cls) if each.kw_only]
         if unknown := options.keys() - known:
             raise no_such("option", min(unknown), known, of="Service.from_command")
-        caller = sys._getframe(1).f_code.co_filename  # noqa: SLF001  # no public equivalent
+        caller = sys._getframe(1).f_globals.get("__file__", "<stdin>")  # noqa: SLF001  # no public equivalent
         cluster = ClusterDescription(
             commands=command if isinstance(command, Mapping) else {OTHER_NODES: command},
             file=Path(caller).resolve(),
