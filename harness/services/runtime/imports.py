@@ -21,6 +21,9 @@ UPHELD: Final = __name__.partition(".")[0]
 ALWAYS_SHARED: Final = frozenset({"rich"})
 """It draws only the IDs of terminal links. It is installed with upheld, and many libraries import it if it is there."""
 
+GRPC_ADAPTER: Final = f"{__package__}.grpcio"
+"""It is imported with `grpc`, and never by itself, because that would share `grpc` even if it cannot be shared."""
+
 _importing: Final[list[str]] = []
 _unshared: Final[dict[str, str]] = {}
 """The reason for each package that cannot be shared."""
@@ -93,7 +96,8 @@ def report_imports(note_changes: Callable[[], None]) -> None:
         _note_import(package)
         note_changes()
         _importing.append(name)
-        names.append(name)
+        if not name.startswith(GRPC_ADAPTER):
+            names.append(name)
         try:
             module = load(name, importer)
             if (file := getattr(module, "__file__", None)) and not is_library_file(file):

@@ -13,12 +13,13 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
+from importlib import import_module
 from io import FileIO
 from traceback import walk_stack
 from typing import Any, Final
 
 from .errors import refusing
-from .imports import is_standard, note_machine_dependence
+from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
 from .refusals import NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
@@ -31,7 +32,6 @@ LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio
 GEVENT_ADVICE: Final = "run the program with threads or asyncio"
 INTERPRETER_ADVICE: Final = "it would use the real clock and network, so use a thread"
 LIBPQ_ADVICE: Final = "libpq does its I/O in C, so use asyncpg or pg8000"
-GRPC_ADVICE: Final = "grpcio does its I/O in C, so use grpclib"
 
 REFUSED: Final = {
     "uvloop": ("Loop.__new__", "uvloop's event loop", LOOP_ADVICE),
@@ -42,10 +42,6 @@ REFUSED: Final = {
     "psycopg.connection_async": ("AsyncConnection.connect", "psycopg.AsyncConnection.connect()", LIBPQ_ADVICE),
     "psycopg2": ("connect", "psycopg2.connect()", LIBPQ_ADVICE),
     "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
-    "grpc._channel": ("Channel.__init__", "a gRPC channel", GRPC_ADVICE),
-    "grpc._server": ("create_server", "grpc.server()", GRPC_ADVICE),
-    "grpc.aio._channel": ("Channel.__init__", "a gRPC channel", GRPC_ADVICE),
-    "grpc.aio._server": ("Server.__init__", "grpc.aio.server()", GRPC_ADVICE),
     "OpenSSL.SSL": ("Connection.__init__", "a TLS handshake", TLS_ADVICE),
     "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", PROCESS_ADVICE),
     "multiprocessing.context": ("BaseContext.Pool", "multiprocessing.Pool()", PROCESS_ADVICE),
@@ -82,6 +78,7 @@ def _find_in_linker_cache(name: str) -> str | None:
 
 ADAPTERS: Final[dict[str, Callable[[Any], None]]] = {
     **{module: partial(_refuse_use, *fields) for module, fields in REFUSED.items()},
+    "grpc": lambda _: import_module(GRPC_ADAPTER).install(),
     "psutil": _adapt_psutil,
     "ctypes.util": partial(patch, _findSoname_ldconfig=_find_in_linker_cache),
 }

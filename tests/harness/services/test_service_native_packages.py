@@ -29,7 +29,6 @@ def use(package, *others):
     [
         ("psycopg", "psycopg.connect"),
         ("pycurl", "the system call socket"),
-        ("grpc", "a gRPC channel"),
         ("zmq", "zmq.Context"),
         ("uvloop", "uvloop's event loop"),
         ("gevent", "gevent's event loop"),

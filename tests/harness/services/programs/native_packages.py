@@ -22,12 +22,6 @@ def use_pycurl(port):
     curl.perform()
 
 
-def use_grpc(port):
-    import grpc
-
-    grpc.insecure_channel(f"127.0.0.1:{port}").unary_unary("/Store/Get")(b"")
-
-
 def use_zmq(port):
     import zmq
 
