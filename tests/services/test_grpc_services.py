@@ -71,7 +71,7 @@ def test_status_on_the_network(expression, faults, code, programs):
 
 def test_an_assertion_in_a_handler_is_recorded(programs):
     run = evaluate(programs, "get('forbidden')")
-    assert [each.violates for each in run.evidence.raised] == ["assertion"]
+    assert [error.violates for _, error in run.evidence.raised] == ["assertion"]
 
 
 @pytest.mark.parametrize(
@@ -112,8 +112,8 @@ def test_the_correct_store_is_upheld(programs):
     assert "gRPC's transport was replaced" in done.stdout
 
 
-@pytest.mark.parametrize("name", ["LOCAL_READ", "ERROR_IS_ACK", "UNSAVED_UPDATE", "NO_WRITE_BACK"])
+@pytest.mark.parametrize("name", ["LOCAL_READ", "ERROR_IS_ACK", "UNSAVED_UPDATE", "BLIND_UPDATE"])
 def test_a_planted_bug_is_found(name, programs):
     done = run_store(programs, name, "--runs", "200")
     assert done.returncode == 1, done
-    assert "must return" in done.stdout
+    assert "not-linearizable" in done.stdout + done.stderr

@@ -14,7 +14,7 @@ import grpc
 import store_pb2_grpc
 from store_pb2 import Entry
 
-BUGS = ("local-read", "error-is-ack", "unsaved-update", "no-write-back")
+BUGS = ("local-read", "error-is-ack", "unsaved-update", "blind-update")
 DATA = Path("entries.json")
 OPTIONS = [("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 300)]
 
@@ -69,7 +69,7 @@ class Store(store_pb2_grpc.StoreServicer):
 
     def Update(self, request, context):
         with self.lock:
-            if version(request) > version(self.lookup(request.key)):
+            if version(request) > version(self.lookup(request.key)) or self.bug == "blind-update":
                 self.entries[request.key] = {
                     "value": request.value,
                     "counter": request.counter,
@@ -83,8 +83,7 @@ class Store(store_pb2_grpc.StoreServicer):
         if self.bug == "local-read":
             return self.Query(request, context)
         latest = max(self.ask_majority("Query", request, context), key=version)
-        if self.bug != "no-write-back":
-            self.ask_majority("Update", latest, context)
+        self.ask_majority("Update", latest, context)
         return latest
 
     def Put(self, request, context):
