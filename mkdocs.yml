@@ -99,6 +99,7 @@ nav:
           - reference/conform.md
           - reference/services.md
           - reference/service-commands.md
+          - reference/grpc.md
           - reference/stress.md
           - reference/maelstrom.md
           - reference/exercise.md
