@@ -117,3 +117,12 @@ def test_a_planted_bug_is_found(name, programs):
     done = run_store(programs, name, "--runs", "200")
     assert done.returncode == 1, done
     assert "not-linearizable" in done.stdout + done.stderr
+
+
+def test_the_same_file_is_refuted_on_real_processes(programs):
+    options = ["--faults", "stop-all", "--seconds", "12", "--rate", "30"]
+    command = [sys.executable, "-m", "upheld", "live", "store.py:UNSAVED_UPDATE", *options]
+    environment = os.environ | {"no_grpc_proxy": "127.0.0.1"}
+    done = subprocess.run(command, cwd=programs, env=environment, capture_output=True, text=True, check=False)
+    assert done.returncode == 1, done
+    assert "refuted" in done.stdout

@@ -1,16 +1,12 @@
 """The client of `node.py`, and a service for the correct store and for each planted bug."""
 
 import json
-from types import SimpleNamespace
 
 import grpc
-import node
 from store_pb2 import Entry
 from store_pb2_grpc import StoreStub
 
 from upheld.services import Service
-
-PORT = 50051
 
 
 def ask(call, server):
@@ -23,11 +19,8 @@ def ask(call, server):
 
 
 def describe(*options):
-    def start(machine):
-        peers = ",".join(f"{name}:{PORT}" for name in machine.nodes if name != machine.name)
-        node.main([str(PORT), peers, *options])
-
-    return Service(start, lambda _, call: ask(call, SimpleNamespace(host=call.node, port=PORT)), time_scale=1)
+    command = ["python", "node.py", "{port}", "{peers}", "--host", "{host}", *options]
+    return Service.from_command(command, ask, actions="get,put", time_scale=1)
 
 
 SERVICE = describe()
