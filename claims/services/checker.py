@@ -31,6 +31,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.node_error import VANISHED
 from ...specs.workloads import Workload
+from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from .exceptions import find_violation
@@ -72,6 +73,11 @@ class ServiceChecker:
         verdict = self._check_history(before_probes, has_probes=bool(probes))
         if isinstance(verdict, Refuted):
             return verdict
+        if not self.is_eventual and any(each.action not in OVERWRITES for each in probes):
+            # The results of probes are no evidence for a pass, but a wrong one refutes.
+            with_probes = self._check_history(evidence, has_probes=True)
+            if isinstance(with_probes, Refuted):
+                return with_probes
         fields, crash_loop = finding_fields(verdict), find_crash_loop(evidence)
         if crash_loop and not later_deadline_ns(evidence):
             return Refuted(crash_loop, **fields)
@@ -96,9 +102,8 @@ class ServiceChecker:
             return count
         before_probes, probes = split_probes(evidence)
         final = [*_split_at(before_probes.history, "final")[1], *find_unserved_probe(probes)]
-        return int(
-            any(each.outcome is not Kind.OK for each in final)
-        )  # a service that stays down must not count as vacuous
+        # A service that stays down must not count as vacuous.
+        return int(any(each.outcome is not Kind.OK for each in final))
 
     def _check_history(self, evidence: Evidence, *, has_probes: bool) -> Verdict:
         history = evidence.history
@@ -140,9 +145,11 @@ class ServiceChecker:
 
     def _can_require_writes(self) -> bool:
         """Return whether `must_recover` would add final writes."""
-        if self.question is None or self.workload is None:
-            return False
-        return bool(plain_writes(self.workload)) and not any(each.startswith("eventual.") for each in self.question.ids)
+        return self.workload is not None and bool(plain_writes(self.workload)) and not self.is_eventual
+
+    @property
+    def is_eventual(self) -> bool:
+        return self.question is not None and any(each.startswith("eventual.") for each in self.question.ids)
 
     def _find_unserved_clients(self, final: Sequence[Operation]) -> dict[object, list[Operation]]:
         """Return the final operations of each client that had to recover, and for which none of them succeeded."""

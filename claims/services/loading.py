@@ -61,8 +61,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         workload = _workload_of(service, model, question)
         level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
         checker, actions = ServiceChecker(service, question, workload), workload.actions
-        is_eventual = any(each.startswith("eventual.") for each in question.ids)  # it needs a quiet final phase
-        has_final_writes = service.must_recover and not is_eventual
+        has_final_writes = service.must_recover and not checker.is_eventual  # that needs a quiet final phase
         properties = [f"the service behaves as the model {model_name(model)} ({level})"]
     named = set() if isinstance(service.must_finish, bool) else {*service.must_finish} - {"all"}
     if actions and (unknown := named - actions):

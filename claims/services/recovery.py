@@ -129,8 +129,8 @@ def find_unserved_writes(writes: Sequence[Operation], final: Sequence[Operation]
 def split_probes(evidence: Evidence) -> tuple[Evidence, Sequence[Operation]]:
     """Return the run with its history up to the phase `probes`, and the operations of that phase.
 
-    Only their outcomes are checked. They would disturb the quiet that eventual consistency needs, and they must not count
-    as evidence that earlier writes survived.
+    Probes would disturb the quiet that eventual consistency needs, and they must not count as evidence that earlier
+    writes survived.
     """
     history = evidence.history
     for index in reversed(range(len(history))):

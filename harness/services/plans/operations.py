@@ -168,9 +168,8 @@ def draw_write_probes(
     if has_final_writes and plain_writes(workload):
         return []
     rng = SeededRng(stream(plan.seed, "probes"))
-    writer = _Collector(
-        FIRST_PROBE_VALUE, 1, rng, lambda call: Attempt(call, Kind.INFO)
-    )  # the number offsets its values
+    # The client's number offsets its values, so that they differ from those of the workload.
+    writer = _Collector(FIRST_PROBE_VALUE, 1, rng, lambda call: Attempt(call, Kind.INFO))
     by_node = [_probes_at(node, workload, writer, plan.phases.final_ns) for node in [*nodes] * FINAL_ATTEMPTS]
     probes = []
     for first, *retries in zip(*by_node, strict=True):

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from upheld import Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
+from upheld import History, Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.exceptions import check_no_mistakes, find_violation
 from upheld.claims.services.recovery import find_unserved_probe, split_probes
@@ -201,6 +201,15 @@ def test_a_probe_that_the_state_may_refuse_does_not_count():
         for write in (delete, replace(cas, argument=(seen, 0))):
             rejected = replace(write, outcome=Kind.FAIL, error="KeyError")
             assert bool(find_unserved_probe([put, replace(get, result=seen), rejected])) == counts
+
+
+def test_a_probe_that_misses_the_write_before_it_refutes():
+    evidence, _ = run_calmly("PROBED_STORE")
+    _, get, *_ = split_probes(evidence)[1]
+    events = list(evidence.history)
+    events[get.completion] = replace(events[get.completion], value=None)
+    stale = replace(evidence, history=History.of_events(events, header=evidence.history.header))
+    assert isinstance(load(f"{FILE}:PROBED_STORE").claims[0].by.checker(stale), Refuted)
 
 
 def test_writes_may_fail_until_the_deadline():

@@ -24,9 +24,8 @@ def declare(owners: Mapping[tuple[str, int], str]) -> None:
         actual = address_of(node)
         if not is_numeric(host):
             sharers = {owner for (other, _), owner in owners.items() if other == host}
-            NAMES[host] = (
-                actual if len(sharers) == 1 else LOOPBACK
-            )  # nodes that share a host differ only in their ports
+            # Nodes that share a host differ only in their ports.
+            NAMES[host] = actual if len(sharers) == 1 else LOOPBACK
         declared = NAMES.get(host, host)
         _actual[declared, port] = actual
         _declared.setdefault((actual, port), declared)
