@@ -56,6 +56,7 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
     if command.is_python:
         words[0] = sys.executable
+        environment.setdefault("PYTHONSAFEPATH", "")  # a script imports from its own folder, as in the simulator
         path = environment.get("PYTHONPATH", os.environ.get("PYTHONPATH"))
         environment["PYTHONPATH"] = os.pathsep.join(filter(None, (str(cluster.here), path)))
     return CommandLine(environment, words)
