@@ -65,6 +65,8 @@ def test_an_exception_inside_upheld_has_a_fixed_label(action, reason):
 def test_a_label_belongs_to_a_function_that_exists(key, label):
     function, package = key.split()[0], Path(upheld.__file__).parent
     paths = [path for name in ("harness", "impl") for path in (package / name).rglob(label.partition(":")[0])]
+    # Another module of the same name may need a package that is not installed.
+    paths = [path for path in paths if f"def {function.rpartition('.')[2]}(" in path.read_text(encoding="utf-8")]
     modules = [import_module(".".join(("upheld", *path.relative_to(package).with_suffix("").parts))) for path in paths]
     found = []
     for module in modules:
