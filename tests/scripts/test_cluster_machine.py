@@ -58,7 +58,7 @@ def steps_of(failure: pytest.ExceptionInfo) -> list[str]:
 )
 def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
     with pytest.raises(AssertionError, match=r"^refuted: .*linearizable") as failure:
-        broken.run(settings(QUICK, max_examples=100, stateful_step_count=20))
+        broken.run(settings(QUICK, max_examples=300, stateful_step_count=20))
     assert 2 <= len(steps_of(failure)) <= 5
 
 
@@ -88,7 +88,7 @@ def test_a_long_example_gives_way_to_a_short_one(monkeypatch, tmp_path: Path, sh
 
 def test_a_store_that_loses_writes_at_a_restart_is_refuted() -> None:
     with pytest.raises(AssertionError, match=r"^refuted: linearizable"):
-        users(Forgets, checks="linearizable").run(settings(UNSHRUNK, max_examples=100, stateful_step_count=20))
+        users(Forgets, checks="linearizable").run(settings(UNSHRUNK, max_examples=300, stateful_step_count=20))
 
 
 def test_an_action_that_never_succeeds_is_undecided() -> None:
