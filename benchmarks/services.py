@@ -3,6 +3,7 @@
 It needs aiohttp. The baseline makes the same requests over real loopback sockets in one process, without any waiting.
 
 With `--imports numpy`, it instead compares the CPU time of `upheld run` on a small service with and without that import.
+With `--other ENV/bin/python`, it compares that time with another installed release, for that service and for aiohttp.
 """
 
 from __future__ import annotations
@@ -17,7 +18,9 @@ import subprocess
 import sys
 import tempfile
 import time
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +38,7 @@ START_NS = SECOND // 2
 PR_SET_CHILD_SUBREAPER = 36
 SMALL_SERVICE = Path(__file__).parent.parent / "tests/promises/programs/documented/file_store.py"
 """The first example of the manual."""
+SHARDED_SERVICE = Path(__file__).parent.parent / "tests/services/cases/aiohttp_shards.py"
 
 
 def application() -> web.Application:
@@ -100,13 +104,13 @@ async def baseline(seconds: int) -> float:
     return elapsed_s
 
 
-def command_cpu_s(module: str, runs: int) -> float:
-    """Return the CPU time of all processes of `upheld run`, for the small service with one more import."""
+def command_cpu_s(source: str, runs: int, python: str = sys.executable) -> float:
+    """Return the CPU time of all processes of `upheld run`, for the service with this source."""
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # to count those that outlive their parents
     before = os.times()
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "small.py").write_text(f"import {module}\n{SMALL_SERVICE.read_text()}")
-        command = [sys.executable, "-m", "upheld", "run", "small.py", "--runs", str(runs)]
+        Path(folder, "small.py").write_text(source)
+        command = [python, "-m", "upheld", "run", "small.py", "--runs", str(runs)]
         subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
         with suppress(ChildProcessError):
             while True:
@@ -116,11 +120,23 @@ def command_cpu_s(module: str, runs: int) -> float:
 
 
 def compare_imports(modules: list[str], runs: int, repeats: int) -> None:
-    rounds = [[command_cpu_s(module, runs) for module in ("sys", *modules)] for _ in range(repeats)]
+    sources = [f"import {module}\n{SMALL_SERVICE.read_text()}" for module in ("sys", *modules)]
+    rounds = [[command_cpu_s(source, runs) for source in sources] for _ in range(repeats)]
     plain_s, *others = map(statistics.median, zip(*rounds, strict=True))
     print(f"no import: {plain_s:.1f} CPU s for {runs} runs")
     for module, cpu_s in zip(modules, others, strict=True):
         print(f"{module}: {cpu_s:.1f} CPU s, {cpu_s / plain_s:.2f} times as much")
+
+
+def compare_releases(other: Path, runs: int, repeats: int) -> None:
+    """Run both releases at the same time, so that they share the load of the machine."""
+    interpreters = [sys.executable, str(other.absolute())]
+    with ProcessPoolExecutor(2) as pool:
+        for service in (SMALL_SERVICE, SHARDED_SERVICE):
+            measure = partial(command_cpu_s, service.read_text(), runs)
+            rounds = [list(pool.map(measure, interpreters)) for _ in range(repeats)]
+            this_s, other_s = map(statistics.median, zip(*rounds, strict=True))
+            print(f"{service.name}: {this_s:.1f} CPU s for {runs} runs, {this_s / other_s:.2f} times the other release")
 
 
 def main() -> None:
@@ -128,9 +144,13 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, nargs="+", default=[6, 60], help="virtual time of a run")
     parser.add_argument("--seeds", type=int, default=10)
     parser.add_argument("--imports", nargs="+", metavar="MODULE", help="measure the cost of importing each")
-    parser.add_argument("--runs", type=int, default=100, help="runs of a command, with --imports")
-    parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports")
+    parser.add_argument("--other", type=Path, metavar="PYTHON", help="the interpreter of a release to compare with")
+    parser.add_argument("--runs", type=int, default=100, help="runs of a command, with --imports or --other")
+    parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports or --other")
     options = parser.parse_args()
+    if options.other:
+        compare_releases(options.other, options.runs, options.repeats)
+        return
     if options.imports:
         compare_imports(options.imports, options.runs, options.repeats)
         return
