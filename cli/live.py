@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from ..usercode.stopping import RunControl
 
 SESSIONS: Final = ("process", "client")
-SIMULATED_CHECKS: Final = ("invariant", "must_finish", "must_recover")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -162,8 +161,6 @@ def live(
         consistency = consistency or described.consistency
         if initial is None and described.initial is not None:
             initial = json.dumps(described.initial)
-        if unchecked := [name for name in SIMULATED_CHECKS if getattr(described, name)]:
-            output.print_note(f"only the simulator checks the service's {' and '.join(unchecked)}")
     elif not servers.client:
         raise UsageError("pass a file that describes a service, or --start and --client file.py:ask")
     model = model or "kv"

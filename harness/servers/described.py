@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...usercode.loading import load_object
 from ..commands.description import ClusterDescription, CommandLine
@@ -28,6 +29,16 @@ def load_described(source: str) -> tuple[Service, ClusterDescription]:
     if service.model is None:
         raise UsageError(f"{source}: only the simulator can check an invariant; give the service a `model`")
     return service, cluster
+
+
+def unchecked_entries(service: Service) -> list[CoverageEntry]:
+    """Return an entry for each requirement of the service that a real run cannot check. It withholds the pass."""
+    reason = "only the simulator checks this option of the service"
+    return [
+        CoverageEntry(kind="run", name=option, treatment="unchecked", reason=reason, remedy="use `upheld run`")
+        for option in ("invariant", "must_finish", "must_recover")
+        if getattr(service, option)
+    ]
 
 
 def cluster_arguments(service: Service, cluster: ClusterDescription, nodes: int) -> dict[str, Any]:

@@ -56,6 +56,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     Attributes:
         has_finding: Whether a run was started and did not end upheld.
         show_progress: Called with a description of how far the run is.
+        unchecked: The entries for what the user requires, but no run checks.
     """
 
     name = "servers"
@@ -65,6 +66,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
     folder: Path
     has_finding: bool = False
     show_progress: Callable[[str], None] = lambda _: None
+    unchecked: Sequence[CoverageEntry] = ()
     _check_so_far: Callable[[RunControl], Verdict | None] = lambda _: None
 
     def why_unsupported(self, fault: str, /) -> str:
@@ -90,6 +92,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
                 model, entries = with_initial_value(given, initial), [first_read_entry(initial)]
                 workload = workload_for(model, settings.actions)
             set_long_holds(workload, settings.hold_locks_ns / SECOND)
+        entries += self.unchecked
         question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
         reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}

@@ -30,7 +30,7 @@ from ..plan import read_plan
 from ..platform_support import Feature, require_platform
 from ..services.definition import definite_errors
 from ..world import ReplayOptions, Requirements, SavedRun, World
-from .described import cluster_arguments, load_described
+from .described import cluster_arguments, load_described, unchecked_entries
 from .plans import SYSTEM, settings_of
 from .remote import SSH
 from .runner import ServerPlan, ServerRunner
@@ -190,6 +190,8 @@ def run_on_new_cluster(
     with control.stoppable(enforces_limit=False), ExitStack() as stack, control.stoppable():
         servers = stack.enter_context(start(**described))
         config, servers.names_options = replace(config, nodes=len(servers)), True
+        if config.service:
+            servers.runner.unchecked = unchecked_entries(service)
         servers.runner.show_progress = lambda text: control.show_progress(f"{SYSTEM}/{folder.name}: {text}")
         (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
         verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
