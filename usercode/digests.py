@@ -36,7 +36,7 @@ class UserCode:
 
     Attributes:
         digest: A digest of the names and sources of the modules. It does not depend on their location.
-        origins: The modules, by name or by path.
+        origins: The modules, by name or by path, and the files that `record_input` added.
         sources: The contents of their files, by path.
         folders: The folders from which the top-level modules are imported, in the order of `sys.path`.
         versions: The versions of the installed packages that they import, by top-level name.
@@ -61,6 +61,11 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
     found, sources, folders, packages, entries = set[str](), {}, set[str](), set[str](), set[str]()
     while pending:
         visited.add(origin := pending.pop())
+        if _is_data_file(origin):
+            sources[origin] = read_source(origin)
+            found.add(origin)
+            entries.add(f"{Path(origin).name} {blake2b(sources[origin]).hexdigest()}")
+            continue
         spec = specs[origin]
         if spec is None or spec.origin is None:
             continue
@@ -102,6 +107,15 @@ def record_program(origin: str, folder: Path, *, started_by: str) -> bool:
     IMPORTED_BY[spec.origin] |= _imports(spec.name, spec.parent or "", read_source(spec.origin), TYPE_CHECKS)
     record_imports(find_user_code([origin]).sources)
     return True
+
+
+def record_input(file: Path, *, named_by: str) -> None:
+    """Record that a module depends on the contents of a file, which has an absolute path."""
+    IMPORTED_BY[named_by].add(str(file))
+
+
+def _is_data_file(origin: str) -> bool:
+    return not origin.endswith(".py") and Path(origin).is_absolute() and Path(origin).is_file()
 
 
 @cache

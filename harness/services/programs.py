@@ -1,11 +1,12 @@
-"""Finds the programs that the commands of a service run, before any machine starts."""
+"""Finds the programs that the commands of a service run, and the files that they name, before any machine starts."""
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 from ...histories.errors import UsageError
-from ...usercode.digests import record_program
+from ...usercode.digests import record_input, record_program
 from ...usercode.ownership import display_path
 from ..commands.description import ClusterDescription
 from .layout import Layout, read_program
@@ -22,3 +23,8 @@ def find_programs(cluster: ClusterDescription, layout: Layout) -> None:
                 f"the command runs {program.target}, which was not found; "
                 f"name it relative to the folder of {display_path(cluster.file)}"
             )
+        for word in (*program.arguments, *command.environment.values()):
+            name = word.rpartition("=")[2]  # as in `--config={here}/node.json`
+            file = Path(os.path.normpath(cluster.here / name))
+            if name not in cluster.files and os.path.isfile(file):  # noqa: PTH113  # accepts names of any length
+                record_input(file, named_by=str(cluster.file))
