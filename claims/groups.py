@@ -23,6 +23,7 @@ from .conformance.exceptions import exception_claim
 from .conformance.suite import needed_notes, needs_requests
 from .digests import PACKAGE_PATH
 from .registry import Module, Registry, load
+from .services.localhost import require_declared_addresses
 from .stored_kills import vagueness
 
 CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
@@ -75,7 +76,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         beyond_budget=options.beyond_budget,
         fences=options.fences,
         first_seed=options.seed,
-        accepts_localhost=options.accepts("localhost"),
+        validate_run=None if options.accepts("localhost") else require_declared_addresses,
         store=options.store.root if options.store else None,
         records_lines=records_lines and not names_service(origin) and bool(user_sources(origin)),
         **setup,

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from ...checkers.assess import assess
-from ...checkers.assessment import Question
+from ...checkers.assessment import Question, is_eventual
+from ...checkers.consistency import LINEARIZABLE
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
@@ -48,7 +49,6 @@ from .recovery import (
     recovery_deadline,
     split_probes,
 )
-from .startup import check_setup
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -67,17 +67,10 @@ class ServiceChecker:
     def __call__(self, evidence: Evidence, /) -> Verdict:
         if error := first_programming_error(error for _, error in evidence.raised):
             return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
-        if (unformed := check_setup(evidence)) is not None:
-            return unformed
         before_probes, probes = split_probes(evidence)
-        verdict = self._check_history(before_probes, has_probes=bool(probes))
+        verdict = self._check_history(before_probes, probes, evidence.history)
         if isinstance(verdict, Refuted):
             return verdict
-        if not self.is_eventual and any(each.action not in OVERWRITES for each in probes):
-            # The results of probes are no evidence for a pass, but a wrong one refutes.
-            with_probes = self._check_history(evidence, has_probes=True)
-            if isinstance(with_probes, Refuted):
-                return with_probes
         fields, crash_loop = finding_fields(verdict), find_crash_loop(evidence)
         if crash_loop and not later_deadline_ns(evidence):
             return Refuted(crash_loop, **fields)
@@ -105,16 +98,33 @@ class ServiceChecker:
         # A service that stays down must not count as vacuous.
         return int(any(each.outcome is not Kind.OK for each in final))
 
-    def _check_history(self, evidence: Evidence, *, has_probes: bool) -> Verdict:
+    def _check_history(self, evidence: Evidence, probes: Sequence[Operation], whole: History) -> Verdict:
+        """Check a run, given the two results of `split_probes` and its whole history."""
         history = evidence.history
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
         if self.question is None or self.workload is None:
             return add_entries(Upheld(checker="invariant", operations=len(history.operations)), entries)
-        checked, set_aside = set_aside_optional_results(history, self.workload.model, {})
-        entries = [*set_aside, *entries, *(() if has_probes else _failed_writes(history, self.workload))]
-        return add_entries(assess(checked, self.question).verdict, entries)
+        if not probes:
+            entries += _failed_writes(history, self.workload)
+
+        if is_eventual(self.question) or all(each.action in OVERWRITES for each in probes):
+            histories = [history]
+        elif self.question.ids == (LINEARIZABLE,):  # every prefix of a linearizable history is linearizable
+            histories = [whole]
+        else:  # without real time, the `delete` of a probe could explain an earlier read that missed a write
+            histories = [history, whole]
+
+        verdicts = []
+        for each in histories:
+            checked, set_aside = set_aside_optional_results(each, self.workload.model, {})
+            verdict = add_entries(assess(checked, self.question).verdict, [*set_aside, *entries])
+            if isinstance(verdict, Refuted):
+                return verdict
+            verdicts.append(verdict)
+        undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
+        return next(undecided, verdicts[0])
 
     def _check_final_phase(
         self, evidence: Evidence, probes: Sequence[Operation], fields: dict[str, Any]
@@ -145,11 +155,9 @@ class ServiceChecker:
 
     def _can_require_writes(self) -> bool:
         """Return whether `must_recover` would add final writes."""
-        return self.workload is not None and bool(plain_writes(self.workload)) and not self.is_eventual
-
-    @property
-    def is_eventual(self) -> bool:
-        return self.question is not None and any(each.startswith("eventual.") for each in self.question.ids)
+        if self.question is None or self.workload is None:
+            return False
+        return bool(plain_writes(self.workload)) and not is_eventual(self.question)
 
     def _find_unserved_clients(self, final: Sequence[Operation]) -> dict[object, list[Operation]]:
         """Return the final operations of each client that had to recover, and for which none of them succeeded."""

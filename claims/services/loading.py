@@ -8,7 +8,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from ...checkers.assessment import Question
+from ...checkers.assessment import Question, is_eventual
 from ...harness.clients.client import with_initial_value
 from ...harness.modules import import_plugin, resolve_model, split_origin
 from ...harness.services.definition import Service, cluster_of
@@ -61,7 +61,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         workload = _workload_of(service, model, question)
         level = service.consistency or ("strict-serializable" if is_about_isolation(question) else "linearizable")
         checker, actions = ServiceChecker(service, question, workload), workload.actions
-        has_final_writes = service.must_recover and not checker.is_eventual  # that needs a quiet final phase
+        has_final_writes = service.must_recover and not is_eventual(question)  # that needs a quiet final phase
         properties = [f"the service behaves as the model {model_name(model)} ({level})"]
     named = set() if isinstance(service.must_finish, bool) else {*service.must_finish} - {"all"}
     if actions and (unknown := named - actions):

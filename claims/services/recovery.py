@@ -38,7 +38,9 @@ ATTEMPTS_MIN: Final = 5
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
 NO_ANSWER: Final = re.compile(
-    r"timeout|timed out|refused|connect call failed|connection attempts failed", re.IGNORECASE
+    r"timeout|timed out|refused|connect call failed|connection attempts failed"
+    r"|deadline_exceeded|failed to connect to all addresses",  # of gRPC
+    re.IGNORECASE,
 )
 """Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -10,7 +11,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...histories.errors import UsageError
-from ...usercode.signatures import accepts_arguments
+from ...usercode.signatures import accepts_arguments, signature_of
 from .addresses import PORT_MAX
 from .placeholders import split_command, with_absolute_paths
 from .server import Server
@@ -48,25 +49,27 @@ class ClusterDescription:
 
     def __post_init__(self) -> None:
         for node, command in self.commands.items():
-            _require("command", 'keyed by "n1", "n2", ... or "*"', node, re.fullmatch(r"n[1-9]\d*|\*", str(node)))
-            _require(
+            require_option("command", 'keyed by "n1", "n2", ... or "*"', node, re.fullmatch(r"n[1-9]\d*|\*", str(node)))
+            require_option(
                 "command", "a string, a list of words, or one for each node", command, isinstance(command, Sequence)
             )
-        _require("files", "a dictionary from names to texts", self.files, isinstance(self.files, Mapping))
+        require_option("files", "a dictionary from names to texts", self.files, isinstance(self.files, Mapping))
         for name, text in self.files.items():
             is_inside = isinstance(name, str) and {"", ".", ".."}.isdisjoint(name.split("/"))
-            _require("files", "keyed by paths inside a node's folder", name, is_inside)
-            _require("files", "a dictionary from names to texts", text, isinstance(text, str))
+            require_option("files", "keyed by paths inside a node's folder", name, is_inside)
+            require_option("files", "a dictionary from names to texts", text, isinstance(text, str))
         if self.port is not None:
             ports = self.port if isinstance(self.port, Sequence) else [self.port]
             are_valid = all(type(each) is int and 0 < each <= PORT_MAX for each in ports)
-            _require(
+            require_option(
                 "port", "a port, or a list of different ports", self.port, are_valid and len(set(ports)) == len(ports)
             )
-        _require("in_order", "True or False", self.in_order, isinstance(self.in_order, bool))
+        require_option("in_order", "True or False", self.in_order, isinstance(self.in_order, bool))
         for name, parameter in (("ready", "server"), ("setup", "servers"), ("leader", "server")):
             function = getattr(self, name)
-            _require(name, f"a function of ({parameter})", function, function is None or accepts_arguments(function, 1))
+            require_option(
+                name, f"a function of ({parameter})", function, function is None or accepts_arguments(function, 1)
+            )
 
     @property
     def here(self) -> Path:
@@ -109,6 +112,8 @@ class ClusterDescription:
             path.write_text(server.fill(text), encoding="utf-8")
 
 
-def _require(name: str, expected: str, value: object, is_valid: object) -> None:
+def require_option(name: str, expected: str, value: object, is_valid: object) -> None:
+    """Raise `UsageError` for an argument of a service, unless it `is_valid`."""
     if not is_valid:
-        raise UsageError(f"Service: `{name}` must be {expected}, got {value!r:.80}")
+        text = f"{value.__name__}{signature_of(value)}" if inspect.isfunction(value) else repr(value)
+        raise UsageError(f"Service: `{name}` must be {expected}, got {text:.80}")

@@ -11,7 +11,7 @@ from typing import Any, Final, Literal
 import msgspec
 from msgspec.structs import replace
 
-from ...checkers.assessment import Question
+from ...checkers.assessment import Question, is_eventual
 from ...checkers.verdict import Verdict
 from ...histories.errors import UsageError, no_such
 from ...histories.event import MISSING
@@ -33,7 +33,6 @@ from .node import LiveNode, accepts_connections
 from .plans import CLIENTS_MAX, SYSTEM, LiveSettings, convert, nanoseconds
 from .processes import describe_log_tail
 from .runner import ServerPlan, ServerRunner
-from .verdicts import is_eventual
 
 __all__ = ["REFUSED", "ServerCluster"]
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ...checkers.assess import assess
-from ...checkers.assessment import Question
+from ...checkers.assessment import Question, is_eventual
 from ...checkers.coverage import FINAL_READS, add_entries
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, without_advice
@@ -156,11 +156,6 @@ def _fault_json(injected: InjectedFault) -> dict[str, Any]:
         "lost_files": effect.lost_files,
         "kept_files": effect.kept_files,
     }
-
-
-def is_eventual(question: Question) -> bool:
-    """Return whether the question requires the replicas to have converged by the final reads."""
-    return any(name.startswith("eventual.") for name in question.ids)
 
 
 def _required_faults(run: LiveRun, left_out: Mapping[str, str]) -> dict[str, str]:

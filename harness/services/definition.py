@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 from ...histories.errors import UsageError, no_such
 from ...usercode.signatures import signature_of
 from ..commands.addresses import parse_addresses
-from ..commands.description import OTHER_NODES, ClusterDescription, Command
+from ..commands.description import OTHER_NODES, ClusterDescription, Command, require_option
 from ..commands.server import REFUSED, Server, takes_server
 from ..fault_names import split_faults
 from .machine import Machine, ServiceCall
@@ -201,6 +201,8 @@ class Service:
 
             SERVICE = Service.from_command("python node.py {port} {peers}", ask, actions="get,put")
 
+        With `ready`, `setup` or `in_order`, faults and clients wait until the cluster is ready.
+
         Args:
             command: The command that starts a node, with the placeholders of `upheld.cluster`. Its paths are relative
                 to the calling file. A dictionary gives one for each node, and under "*" one for all others.
@@ -237,10 +239,7 @@ class Service:
         return replace(service, definite=(*REFUSED, *definite_errors(service)))
 
     def _require(self, name: str, expected: str, is_valid: object) -> None:
-        if not is_valid:
-            value = getattr(self, name)
-            text = f"{value.__name__}{signature_of(value)}" if inspect.isfunction(value) else repr(value)
-            raise UsageError(f"Service: `{name}` must be {expected}, got {text:.80}")
+        require_option(name, expected, getattr(self, name), is_valid)
 
 
 def cluster_of(service: Service) -> ClusterDescription | None:

@@ -7,12 +7,13 @@ import os
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
+from ...histories.trace import Note
 from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Interpreter, Plan
@@ -21,7 +22,7 @@ from .definition import Service, cluster_of
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
-from .startup import Admin, CommandClient, CommandNode, Startup, SuiteCommandClient
+from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
 
 SERVERS_MAX: Final = 4
 """The number of fork servers that a thread keeps for later runs."""
@@ -31,7 +32,6 @@ class _ThreadState(threading.local):
     def __init__(self) -> None:
         self.servers: dict[tuple[ServiceHost, int, bool], ForkServer] = {}
         self.run: ServiceRun
-        self.startup: Startup
 
 
 _STATE: Final = _ThreadState()
@@ -49,6 +49,7 @@ class ServiceHost:
         is_strict: Whether results must have the form of a suite's client protocol.
         described: The service, if commands start its nodes.
         packages: The installed top-level packages that the warm-up imported.
+        calm_ports: For each number of nodes, the notes about ports in a run without faults (see `localhost`).
     """
 
     reference: str
@@ -58,20 +59,19 @@ class ServiceHost:
     is_strict: bool = False
     described: Service | None = None
     packages: set[str] = field(default_factory=set)
+    calm_ports: dict[int, Sequence[Note]] = field(default_factory=dict)
 
     def node(self, context: Context) -> ServiceNode:
-        if self.described:
-            return CommandNode(context, lambda: _STATE.run, lambda: _STATE.startup)
-        return ServiceNode(context, lambda: _STATE.run)
+        node = CommandNode if self.described else ServiceNode
+        return node(context, lambda: _STATE.run)
 
     def admin(self, context: Context) -> Admin:
-        return Admin(context, lambda: _STATE.run, lambda: _STATE.startup)
+        return Admin(context, lambda: _STATE.run)
 
     def client(self, context: Context) -> ServiceClient:
-        if self.described:
-            kind = SuiteCommandClient if self.is_strict else CommandClient
-            return kind(context, lambda: _STATE.run, lambda: _STATE.startup, cancel=self.cancel, model=self.model)
         client = SuiteClient if self.is_strict else ServiceClient
+        if self.described:
+            client = SuiteCommandClient if self.is_strict else CommandClient
         return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
 
     @contextmanager
@@ -83,9 +83,7 @@ class ServiceHost:
         ):
             if sys.platform == "linux":
                 os.sched_setaffinity(server.pid, os.sched_getaffinity(0))
-            if (service := self.described) and (cluster := cluster_of(service)):
-                _STATE.startup = Startup(service, cluster, Layout(cluster, service.addresses, plan.node_ids))
-            run = _STATE.run = ServiceRun(self.reference, server, plan, Path(root).resolve())
+            run = _STATE.run = self._new_run(server, plan, Path(root).resolve())
             try:
                 yield
                 for machine in run.machines.values():
@@ -95,6 +93,13 @@ class ServiceHost:
                 for machine in run.machines.values():
                     if machine.process is not None:
                         machine.process.abandon()
+
+    def _new_run(self, server: ForkServer, plan: Plan, root: Path) -> ServiceRun:
+        service = self.described
+        if service is None or (cluster := cluster_of(service)) is None:
+            return ServiceRun(self.reference, server, plan, root)
+        layout = Layout(cluster, service.addresses, plan.node_ids)
+        return CommandRun(self.reference, server, plan, root, cluster=cluster, layout=layout, targets=service.targets)
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

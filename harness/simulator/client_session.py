@@ -104,7 +104,8 @@ class ClientSession(Session):
     def _begin(self, _: None, __: None) -> None:
         kernel = self._kernel
         planned = self._operations.popleft()
-        if planned.probe and not self._begin_probe(planned):
+        is_early = kernel.why_not_ready and kernel.now < kernel.plan.phases.heal_ns
+        if is_early or (planned.probe and not self._begin_probe(planned)):
             self._advance()
             return
         if (

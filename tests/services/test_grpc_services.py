@@ -69,6 +69,11 @@ def test_status_on_the_network(expression, faults, code, programs):
     assert service_runs.results(evaluate(programs, expression, faults=faults, until_s=300)) == [code]
 
 
+def test_an_error_is_recorded_on_one_line(programs):
+    (error,) = service_runs.results(evaluate(programs, "stub().Get(Entry(), timeout=0)"))
+    assert error.endswith(": DEADLINE_EXCEEDED: Deadline Exceeded")
+
+
 def test_an_assertion_in_a_handler_is_recorded(programs):
     run = evaluate(programs, "get('forbidden')")
     assert [error.violates for _, error in run.evidence.raised] == ["assertion"]

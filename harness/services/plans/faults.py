@@ -15,7 +15,7 @@ from ...faults.generator import Bounds, FaultGenerator
 from ...faults.nodes import CRASHES
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service
+from ..definition import Service, cluster_of
 
 POWER_LOSS: Final = "power-loss"
 RESET: Final = "reset"
@@ -94,21 +94,26 @@ def draw_service_faults(
         timeout_ns=SECOND // 2,
     )
     generator.typical_duration_ms = rng.logarithmic(100, 3_000)
+    cluster = cluster_of(service)
+    knows_leader = cluster is not None and cluster.leader is not None
     for fault in draw_faults(generator):
+        allowed = crashable if fault.fault in CRASHES else plan.node_ids
         is_amount_scaled = fault.fault.startswith(("clock", "crash")) or rng.happens(1, 2)
         yield replace(
-            _aim(fault, crashable if fault.fault in CRASHES else plan.node_ids, rng),
+            _aim(fault, allowed, rng, allows_leader=knows_leader and len(allowed) == plan.nodes),
             at_ns=fault.at_ns and begin_ns + fault.at_ns * scale_ns // SECOND,
             undo_after_ns=fault.undo_after_ns and fault.undo_after_ns * scale_ns // SECOND,
             amount_ns=fault.amount_ns * scale_ns // SECOND if is_amount_scaled else fault.amount_ns,
         )
 
 
-def _aim(fault: Fault, allowed: Sequence[str], rng: SeededRng) -> Fault:
-    """Put an allowed node in the place of any other, and of the leader, which is not known."""
+def _aim(fault: Fault, allowed: Sequence[str], rng: SeededRng, *, allows_leader: bool) -> Fault:
+    """Put an allowed node in the place of any other, and of the leader unless that is allowed too."""
     substitute, on = rng.choice(allowed), fault.on
     if on and fault.fault in CRASHES and on.node not in allowed:
         on = replace(on, node=allowed[int(on.node[1:]) % len(allowed)] if on.node != "*" else substitute)
+    if allows_leader:
+        return replace(fault, on=on)
     return replace(
         fault,
         on=on,

@@ -11,6 +11,7 @@ from typing import Any, Final, NamedTuple
 from msgspec.structs import replace
 
 from ....histories.errors import UsageError, no_such
+from ....histories.trace import Note
 from ....impl.node import MS, SECOND, Rng
 from ....specs.model import Model, acknowledgements, model_name
 from ....specs.workloads import workload_class
@@ -55,7 +56,7 @@ class _Measurement(NamedTuple):
     timing: ServiceTiming
     packages: frozenset[str]
     failing_probes: tuple[Plan, ...]
-    misdialed: str
+    ports: Sequence[Note]
 
 
 class Planner:
@@ -66,7 +67,6 @@ class Planner:
         tested_system: The system whose plans it adjusts, with whose calibrations its measurements are kept.
         given_workload: The service's own workload, or None if it uses that of its model.
         failing_probes: The plans that measured the timing, and showed a mistake in the service.
-        misdialed: Why the nodes of the latest plan cannot reach each other, or "".
     """
 
     def __init__(
@@ -84,7 +84,6 @@ class Planner:
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
         self.failing_probes: list[Plan] = []
-        self.misdialed = ""
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         if cluster := cluster_of(service):
             nodes = [f"n{number + 1}" for number in range(service.nodes)]
@@ -163,10 +162,8 @@ class Planner:
             client_timeout_ns=timeout_ns,
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
-            python=self._interpreter(),
-            disk_revision=1,
-            whole_writes=not self._service.split_writes,
         )
+        plan = self._with_environment(plan, self._interpreter())
         return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
 
     def omits_edge_cases(self, seeds: Sequence[int]) -> bool:
@@ -222,13 +219,13 @@ class Planner:
             crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
             probe = self._probe(empty)
             timing = self._measure(probe, crashable)
-            misdialed = probe.find_misdialed(timing)
-            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes), misdialed)
+            ports = probe.observe_ports(timing)
+            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes), ports)
 
         measured = measure_once(known_calibrations(self.tested_system), write_plan(empty).decode(), measure)
         self._host.packages.update(measured.packages)
         self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
-        self.misdialed = measured.misdialed
+        self._host.calm_ports[plan.nodes] = measured.ports
         return measured.timing
 
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
@@ -239,15 +236,12 @@ class Planner:
 
     def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
         phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)
-        return Plan(
-            system=self.system.name,
-            nodes=nodes,
-            settings=dict(settings),
-            phases=phases,
-            python=python,
-            disk_revision=1,
-            whole_writes=not self._service.split_writes,
-        )
+        plan = Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases)
+        return self._with_environment(plan, python)
+
+    def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
+        """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
+        return replace(plan, python=python, disk_revision=1, whole_writes=not self._service.split_writes)
 
     def _run_probe(self, plan: Plan, **options: Any) -> Run:
         run = run_plan(plan, self.system, **options)

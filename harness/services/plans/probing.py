@@ -17,12 +17,13 @@ from msgspec.structs import replace
 from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
 from ....histories.text import escape
+from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run
 from ..diagnostics import describe_unreachable, describe_waiting
-from ..localhost import describe_misdialed
+from ..localhost import LISTENED, MISDIALED
 from ..transport import splits_writes
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
@@ -103,10 +104,10 @@ class Probe:
         scale_ns = max([timing.scale_ns, *(self._recovery_ns(node, serving, timing) for node in restarted)])
         return timing._replace(scale_ns=scale_ns)
 
-    def find_misdialed(self, timing: ServiceTiming) -> str:
-        """Return a message if, without faults, a node looks for a peer on its own localhost, or else ""."""
+    def observe_ports(self, timing: ServiceTiming) -> list[Note]:
+        """Return the ports on which machines listen without faults, and those of their own that they dial in vain."""
         if self.plan.nodes == 1:
-            return ""
+            return []
         operations = [
             replace(each, client=0, at_ns=timing.startup_ns, node=node)
             for node in self.targets
@@ -114,7 +115,9 @@ class Probe:
         ]
         last = replace(operations[0], at_ns=timing.startup_ns + CALM_SCALES * timing.scale_ns)
         run = self._run([*operations, last], TIMEOUT_NS + timing.latency_ns)
-        return describe_misdialed(run.evidence.diagnostics, self.plan.node_ids)
+        notes = (each for each in run.evidence.diagnostics if each.kind in {LISTENED, MISDIALED})
+        distinct = {(each.node, each.kind, each.facts): each for each in notes}
+        return list(distinct.values())
 
     def uncontacted_nodes(self, timing: ServiceTiming) -> list[str]:
         """Return the nodes to which a connected client sends nothing, although its operation names them."""

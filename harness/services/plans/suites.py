@@ -61,13 +61,8 @@ class SuitePlanner(Planner):
         plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
         plan = workload.adjust(plan, kinds)
         profile = ",".join((plan.profile, *self._service.faults))
-        return replace(
-            plan,
-            settings={**plan.settings, **fault_settings(profile, plan.seed)},
-            python=self._interpreter(),
-            disk_revision=1,
-            whole_writes=not self._service.split_writes,
-        )
+        plan = replace(plan, settings={**plan.settings, **fault_settings(profile, plan.seed)})
+        return self._with_environment(plan, self._interpreter())
 
     def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
         timing = super()._measure(probe, crashable)
@@ -126,11 +121,6 @@ class SuiteWorkload:
     def actions(self) -> Sequence[str]:
         """The actions that must succeed in some run."""
         return getattr(self.given_workload, "actions", ())
-
-    @property
-    def misdialed(self) -> str:
-        """As in `Planner`."""
-        return self.planner.misdialed
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the operations of the suite."""

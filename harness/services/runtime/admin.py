@@ -50,12 +50,11 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
     if cluster.setup:
         try:
             calls.call_within(cluster.setup, running, timeout_s=SETUP_TIMEOUT_S)
-        except Exception as error:  # noqa: BLE001  # a fault may have caused it
+        except Exception as error:  # noqa: BLE001  # the clients report it
             LINK.emit("not_ready", f"`setup` {_describe_raised(error)}")
             return
-        LINK.emit("passed", "setup")
     running.wait()
-    LINK.emit("passed", "ready")
+    LINK.emit("ready")
     while cluster.leader:
         LINK.emit("leader", _find_leader(cluster.leader, running.servers, calls))
         time.sleep(LEADER_INTERVAL_S)

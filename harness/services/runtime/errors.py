@@ -15,6 +15,10 @@ from .imports import is_library_file, is_standard
 from .link import LINK
 
 ADDRESS: Final = re.compile(r"\b0x[0-9a-f]{9,}\b")
+GRPC_ERROR: Final = re.compile(
+    r'<\w+ of RPC that terminated with:\s+status = StatusCode\.(\w+)\s+details = "(.*)"\s+debug_error_string = ".*"\s+>',
+    re.DOTALL,
+)
 MESSAGE_MAX: Final = 300
 STANDARD_LIBRARY: Final = "the standard library"
 
@@ -28,9 +32,14 @@ def scrub(text: str) -> str:
     return text.replace(LINK.folder, f"/{LINK.name}") if LINK.folder else text
 
 
+def _shorten_grpc_error(text: str) -> str:
+    """Replace the five lines of a gRPC error with its code and details, which may quote another such error."""
+    return GRPC_ERROR.sub(lambda match: " ".join([f"{match[1]}:", *match[2].split()]), text)
+
+
 def message_of(error: BaseException) -> str:
     try:
-        return scrub(str(error))[:MESSAGE_MAX]
+        return scrub(_shorten_grpc_error(str(error)))[:MESSAGE_MAX]
     except Exception:  # noqa: BLE001  # it is the user's class
         return ""
 

@@ -37,6 +37,14 @@ def test_there_is_no_verdict_without_the_declaration(upheld):
     assert upheld("run", f"{FILE}:UNDECLARED", "--runs", 1, "--accept", "localhost").status == 0
 
 
+@pytest.mark.slow
+def test_there_is_no_verdict_if_only_a_fault_leads_to_the_dial(upheld):
+    assert upheld("run", f"{FILE}:REJOINS", "--runs", 1).status == 0
+    refused = upheld("run", f"{FILE}:REJOINS", "--runs", 5, "--faults", "crash")
+    assert refused.status == 2
+    assert 'addresses={"localhost:5002": "n2"}' in refused.err
+
+
 @pytest.mark.parametrize(
     ("listeners", "is_reported"),
     [({"n2": "TCP"}, True), ({}, False), ({"n2": "UDP"}, False), ({"n1": "TCP", "n2": "TCP"}, False)],

@@ -1,6 +1,7 @@
 """`Service.from_command`: how its programs start and end, and what is refused."""
 
 import socket
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -8,19 +9,19 @@ from service_runs import SECOND, results
 
 from upheld import Call, Fault, Plan, Service, UsageError, cluster, run_plan
 from upheld.claims.registry import load
-from upheld.claims.services.startup import check_setup
 from upheld.harness.campaigns.source import load_user_code
-from upheld.harness.plan import Phases, PlannedOperation
+from upheld.harness.plan import Occurrence, Phases, PlannedOperation
 from upheld.harness.servers.described import cluster_arguments
+from upheld.harness.services.plans.faults import draw_service_faults
 from upheld.usercode.loading import load_object
 from upheld.usercode.sources import sources_in_use
 
 ORIGIN = f"{Path(__file__).resolve().parent / 'programs' / 'commands' / 'members.py'}:SERVICE"
 
 
-def run(*calls, **fields):
+def run(*calls, origin=ORIGIN, **fields):
     operations = tuple(PlannedOperation(0, at_s * SECOND, action, node=node) for at_s, action, node in calls)
-    system = load(ORIGIN).system
+    system = load(origin).system
     phases = Phases(3 * SECOND, 3 * SECOND, 3 * SECOND, 9 * SECOND)
     return run_plan(Plan(system=system.name, nodes=2, operations=operations, phases=phases, **fields), system)
 
@@ -28,14 +29,12 @@ def run(*calls, **fields):
 @pytest.mark.slow
 def test_nodes_start_in_order_and_clients_wait_for_the_setup():
     done = run((0, "look", "n1"), (1, "look", "n1"), (1, "late", "n1"), (1, "look", "n2"))
-    early, first, _, second = results(done)
-    assert early.startswith("the servers are not ready")
+    first, _, second = results(done)
     assert (first["role"], first["argv"], first["config"]) == ("seed-n1", (), "joined")
     assert (second["role"], second["argv"], second["config"]) == (None, ("127.0.0.1:20003",), "n2 {port}")
     assert first["main"] is second["main"] is True
     assert second["started"] >= first["started"] + 0.2
     assert (first["process"], second["process"]) == (0, 1_000_000)
-    assert check_setup(done.evidence) is None
 
 
 @pytest.mark.slow
@@ -52,15 +51,46 @@ def test_a_power_loss_finds_the_leader_and_spares_its_initial_files():
     done = run((2, "look", "n2"), faults=(crash,), settings={"power_loss": True})
     assert [note.node for note in done.evidence.trace.of_kind("crash")] == ["n2"]
     assert results(done)[0]["config"] == "n2 {port}"
-    assert check_setup(done.evidence) is None
 
 
 @pytest.mark.slow
-def test_a_fault_during_the_setup_sets_the_run_aside():
-    crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND // 3, undo_after_ns=SECOND)
-    done = run((2, "look", "n2"), faults=(crash,))
-    assert "`setup` raised" in results(done)[0]
-    assert check_setup(done.evidence).is_vacuous
+def test_faults_wait_until_the_cluster_is_ready_and_keep_their_end():
+    brief = Fault(fault="crash", nodes=("n2",), at_ns=0, undo_after_ns=1)
+    triggered = Fault(fault="crash", on=Occurrence("n1", "sync"), undo_after_ns=0)
+    lasting = Fault(fault="crash", nodes=("n1",), at_ns=0, undo_after_ns=SECOND)
+    done = run((2, "look", "n1"), faults=(brief, triggered, lasting))
+    assert results(done)[0]["config"] == "joined"
+    assert list(done.began_ns) == [2]
+    assert [note.time for note in done.evidence.trace.of_kind("restart")] == [SECOND]
+
+
+@pytest.mark.slow
+def test_a_cluster_that_never_gets_ready_says_why():
+    done = run((3, "look", "n1"), origin=ORIGIN.replace("SERVICE", "UNFORMED"))
+    assert results(done)[0].startswith("the servers are not ready: `setup` raised IndexError")
+
+
+@pytest.mark.parametrize(("never_crash", "aimed"), [((), {"crash", "pause"}), (("n1",), {"pause"})])
+def test_faults_aim_at_the_leader_unless_it_may_be_a_node_that_never_crashes(never_crash, aimed):
+    service = replace(load_object(ORIGIN), never_crash=never_crash)
+    faults = []
+    for seed in range(20):
+        plan = Plan(system="members", nodes=2, seed=seed, phases=Phases(3 * SECOND, 3 * SECOND, 3 * SECOND))
+        faults += draw_service_faults(service, plan, ["crash", "pause"], clients=2, begin_ns=0, scale_ns=SECOND)
+    assert {each.fault for each in faults if "leader" in each.nodes} == aimed
+
+
+@pytest.mark.parametrize("word", ["node.json", "--config={here}/node.json"])
+def test_a_file_that_the_command_names_is_digested(word, tmp_path):
+    described = tmp_path / "with_data.py"
+    described.write_text(f"import upheld\nS = upheld.Service.from_command('python reader.py {word}', lambda call: 0)")
+    (tmp_path / "reader.py").touch()
+    (tmp_path / "node.json").write_text("1")
+    origin = f"{described}:S"
+    load(origin)
+    before = load_user_code([origin]).digest
+    (tmp_path / "node.json").write_text("2")
+    assert load_user_code([origin]).digest != before
 
 
 def test_the_program_and_its_imports_are_digested_and_pinned():

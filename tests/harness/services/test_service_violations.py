@@ -2,14 +2,16 @@
 
 import json
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
 
 from upheld import History, Plan, Refuted, Undecided, Upheld, UsageError, generate_plan, run_plan
 from upheld.claims.registry import load
+from upheld.claims.services import checker
 from upheld.claims.services.exceptions import check_no_mistakes, find_violation
-from upheld.claims.services.recovery import find_unserved_probe, split_probes
+from upheld.claims.services.recovery import find_silent, find_unserved_probe, split_probes
 from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases, PlannedOperation
@@ -210,6 +212,35 @@ def test_a_probe_that_misses_the_write_before_it_refutes():
     events[get.completion] = replace(events[get.completion], value=None)
     stale = replace(evidence, history=History.of_events(events, header=evidence.history.header))
     assert isinstance(load(f"{FILE}:PROBED_STORE").claims[0].by.checker(stale), Refuted)
+
+
+@pytest.mark.parametrize(("name", "checks"), [("PROBED_STORE", 1), ("PROBED_SEQUENTIAL", 2)])
+def test_an_undecided_check_of_the_probes_is_no_pass(name, checks, monkeypatch):
+    histories, assess = [], checker.assess
+
+    def give_up_on_probes(history, question):
+        histories.append(history)
+        assessment = assess(history, question)
+        if any(event.action == "probes" for event in history):
+            return SimpleNamespace(verdict=Undecided("out of steps"))
+        return assessment
+
+    monkeypatch.setattr(checker, "assess", give_up_on_probes)
+    assert run_calmly(name)[1].reason == "out of steps"
+    assert len(histories) == checks
+
+
+@pytest.mark.parametrize(
+    ("error", "is_silent"),
+    [
+        ("DEADLINE_EXCEEDED: Deadline Exceeded", True),
+        ("UNAVAILABLE: failed to connect to all addresses", True),
+        ("UNAVAILABLE: not the leader", False),
+    ],
+)
+def test_a_grpc_node_that_answers_nothing_is_silent(error, is_silent):
+    read = SimpleNamespace(node="n2", outcome=Kind.INFO, error=f"AioRpcError at store.py:1: {error}")
+    assert bool(find_silent([read])) == is_silent
 
 
 def test_writes_may_fail_until_the_deadline():

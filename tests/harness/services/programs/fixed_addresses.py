@@ -3,6 +3,7 @@
 import json
 import socket
 import threading
+from contextlib import suppress
 from dataclasses import replace
 
 from upheld import Service
@@ -51,3 +52,20 @@ UNDECLARED = Service(start, perform, nodes=2, actions="dial", invariant=lambda _
 SERVICE = replace(
     UNDECLARED, addresses={"localhost:5002": "n2", "db2": "n2", "192.0.2.7": "n2", "box:5001": "n1", "box:5002": "n2"}
 )
+
+
+def start_and_rejoin(machine):
+    """Look for n2 only after a restart."""
+    marker = machine.folder / "started"
+    if marker.exists():
+        with suppress(OSError):
+            dial("TCP", "localhost", 5002)
+    marker.touch()
+    start(machine)
+
+
+def dial_nobody(client, call):
+    return perform(client, call._replace(argument=["TCP", "localhost", 9]))
+
+
+REJOINS = replace(UNDECLARED, start=start_and_rejoin, perform=dial_nobody)

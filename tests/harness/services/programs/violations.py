@@ -382,3 +382,4 @@ PROBED_STORE, PROBED_PUT, PROBED_DELETE, PROBED_CAS, PROBED_QUEUE, PROBED_REGIST
     replace(each, must_recover=False) for each in (STORE, STOPS_PUT, STOPS_DELETE, STOPS_CAS, RAISES_IF_EMPTY, RECOVERS)
 )
 PROBED_EVENTUAL = replace(READ_ONLY, consistency="eventual")
+PROBED_SEQUENTIAL = replace(PROBED_STORE, consistency="sequential")

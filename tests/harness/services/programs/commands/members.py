@@ -35,3 +35,4 @@ SERVICE = Service.from_command(
     invariant=lambda _: True,
     definite=OSError,
 )
+UNFORMED = Service.from_command("python app/member.py {port}", ask, setup=lambda servers: servers[2], nodes=2)

@@ -1,0 +1,28 @@
+"""Withholds every verdict from a service whose nodes look for each other on their own localhost."""
+
+from __future__ import annotations
+
+from ...harness.campaigns.run_group import RunGroup
+from ...harness.services.localhost import describe_misdialed
+from ...harness.simulator.run import Run
+from ...histories.errors import UsageError
+
+
+def require_declared_addresses(group: RunGroup, run: Run) -> None:
+    """Raise `UsageError` if a node dialed a peer's port on its own localhost, in this run or in one without faults.
+
+    The two runs are read together, because a fault may have kept a node from opening a port that is its own.
+    """
+    plan = run.plan
+    if plan.python is None or plan.nodes == 1:
+        return
+    from ...harness.services.host import ServiceHost  # noqa: PLC0415  # only for services
+
+    host = group.system.variant(group.variant).host
+    if not isinstance(host, ServiceHost):
+        return
+    if plan.nodes not in host.calm_ports:  # the plan is a saved one, and drawing one measures the service
+        group.plan(0)
+    notes = [*host.calm_ports.get(plan.nodes, ()), *run.evidence.diagnostics]
+    if misdialed := describe_misdialed(notes, plan.node_ids):
+        raise UsageError(f"{misdialed}\nIf the node is meant to find nothing there, pass --accept localhost")
