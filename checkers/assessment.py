@@ -90,6 +90,11 @@ class Question:
         return tuple(dict.fromkeys(model for name in names for model in family(name.strip())))
 
 
+def is_eventual(question: Question) -> bool:
+    """Return whether the question requires the replicas to have converged by the final reads."""
+    return any(name.startswith("eventual.") for name in question.ids)
+
+
 @dataclass(kw_only=True)
 class Assessment:
     """The result of checking one history.

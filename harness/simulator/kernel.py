@@ -53,6 +53,9 @@ class Kernel:
         full: Whether the trace also records messages and timers.
         active_faults: The number of active faults.
         instant_faults: The number of faults so far that took no time, such as an immediate restart.
+        why_not_ready: Why the cluster is still being formed, or "". Until it is ready, no fault starts, and clients skip
+            their operations of the fault phase.
+        on_ready: The functions to call when it becomes ready.
         observers: For the name of an input or effect, a `triggers.Observer` of that event on all nodes.
         probe: The observer that records the steps, or None.
         raised, diagnostics: As in `Evidence`.
@@ -83,6 +86,8 @@ class Kernel:
         self.raised: list[tuple[int, NodeError]] = []
         self.diagnostics: list[Note] = []
         self.observers: Mapping[str, Callable[[str, tuple[Any, ...]], None]] = {}
+        self.why_not_ready = ""
+        self.on_ready: list[Callable[[], None]] = []
         self.probe: Probe | None = None
         self.fired: Counter[str] = Counter()
         self.busy: Counter[str] = Counter()

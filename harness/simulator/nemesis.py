@@ -64,6 +64,9 @@ class Nemesis:
         """Start a fault, unless the cluster has healed or the targets no longer exist."""
         if self._healed:
             return
+        if self._kernel.why_not_ready:
+            self._kernel.on_ready.append(partial(self._begin_late, number, fault, self._kernel.now))
+            return
         resolved = self._resolve_targets(fault)
         if resolved is None:
             return
@@ -75,6 +78,15 @@ class Nemesis:
         self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
         if resolved.undo_after_ns is not None:
             self.schedule_end(self._kernel.now + resolved.undo_after_ns, number)
+
+    def _begin_late(self, number: int, fault: Fault, due_ns: int) -> None:
+        """Start what is left of a fault. It keeps its end, so that no more faults overlap than the plan allows."""
+        if fault.undo_after_ns is not None:
+            remaining_ns = due_ns + fault.undo_after_ns - self._kernel.now
+            if remaining_ns <= 0:
+                return
+            fault = msgspec.structs.replace(fault, undo_after_ns=remaining_ns)
+        self.schedule_start(self._kernel.now, number, fault)
 
     def _end(self, number: int, _: None) -> None:
         entry = self._undo.pop(number, None)

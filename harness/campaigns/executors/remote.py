@@ -169,7 +169,8 @@ class _Child:
             os.chdir(prefix + self.session.cwd)
         folders = dict.fromkeys([*(prefix + each for each in self.session.code.folders), *sys.path])
         sys.path[:] = sorted(folders, key=lambda folder: owner(folder + os.sep) != "stdlib")
-        return find_user_code(prefix + each if each.endswith(".py") else each for each in self.session.code.origins)
+        code = self.session.code
+        return find_user_code(prefix + each if each in code.sources else each for each in code.origins)
 
     @classmethod
     def run_seed(cls, work: bytes, seed: int) -> bytes:
