@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import sys
 from typing import Final, Literal
 
 import msgspec
@@ -65,4 +66,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the error message for a programming error. `where` identifies the run, as in `seed 3`."""
         raised = f"{self.location}: {self.node} raised {self.type}{self.message and ': '}{self.message}"
         advice = "Fix the invariant, or return False if this is a violation" if self.violates else CRASH_ADVICE
+        if self.type == "SyntaxError":
+            version = f"{sys.version_info.major}.{sys.version_info.minor}"
+            advice = f"Fix the code. If it needs a later Python than {version}, install upheld for that version"
         return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), advice)))

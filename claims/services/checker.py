@@ -15,9 +15,10 @@ from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import Service
+from ...harness.services.definition import QUIET_SCALES, Service
 from ...harness.services.diagnostics import (
     ASSERTION_VANISHED,
+    HEARD_PEER,
     INVARIANT_CALLED,
     describe_reimported,
     describe_unreachable,
@@ -31,6 +32,7 @@ from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.node_error import VANISHED
+from ...impl.node import SECOND
 from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
@@ -48,6 +50,7 @@ from .recovery import (
     later_deadline_ns,
     recovery_deadline,
     split_probes,
+    wait_for_convergence,
 )
 
 FAILED_WRITES_MIN: Final = 3
@@ -69,6 +72,8 @@ class ServiceChecker:
             return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
         before_probes, probes = split_probes(evidence)
         verdict = self._check_history(before_probes, probes, evidence.history)
+        if isinstance(verdict, Refuted):
+            verdict = wait_for_convergence(verdict, evidence)
         if isinstance(verdict, Refuted):
             return verdict
         fields, crash_loop = finding_fields(verdict), find_crash_loop(evidence)
@@ -104,6 +109,8 @@ class ServiceChecker:
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
+        if not self.service.time_scale:
+            entries += _measured_scale(evidence)
         if self.question is None or self.workload is None:
             return add_entries(Upheld(checker="invariant", operations=len(history.operations)), entries)
         if not probes:
@@ -218,6 +225,14 @@ def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:
     return [] if any(each.outcome is Kind.OK for each in operations) else list(operations)
 
 
+def _measured_scale(evidence: Evidence) -> Iterator[CoverageEntry]:
+    """Yield a caveat with the time scale. It is measured from starts, so it misses a lease or a slow failover."""
+    if deadline := recovery_deadline(evidence):
+        scale_s = deadline.period_ns / QUIET_SCALES / SECOND
+        name = f"faults were sized for timeouts of up to {scale_s:.3g} s; if yours are longer, set `time_scale`"
+        yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
+
+
 def _failed_writes(history: History, workload: Workload) -> Iterator[CoverageEntry]:
     """Yield a caveat if a service without probes may have become read-only. Its writes end too early to decide."""
     late = [each for each in _split_at(history, "heal")[1] if each.action in workload.write_actions]
@@ -279,6 +294,8 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     silent = {each.node for each in final} - {each.node for each in final if each.outcome is Kind.OK}
     texts |= {f"not read: {node} served no final read" for node in silent}
     texts |= {describe_unreachable(evidence)} - {""}
+    if len(evidence.trace.nodes) > 1 and all(note.kind != HEARD_PEER for note in evidence.diagnostics):
+        texts.add("no node received data from another node")
     yield from (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))
     for line in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}):
         name = f"an assertion failed at {line}, and C code or a context manager caught it"

@@ -18,7 +18,7 @@ import msgspec
 from ...checkers.runs.deadline import Deadline
 from ...checkers.runs.recovery import Recovery, find_unserved
 from ...checkers.runs.timeline import Timeline
-from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
@@ -38,7 +38,7 @@ ATTEMPTS_MIN: Final = 5
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
 NO_ANSWER: Final = re.compile(
-    r"timeout|timed out|refused|connect call failed|connection attempts failed"
+    r"timeout|timed out|connection ?refused|connect call failed|connection attempts failed"
     r"|deadline_exceeded|failed to connect to all addresses",  # of gRPC
     re.IGNORECASE,
 )
@@ -58,6 +58,17 @@ def later_deadline_ns(evidence: Evidence) -> int:
     """Return the deadline for the recovery if the final phase began before it, and otherwise 0."""
     deadline, final_ns = recovery_deadline(evidence), Timeline(evidence).begin_ns("final")
     return deadline.at_ns if deadline and final_ns is not None and final_ns < deadline.at_ns else 0
+
+
+def wait_for_convergence(verdict: Refuted, evidence: Evidence) -> Verdict:
+    """Return the refutation, unless it is about convergence and the replicas had less time than the deadline allows."""
+    if not (verdict.consistency or "").startswith("eventual."):
+        return verdict
+    if until_ns := later_deadline_ns(evidence):
+        reason = "the replicas had not converged, but the final reads came before the deadline"
+        return Undecided(reason, until_ns=until_ns, **finding_fields(verdict))
+    explanation = (*verdict.anomaly.parts, "If the replicas need longer to converge, raise `time_scale`.")
+    return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
 
 
 def check_calls_finish(service: Service, evidence: Evidence, *, may_block: bool) -> Verdict | None:

@@ -24,6 +24,9 @@ if TYPE_CHECKING:
 
 DEFAULT_FAULTS: Final = ("partition", "crash", "pause", "delay", "loss", "reset")
 
+QUIET_SCALES: Final = 2
+"""The time from the end of the faults to the quiet phase, in time scales."""
+
 DEADLINE_FACTOR: Final = 5
 """The time from the heal to the recovery deadline, in multiples of the recovery phase, which follows the time scale."""
 

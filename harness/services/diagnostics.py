@@ -12,6 +12,9 @@ from .localhost import describe_misdialed
 ATTEMPTED: Final = "attempted"
 """A connection that goes to no other machine. The facts are its address, and whether something listened there."""
 
+HEARD_PEER: Final = "heard-peer"
+"""A node received its first data from another node. The fact is the sender."""
+
 WAITING: Final = "waiting"
 """The facts are the lines at which a machine waited when an operation timed out."""
 

@@ -24,7 +24,7 @@ from ..randomness import SeededRng, stream
 from ..simulator.node_errors import ReportedError
 from . import channel
 from .debugging import SESSION, DebugSession
-from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, INVARIANT_CALLED, REIMPORTED, TIMED_OUT, WAITING
+from .diagnostics import ASSERTION_VANISHED, ATTEMPTED, HEARD_PEER, INVARIANT_CALLED, REIMPORTED, TIMED_OUT, WAITING
 from .folders import Folder
 from .output import OutputRecorder
 from .processes import ForkServer, MachineProcess
@@ -67,6 +67,7 @@ class ServiceNode:
         self._debug: DebugSession | None = None
         self._wake_ns: int | None = None
         self._woken_ns = self._heard_ns = 0
+        self._has_heard_peer = False
         self.transport = Transport(self)
         self._output: OutputRecorder | None = None
         self.effects: dict[str, Callable[..., object]] = {
@@ -129,6 +130,9 @@ class ServiceNode:
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
         assert isinstance(message, Segment)
         self.out, self._heard_ns = out, out.kernel.now  # a client may not have started yet
+        if not self._has_heard_peer and message.data and self._is_peer(sender):
+            self._has_heard_peer = True
+            self.diagnose(HEARD_PEER, sender)
         self.transport.on_segment(sender, message)
 
     def on_timer(self, name: str, _: Any, /) -> None:
@@ -172,6 +176,10 @@ class ServiceNode:
 
     def transport_of(self, machine: str) -> Transport:
         return self._current_run().machines[machine].transport
+
+    def _is_peer(self, machine: str) -> bool:
+        nodes = self.context.peers
+        return self.name in nodes and machine in nodes and machine != self.name
 
     def _end_connections(self) -> None:
         self.transport.drop_all()

@@ -24,7 +24,7 @@ from ...simulator.run import Run, run_plan
 from ...styles.calibration import known_calibrations, measure_once
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import DEADLINE_FACTOR, Service, cluster_of, kills_clients, must_finish, targets_among
+from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
 from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
@@ -129,7 +129,7 @@ class Planner:
         heal_ns = begin_ns + scale_ns * rng.between(20, 40) // 10
         if plan.style:
             heal_ns = begin_ns + plan.phases.heal_ns * scale_ns // (TIMEOUTS_PER_SCALE * UNIT_NS)
-        quiet_ns = heal_ns + max(2 * scale_ns, SECOND)
+        quiet_ns = heal_ns + max(QUIET_SCALES * scale_ns, SECOND)
         phases = Phases(heal_ns, quiet_ns, quiet_ns + timeout_ns + MS)
         plan, clients = replace(plan, phases=phases), rng.between(2, 4)
         if plan.style:  # the style adds partitions and crashes

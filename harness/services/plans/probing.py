@@ -27,6 +27,8 @@ from ..localhost import LISTENED, MISDIALED
 from ..transport import splits_writes
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
+ALL_DOWN_WAIT_NS: Final = 4 * SECOND
+"""If every node still crashes after this wait, none is waiting for another, and more restarts only delay the error."""
 RECOVERY_WAITS_NS: Final = (SECOND, 8 * SECOND, 32 * SECOND)
 POLLS: Final = 8
 TIMEOUT_NS: Final = 2 * SECOND
@@ -82,6 +84,8 @@ class Probe:
             ]
             run = self._run(operations, max(TIMEOUT_NS, wait_ns // 4))
             if first_programming_error(run.errors) or not (self._failing_actions(run) or _down_nodes(run)):
+                break
+            if wait_ns >= ALL_DOWN_WAIT_NS and len(_down_nodes(run)) == self.plan.nodes and not self.scale_ns:
                 break
         return run
 

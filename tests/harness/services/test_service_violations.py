@@ -31,8 +31,8 @@ def line_of(comment):
     return f"violations.py:{1 + FILE.read_text().partition(f'# {comment}')[0].count(chr(10))}"
 
 
-def decide(name, profile, seed):
-    loaded = load(f"{FILE}:{name}")
+def decide(name, profile, seed, file=FILE):
+    loaded = load(f"{file}:{name}")
     prop = Property(claim="claim", checker=loaded.claims[0].by.checker)
     group = RunGroup(system=loaded.system, properties=(prop,), variant="reference", workload="service", profile=profile)
     return group.decide(prop, group.run(generate_plan(loaded.system, workload="service", profile=profile, seed=seed)))[
@@ -159,6 +159,29 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
 @pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL", "STORE"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
+
+
+def test_replicas_have_until_the_deadline_to_converge():
+    verdict = decide("SLOW", "calm", 0, FILE.with_name("gossip.py"))
+    assert isinstance(verdict, Upheld)
+    caveats = [each.name for each in verdict.coverage if each.kind == "caveat"]
+    assert caveats == ["faults were sized for timeouts of up to 1 s; if yours are longer, set `time_scale`"]
+
+
+def test_replicas_that_never_meet_are_refuted_with_that_fact():
+    verdict = decide("SILENT", "calm", 0, FILE.with_name("gossip.py"))
+    assert isinstance(verdict, Refuted)
+    assert "raise `time_scale`" in verdict.anomaly.explanation[-1]
+    assert "no node received data from another node" in {each.name for each in verdict.coverage}
+
+
+@pytest.mark.parametrize(
+    ("error", "is_silent"),
+    [("Refused at c.py:8: not the leader", False), ("ConnectionRefusedError at c.py:8", True)],
+)
+def test_a_refused_request_is_an_answer_but_a_refused_connection_is_not(error, is_silent):
+    read = SimpleNamespace(node="n1", outcome=Kind.INFO, error=error)
+    assert bool(find_silent([read])) == is_silent
 
 
 @pytest.mark.parametrize("action", ["get", "put", "delete", "cas"])
