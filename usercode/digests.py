@@ -90,13 +90,12 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
     return UserCode(digest, frozenset(found), sources, tuple(in_order), versions)
 
 
-def record_program(origin: str, folder: Path, *, started_by: str) -> bool:
+def record_program(origin: str, folders: Iterable[str], *, started_by: str) -> bool:
     """Record that a file depends on a program which other processes run as `__main__`, and pin the program's sources.
 
-    `origin` is the path of a script or the name of a module, which imports from `folder`. Return whether it exists.
+    `origin` is the path of a script or the name of a module, which imports from `folders`. Return whether it exists.
     """
-    if str(folder) not in sys.path:
-        sys.path.append(str(folder))
+    sys.path += [each for each in folders if each not in sys.path]
     specs = _Specs()
     if (package := specs[origin]) and package.submodule_search_locations is not None:
         origin += ".__main__"

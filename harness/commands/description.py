@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import os
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -103,6 +104,11 @@ class ClusterDescription:
     def resolve_paths(self, words: Sequence[str], server: Server) -> list[str]:
         """Return the words with absolute paths for the files beside the description."""
         return with_absolute_paths(words, self.here, server.folder)
+
+    def python_path(self, command: CommandLine) -> list[str]:
+        """Return the absolute paths of the folders in the command's `PYTHONPATH`."""
+        entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
+        return [os.path.normpath(self.here / each) for each in entries if each]
 
     def write_files(self, server: Server) -> None:
         """Put the initial files into a server's folder."""

@@ -68,6 +68,6 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     if command.is_python:
         words[0] = sys.executable
         environment.setdefault("PYTHONSAFEPATH", "")  # a script imports from its own folder, as in the simulator
-        path = environment.get("PYTHONPATH", os.environ.get("PYTHONPATH"))
-        environment["PYTHONPATH"] = os.pathsep.join(filter(None, (str(cluster.here), path)))
+        path = cluster.python_path(command) or [os.environ.get("PYTHONPATH", "")]
+        environment["PYTHONPATH"] = os.pathsep.join(filter(None, (str(cluster.here), *path)))
     return CommandLine(environment, words)

@@ -34,7 +34,7 @@ class PythonProgram(NamedTuple):
 def read_program(command: CommandLine) -> PythonProgram:
     """Return the program that a command runs, or raise `UsageError` if the simulator cannot run it."""
     for name in command.environment:
-        if name.startswith("PYTHON") and name not in IGNORED_OPTIONS:
+        if name.startswith("PYTHON") and name not in {*IGNORED_OPTIONS, "PYTHONPATH"}:
             raise UsageError(f"the simulator cannot set {name} for one node; remove it, or use `upheld live`")
     match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
         case ["-m", module, *arguments] if command.is_python:

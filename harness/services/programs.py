@@ -18,7 +18,7 @@ def find_programs(cluster: ClusterDescription, layout: Layout) -> None:
         program = read_program(command)
         origin = program.target if program.is_module else str((cluster.here / program.target).resolve())
         folder = cluster.here if program.is_module else Path(origin).parent
-        if not record_program(origin, folder, started_by=str(cluster.file)):
+        if not record_program(origin, [str(folder), *cluster.python_path(command)], started_by=str(cluster.file)):
             raise UsageError(
                 f"the command runs {program.target}, which was not found; "
                 f"name it relative to the folder of {display_path(cluster.file)}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -61,6 +62,7 @@ def _start(cluster: ClusterDescription, layout: Layout, machine: Machine) -> NoR
         marker.touch()
         os.sync()
     os.environ.update(command.environment)
+    sys.path[:0] = cluster.python_path(command)
     program = read_program(command)
     run_main(program._replace(arguments=cluster.resolve_paths(program.arguments, server)), cluster.here)
 

@@ -37,7 +37,10 @@ def _execute(program: PythonProgram, here: Path) -> None:
     main = sys.modules["__main__"] = ModuleType("__main__")
     if program.is_module:
         sys.argv[:] = ["-m", *program.arguments]
-        sys.path[:0] = [LINK.folder, str(here)]
+        sys.path.insert(0, str(here))
+        # An import that searches the machine's folder cannot be shared with other machines, which is much slower.
+        if any(Path(LINK.folder).rglob("*.py")):
+            sys.path.insert(0, LINK.folder)
         vars(runpy)["_run_module_as_main"](program.target)  # unlike `run_module`, it leaves the module in place
         return
     script = (here / program.target).resolve()

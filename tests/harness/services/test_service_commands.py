@@ -12,6 +12,7 @@ from upheld.claims.registry import load
 from upheld.harness.campaigns.source import load_user_code
 from upheld.harness.plan import Occurrence, Phases, PlannedOperation
 from upheld.harness.servers.described import cluster_arguments
+from upheld.harness.services.diagnostics import describe_reimported
 from upheld.harness.services.plans.faults import draw_service_faults
 from upheld.usercode.loading import load_object
 from upheld.usercode.sources import sources_in_use
@@ -93,6 +94,32 @@ def test_a_file_that_the_command_names_is_digested(word, tmp_path):
     assert load_user_code([origin]).digest != before
 
 
+@pytest.mark.slow
+def test_a_module_is_found_on_its_python_path_and_shares_installed_packages(tmp_path):
+    (tmp_path / "lib").mkdir()
+    (tmp_path / "lib" / "path_server.py").write_text(
+        "import iniconfig, socket, sys\n"
+        "server = socket.create_server(('127.0.0.1', int(sys.argv[1])))\n"
+        "while True:\n"
+        "    with server.accept()[0] as connection:\n"
+        "        connection.sendall(b'!')\n"
+    )
+    (tmp_path / "with_path.py").write_text(
+        "import socket, upheld\n"
+        "def ask(call, server):\n"
+        "    with socket.create_connection((server.host, server.port)) as connection:\n"
+        "        return connection.recv(1).decode()\n"
+        "S = upheld.Service.from_command('PYTHONPATH=lib python -m path_server {port}', ask, nodes=2)\n"
+    )
+    origin = f"{tmp_path / 'with_path.py'}:S"
+    done = run((1, "get", "n1"), origin=origin)
+    assert results(done) == ["!"]
+    assert describe_reimported(done.evidence) == ""
+    service = load_object(origin)
+    with cluster(**cluster_arguments(service, service.start, 1)) as servers:
+        assert [service.perform(Call("get"), each) for each in servers] == ["!"]
+
+
 def test_the_program_and_its_imports_are_digested_and_pinned():
     load(ORIGIN)
     sources = load_user_code([ORIGIN]).sources
@@ -114,7 +141,7 @@ def test_an_invalid_argument_is_named(name, value):
     [
         ("run", "'redis-server', ask", "cannot run `redis-server`"),
         ("run", "'python -O x.py', ask", "`upheld live`"),
-        ("run", "'PYTHONPATH=lib python x.py', ask", "cannot set PYTHONPATH"),
+        ("run", "'PYTHONHOME=lib python x.py', ask", "cannot set PYTHONHOME"),
         ("run", "'python gone.py', ask", "gone.py, which was not found"),
         ("run", "'python -m gone', ask", "gone, which was not found"),
         ("run", "'python x.py {prot}', ask", "prot"),
