@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final, TypeVar
 
 from msgspec.structs import replace
@@ -17,6 +17,9 @@ Rename = Callable[[str], str | None]
 
 
 UNITS_NS: Final = (SECOND, 100 * MS, 10 * MS, MS)
+
+PAUSES_PER_RECOVERY: Final = 4
+"""The recovery phase of a service is as long as this many pauses between its retries."""
 
 
 def with_operations(plan: Plan, **changes: Callable[[Any], Any]) -> Plan:
@@ -135,11 +138,27 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
         )
         for each in verdict.retries
     )
+    if plan.python:
+        retries = _with_pauses(retries, (plan.phases.quiet_ns - plan.phases.heal_ns) // PAUSES_PER_RECOVERY)
     timeouts = 1 + len(retries) if plan.python else 2  # each retry of a service may have to time out
-    phases, end_ns = plan.phases, max(plan.phases.end_ns, verdict.until_ns + timeouts * verdict.timeout_ns + 1)
+    phases, end_ns = plan.phases, max(plan.phases.end_ns, retries[-1].at_ns + timeouts * verdict.timeout_ns + 1)
     lasts = phases.heal_ns >= phases.end_ns
     phases = Phases(end_ns, end_ns, end_ns, end_ns) if lasts else replace(phases, end_ns=end_ns)
     return replace(plan, operations=(*plan.operations, *retries), phases=phases)
+
+
+def _with_pauses(retries: Sequence[PlannedOperation], pause_ns: int) -> tuple[PlannedOperation, ...]:
+    """Send each distinct retry once after a pause, and then the repetitions. A burst alone could overload a service."""
+    distinct: list[PlannedOperation] = []
+    repeated: list[PlannedOperation] = []
+    for each in retries:
+        if each in distinct:
+            repeated.append(each)
+        else:
+            distinct.append(each)
+    spaced = [replace(each, at_ns=each.at_ns + number * pause_ns) for number, each in enumerate(distinct, 1)]
+    burst_ns = spaced[-1].at_ns + pause_ns
+    return *spaced, *(replace(each, at_ns=burst_ns) for each in repeated)
 
 
 def _with_longer_timeouts(plan: Plan, timeout_ns: int) -> Plan:

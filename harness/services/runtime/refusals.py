@@ -36,6 +36,13 @@ def _popen(*_: object, **__: object) -> NoReturn:
     refuse(f"subprocess.{call}()", PROCESS_ADVICE)
 
 
+def _system(command: object) -> int:
+    """Accept the commands that only clear the terminal, which a machine does not have."""
+    if command not in {"clear", "cls"}:
+        refuse("os.system()", PROCESS_ADVICE)
+    return 0
+
+
 def _refuse_tls() -> None:
     """Refuse where a connection is handed to OpenSSL, since asyncio's handshake runs without the user's frames."""
     if ssl := sys.modules.get("ssl"):  # asyncio has imported it, unless Python was built without it
@@ -48,8 +55,9 @@ def _refuse_tls() -> None:
 def install() -> None:
     patch(subprocess.Popen, __init__=_popen)
     patch(_posixsubprocess, fork_exec=refusing("starting a process", PROCESS_ADVICE))
-    for name in ("fork", "forkpty", "system", "execv", "execve", "posix_spawn", "posix_spawnp"):
+    for name in ("fork", "forkpty", "execv", "execve", "posix_spawn", "posix_spawnp"):
         patch(os, **{name: refusing(f"os.{name}()", PROCESS_ADVICE)})
+    patch(os, system=_system)
     for name in ("connect", "bind", "sendto"):
         on_event(f"socket.{name}", refusing(f"{name}() on a real socket", "create the socket with socket.socket()"))
     patch(os, timerfd_create=refusing("os.timerfd_create()", "use a timeout, time.sleep() or an event loop's timers"))

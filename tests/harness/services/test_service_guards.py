@@ -64,6 +64,11 @@ def test_real_processes_do_not_exist():
     assert results(run("other_process", os.getpid()))[0].startswith("ProcessLookupError")
 
 
+def test_the_only_shell_command_is_clearing_the_terminal():
+    assert results(run("shell", "clear")) == [0]
+    assert refusal("shell", "clear; true").startswith("os.system()")
+
+
 def test_incidental_calls_work():
     assert results(run("harmless")) == [(ctypes.util.find_library("c"), "", ())]
 

@@ -16,6 +16,7 @@ from upheld.harness.campaigns.properties import Property
 from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.plan import Interpreter, Phases, PlannedOperation
 from upheld.harness.services.host import ServiceHost
+from upheld.harness.shrinking.edits import extend_for
 from upheld.harness.system import Budget, System, Variant
 from upheld.histories.event import Kind
 
@@ -159,6 +160,16 @@ def test_a_required_recovery_or_finish_is_refuted(name, kind, text):
 @pytest.mark.parametrize("name", ["RECOVERS", "CONVERGES", "TIMES_OUT", "TIMES_OUT_LATE", "STALE_POOL", "STORE"])
 def test_a_service_that_recovers_is_upheld(name):
     assert all(isinstance(decide(name, "crash", seed), Upheld) for seed in range(3))
+
+
+def test_each_node_gets_one_retry_after_a_pause():
+    plan = Plan(system="service", nodes=2, phases=Phases(0, 40, 40, 50), python=Interpreter(0))
+    reads = [SimpleNamespace(session=0, action="get", key="k", argument=None, node=node) for node in ("n1", "n2")]
+    verdict = Undecided("too few", until_ns=100, retries=(reads[0], reads[0], reads[1], reads[1]), timeout_ns=5)
+    longer = extend_for(plan, verdict)
+    sent = [(each.node, each.at_ns) for each in longer.operations]
+    assert sent == [("n1", 110), ("n2", 120), ("n1", 130), ("n2", 130)]
+    assert longer.phases.end_ns > 130 + 4 * 5
 
 
 def test_replicas_have_until_the_deadline_to_converge():

@@ -57,6 +57,10 @@ def child():
     subprocess.run([sys.executable, "-V"], check=True)  # child
 
 
+def shell(command):
+    return os.system(command)  # shell
+
+
 def fork():
     os.fork()  # fork
 
