@@ -68,7 +68,11 @@ class CommandNode(ServiceNode):
 
     def _must_wait(self) -> bool:
         run, nodes = self._current_run(), self.context.peers
-        return run.cluster.in_order and bool(run.why_closed(nodes[: nodes.index(self.name)]))
+        earlier = nodes[: nodes.index(self.name)]
+        # Processes that start at the same instant seed alike from the clock, and their timers collide forever.
+        if self.out.kernel.now < len(earlier) * POLL_NS:
+            return True
+        return run.cluster.in_order and bool(run.why_closed(earlier))
 
 
 class Admin(CommandNode):

@@ -39,6 +39,15 @@ def test_nodes_start_in_order_and_clients_wait_for_the_setup():
 
 
 @pytest.mark.slow
+def test_nodes_do_not_start_at_the_same_instant(tmp_path):
+    (tmp_path / "started.py").write_text("import time\nraise RuntimeError(time.time())")
+    described = tmp_path / "apart.py"
+    described.write_text("import upheld\nS = upheld.Service.from_command('python started.py', lambda call: 0, nodes=2)")
+    (_, first), (_, second), *_ = run((1, "get", "n1"), origin=f"{described}:S").evidence.raised
+    assert float(second.message) - float(first.message) == pytest.approx(0.01, abs=0.001)
+
+
+@pytest.mark.slow
 def test_a_program_ends_with_its_last_thread_and_keeps_its_files():
     done = run((1, "quit", "n1"), (2, "look", "n1"))
     before, after = results(done)
