@@ -62,9 +62,13 @@ def test_redis_reuses_a_cancelled_connection_until_4_5_5(case, run, install):
     assert run(case, "--runs", "50", path=install("redis-4.5.5", "redis==4.5.5"))[0] == "upheld"
 
 
-def test_the_blocking_pool_of_redis_does_not_recover_until_5_0_2(run, install):
-    verdict, plan, _ = run("redis_pool.py:BLOCKING_POOL", path=install("redis-5.0.1", "redis==5.0.1"))
-    assert verdict == "refuted"
+def test_the_blocking_pool_of_redis_does_not_recover_until_5_0_2(run, install, tmp_path):
+    old = install("redis-5.0.1", "redis==5.0.1")
+    assert run("redis_pool.py:BLOCKING_POOL", path=old)[0] == "refuted"
+    # This failure needs more replays than the budget of `run` allows.
+    command = [sys.executable, "-m", "upheld", "shrink", "latest"]
+    subprocess.run(command, cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(old)}, check=False)
+    plan = read_plan(tmp_path / "runs/latest/plan.json")
     assert set(plan.expect.anomaly.values()) == {"unavailable"}
     assert len(plan.operations) <= 8
     assert len(plan.faults) == 1
