@@ -9,14 +9,13 @@ from typing import Any, Final
 import msgspec
 
 from ...checkers.coverage import add_entries
-from ...checkers.verdict import Refuted, RunChecker, Undecided, Verdict
+from ...checkers.verdict import RunChecker, Verdict
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.definition import DEFAULT_FAULTS, Service
 from ...harness.services.nodes import ServiceClient
 from ...harness.services.plans.faults import POWER_LOSS, fault_kinds
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
-from ...harness.services.startup import NOT_READY
 from ...harness.system import Budget, Experiment, System
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
@@ -29,6 +28,7 @@ from ..availability import check_availability
 from ..claim import Trials
 from ..services.checker import with_service_coverage
 from ..services.exceptions import check_no_mistakes
+from ..services.recovery import unless_unsent
 from ..services.splits import propose_whole_writes
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
@@ -155,15 +155,6 @@ def _check_no_errors(evidence: Evidence) -> Verdict:
     return check_availability(Evidence(History.of_events(events, header=evidence.history.header), evidence.trace))
 
 
-def _unless_unsent(verdict: Verdict, evidence: Evidence) -> Verdict:
-    """Return the verdict, or Undecided if it blames the service for calls that were held back until it was ready."""
-    if isinstance(verdict, Refuted):
-        for each in verdict.anomaly.operations or evidence.history.operations:
-            if str(each.error).startswith(NOT_READY):
-                return Undecided(str(each.error))
-    return verdict
-
-
 @dataclass(frozen=True)
 class _WithCoverage:
     """A checker whose verdicts list what a run of a service approximated or left out."""
@@ -171,5 +162,5 @@ class _WithCoverage:
     checker: RunChecker
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
-        verdict = with_service_coverage(_unless_unsent(self.checker(evidence), evidence), evidence)
+        verdict = with_service_coverage(unless_unsent(self.checker(evidence), evidence), evidence)
         return verdict if settings_of(evidence).get("power_loss") else add_entries(verdict, [NO_POWER_LOSS])

@@ -50,6 +50,7 @@ from .recovery import (
     later_deadline_ns,
     recovery_deadline,
     split_probes,
+    unless_unsent,
     wait_for_convergence,
 )
 
@@ -90,7 +91,7 @@ class ServiceChecker:
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             return verdict
         unrecovered = self._check_final_phase(before_probes, probes, fields)
-        return self._unless_untested(verdict, evidence) if unrecovered is None else unrecovered
+        return self._unless_untested(verdict, evidence) if unrecovered is None else unless_unsent(unrecovered, evidence)
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""

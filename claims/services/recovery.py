@@ -23,6 +23,7 @@ from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
 from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
+from ...harness.services.startup import NOT_READY
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -35,10 +36,13 @@ CRASHES_MIN: Final = 3
 ATTEMPTS_MIN: Final = 5
 """How often a call must fail on a node after the deadline, at least. Each attempt may use up a connection that a fault broke."""
 
+LAG_ANOMALIES: Final = frozenset({"missing-update", "divergent-finals"})
+"""The violations of eventual consistency that a lagging replica can cause. No wait excuses another, such as a phantom."""
+
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
 NO_ANSWER: Final = re.compile(
-    r"timeout|timed out|connection ?refused|connect call failed|connection attempts failed"
+    r"timeout|timed out|conn.*refused|connect call failed|connection attempts failed"
     r"|deadline_exceeded|failed to connect to all addresses",  # of gRPC
     re.IGNORECASE,
 )
@@ -62,13 +66,22 @@ def later_deadline_ns(evidence: Evidence) -> int:
 
 def wait_for_convergence(verdict: Refuted, evidence: Evidence) -> Verdict:
     """Return the refutation, unless it is about convergence and the replicas had less time than the deadline allows."""
-    if not (verdict.consistency or "").startswith("eventual."):
+    if not (verdict.consistency or "").startswith("eventual.") or verdict.anomaly.kind not in LAG_ANOMALIES:
         return verdict
     if until_ns := later_deadline_ns(evidence):
         reason = "the replicas had not converged, but the final reads came before the deadline"
         return Undecided(reason, until_ns=until_ns, **finding_fields(verdict))
     explanation = (*verdict.anomaly.parts, "If the replicas need longer to converge, raise `time_scale`.")
     return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
+
+
+def unless_unsent(verdict: Verdict, evidence: Evidence) -> Verdict:
+    """Return the verdict, or Undecided if it blames the service for calls that were held back until it was ready."""
+    if isinstance(verdict, Refuted):
+        for each in verdict.anomaly.operations or evidence.history.operations:
+            if str(each.error).startswith(NOT_READY):
+                return Undecided(str(each.error))
+    return verdict
 
 
 def check_calls_finish(service: Service, evidence: Evidence, *, may_block: bool) -> Verdict | None:

@@ -68,6 +68,8 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     if command.is_python:
         words[0] = sys.executable
         environment.setdefault("PYTHONSAFEPATH", "")  # a script imports from its own folder, as in the simulator
-        path = cluster.python_path(command) or [os.environ.get("PYTHONPATH", "")]
-        environment["PYTHONPATH"] = os.pathsep.join(filter(None, (str(cluster.here), *path)))
+        path = [*cluster.python_path(command), str(cluster.here), os.environ.get("PYTHONPATH", "")]
+        if "-m" in words:  # a module is first sought beside the description
+            path.insert(0, str(cluster.here))
+        environment["PYTHONPATH"] = os.pathsep.join(filter(None, path))
     return CommandLine(environment, words)

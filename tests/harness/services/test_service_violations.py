@@ -179,6 +179,12 @@ def test_replicas_have_until_the_deadline_to_converge():
     assert caveats == ["faults were sized for timeouts of up to 1 s; if yours are longer, set `time_scale`"]
 
 
+def test_replicas_get_no_more_time_after_a_phantom():
+    anomaly = decide("PHANTOM", "calm", 0, FILE.with_name("gossip.py")).anomaly
+    assert anomaly.kind == "phantom"
+    assert "time_scale" not in " ".join(anomaly.explanation)
+
+
 def test_replicas_that_never_meet_are_refuted_with_that_fact():
     verdict = decide("SILENT", "calm", 0, FILE.with_name("gossip.py"))
     assert isinstance(verdict, Refuted)
@@ -188,7 +194,7 @@ def test_replicas_that_never_meet_are_refuted_with_that_fact():
 
 @pytest.mark.parametrize(
     ("error", "is_silent"),
-    [("Refused at c.py:8: not the leader", False), ("ConnectionRefusedError at c.py:8", True)],
+    [("Refused at c.py:8: not the leader", False), ("ConnectionRefusedError at c.py:8", True), ("ECONNREFUSED", True)],
 )
 def test_a_refused_request_is_an_answer_but_a_refused_connection_is_not(error, is_silent):
     read = SimpleNamespace(node="n1", outcome=Kind.INFO, error=error)

@@ -41,4 +41,15 @@ def perform(machine, call):
 SLOW = Service(
     start, perform, model="set", actions=["add", "read"], consistency="eventual", nodes=2, settings={"interval_s": 10}
 )
+
+
+def perform_with_phantom(machine, call):
+    """Add an element that nobody wrote to the reads of the first 9 s, which include the first final reads."""
+    started_s = machine.state.setdefault("started_s", time.monotonic())
+    elements = perform(machine, call)
+    is_early = time.monotonic() < started_s + 9
+    return [*elements, -1] if call.action == "read" and is_early else elements
+
+
+PHANTOM = replace(SLOW, perform=perform_with_phantom, settings={"interval_s": 0.5})
 SILENT = replace(SLOW, settings={"interval_s": 1_000})
