@@ -26,6 +26,7 @@ from typing import Any, Final, TypeAlias
 
 from ...histories.trace import UNSYNCED
 from ..randomness import SeededRng
+from .contents import Contents
 from .tears import tear, tear_at_any_byte
 from .tree import HOME, TEMPORARY, Tree, scan
 
@@ -55,11 +56,11 @@ class _File:
 
     Attributes:
         data: Its durable contents.
-        is_sqlite: Whether the sqlite3 module has opened it.
+        is_sqlite: Whether its syncs are reported even if it has the format of a database, as by the sqlite3 module.
         truncations: The lengths to which it was cut since, by the number of the machine's syncs that had begun then.
     """
 
-    data: bytearray = field(default_factory=bytearray)
+    data: Contents = field(default_factory=Contents)
     is_sqlite: bool = False
     truncations: dict[int, int] = field(default_factory=dict)
 
@@ -82,7 +83,7 @@ class Folder:
 
     def _create(self) -> None:
         self._files: dict[int, _File] = {}
-        self._syncs: deque[tuple[_Names | None, list[tuple[_File, int, bytes]]]] = deque()
+        self._syncs: deque[tuple[_Names | None, list[tuple[_File, list[Any]]]]] = deque()
         self._names: _Names = {f"{self.path}{each}": (stat.S_IFDIR | 0o755, None, "") for each in ("", HOME, TEMPORARY)}
         self._restore_names()
 
@@ -107,9 +108,9 @@ class Folder:
             earlier = file.truncations.get(self._syncs_begun, length)
             file.truncations[self._syncs_begun] = min(earlier, length)
 
-    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, bytes]]) -> None:
-        """Queue the names if they have changed, and the contents of each inode from an offset to its end."""
-        writes = [(self._files[inode], offset, data) for inode, offset, data in tails if inode in self._files]
+    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, int, int, bytes]]) -> None:
+        """Queue the names if they have changed, and for each inode the arguments of `Contents.replace`."""
+        writes = [(self._files[inode], change) for inode, *change in tails if inode in self._files]
         self._syncs.append((None if tree is None else self._resolve(tree), writes))
         self._syncs_begun += 1
 
@@ -119,8 +120,8 @@ class Folder:
         number = self._syncs_begun - len(self._syncs)
         if names is not None:
             self._names = names
-        for file, offset, data in writes:
-            file.data[offset:] = data
+        for file, change in writes:
+            file.data.replace(*change)
             file.truncations = {begun: length for begun, length in file.truncations.items() if begun >= number}
 
     def _resolve(self, tree: Tree) -> _Names:
@@ -134,11 +135,11 @@ class Folder:
             if (tracked := self._files.get(inode)) and not tracked.is_sqlite and _is_database(path):
                 del self._files[inode]
         names = self._resolve(tree)
-        if _has_unknown_file(names) or _has_unknown_file(self._names):
+        if self._has_unknown_file(names) or self._has_unknown_file(self._names):
             self._names = names
             out.kernel.note(out.address, "approximated", (KEPT_WHOLE,))
         paths = {file: Path(path) for path, (_, file, _) in names.items() if file}
-        contents = ((file, path.read_bytes()) for file, path in paths.items())
+        contents = ((file, Contents.read(path)) for file, path in paths.items())
         changed = {file: data for file, data in contents if data != file.data or file.truncations}
         out.endpoint.disk.crash()  # its pending write only stands for a sync, and must not count as torn
         if out.endpoint.torn and (changed or names != self._names):
@@ -158,7 +159,7 @@ class Folder:
         for file in self._files.values():
             file.truncations.clear()
 
-    def _losses(self, names: _Names, changed: dict[_File, bytes]) -> Iterator[str]:
+    def _losses(self, names: _Names, changed: dict[_File, Contents]) -> Iterator[str]:
         """Describe how each durable file differs from the file that had its name at the power loss."""
         for path in sorted({*names, *self._names}):
             name, before, after = os.path.relpath(path, self.path), names.get(path), self._names.get(path)
@@ -169,17 +170,17 @@ class Folder:
             elif before[1] is not after[1]:
                 yield f"{name} is an older file again: its replacement was not synced"
             elif (file := after[1]) and changed.get(file, file.data) != file.data:
-                if len(changed[file]) == len(file.data):
+                if changed[file].size == file.data.size:
                     yield f"{name} lost unsynced writes: it has older contents of the same size"
                 else:
-                    yield f"{name} lost unsynced writes: its size was {len(changed[file]):,}, and is {len(file.data):,}"
+                    yield f"{name} lost unsynced writes: its size was {changed[file].size:,}, and is {file.data.size:,}"
 
-    def _tear(self, file: _File, data: bytes) -> None:
+    def _tear(self, file: _File, data: Contents) -> None:
         if self._has_sectors:
-            remaining = min(file.truncations.values(), default=len(file.data))
-            file.data[:] = tear(bytes(file.data[:remaining]), data, self._rng)
+            remaining = min(file.truncations.values(), default=file.data.size)
+            file.data = tear(file.data.prefix(remaining), data, self._rng)
         else:
-            file.data[:] = tear_at_any_byte(bytes(file.data), data, self._rng)
+            file.data = tear_at_any_byte(file.data, data, self._rng)
 
     def _restore_names(self, existing: dict[_File, Path] | None = None) -> None:
         self._root.mkdir()
@@ -188,19 +189,21 @@ class Folder:
             path = Path(name)
             if target:
                 path.symlink_to(target)
+            elif stat.S_ISSOCK(mode):
+                os.mknod(path, mode)
             elif file is None:
                 path.mkdir(stat.S_IMODE(mode) | stat.S_IRWXU)
             else:
                 if existing.setdefault(file, path) is path:
-                    path.write_bytes(file.data)
+                    file.data.write(path)
                 else:
                     path.hardlink_to(existing[file])
                 path.chmod(stat.S_IMODE(mode))
                 self._files[path.stat().st_ino] = file
 
-
-def _has_unknown_file(names: _Names) -> bool:
-    return not all(file or target or stat.S_ISDIR(mode) for mode, file, target in names.values())
+    def _has_unknown_file(self, names: _Names) -> bool:
+        known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self._has_sectors else {stat.S_IFDIR}  # as in older plans
+        return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
 
 
 def _is_database(path: str) -> bool:
@@ -208,8 +211,8 @@ def _is_database(path: str) -> bool:
         return bool(DATABASE_HEADER.match(file.read(HEADER_BYTES)))
 
 
-def _rewrite(path: Path, data: bytearray) -> None:
+def _rewrite(path: Path, data: Contents) -> None:
     mode = stat.S_IMODE(path.stat().st_mode)
     path.chmod(mode | stat.S_IWUSR)
-    path.write_bytes(data)
+    data.write(path)
     path.chmod(mode)

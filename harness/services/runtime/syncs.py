@@ -9,7 +9,7 @@ import errno
 import mmap
 import os
 import stat
-from collections.abc import Iterable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from fcntl import F_GETFL, fcntl
 from io import FileIO
@@ -17,6 +17,7 @@ from os import fstat, listdir, lseek
 from os import open as real_open
 from typing import Any, Final
 
+from ..contents import read_range
 from ..tree import scan
 from .audit import on_event
 from .imports import note_machine_dependence
@@ -37,10 +38,12 @@ class Journal:
         has_new_names: Whether any name may have changed.
         lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
         unseen: The inodes that can change unnoticed, through a memory map or SQLite.
+        sees_all_calls: Whether no C code writes or syncs, and the position of each write is noted, as for a Go server.
     """
 
     def __init__(self) -> None:
         self.is_active = self.has_new_names = self._has_blocked_others = False
+        self.sees_all_calls = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
         self._begun = self._completed = 0
@@ -53,6 +56,8 @@ class Journal:
         self.lengths.pop(inode, None)
         if self.is_active:
             LINK.emit("file", inode, is_created)
+            if is_created and self.sees_all_calls:
+                LINK.emit("database", inode)  # its syncs are reported, whatever its format
 
     def track_database(self, inode: int, *, is_new: bool) -> None:
         """Record that SQLite has opened a file, whose syncs it will report."""
@@ -70,41 +75,49 @@ class Journal:
         self.unseen.add(inode)
         self.lengths.pop(inode, None)
 
-    def sync(
-        self, inodes: Iterable[int] = (), *, is_global: bool = False, descriptor: int = -1, is_exclusive: bool = False
-    ) -> None:
-        """Sync all names, and these files or all files. `descriptor` may refer to the only one.
+    def sync(self, inodes: Collection[int] = (), *, is_global: bool = False, is_exclusive: bool = False) -> None:
+        """Sync all names, and these files or all files. If the sync `is_exclusive`, no other thread runs meanwhile."""
+        if LINK.name in LINK.nodes:
+            self.wait(self.begin_sync(inodes, is_global=is_global), is_exclusive=is_exclusive)
 
-        If the sync `is_exclusive`, no other thread runs until it has completed.
-        """
-        if LINK.name not in LINK.nodes:
-            return
+    def wait(self, is_synced: Callable[[], bool], *, is_exclusive: bool) -> None:
         if is_exclusive and LINK.disk_revision and SCHEDULER.has_other_threads and not self._has_blocked_others:
             self._has_blocked_others = True
-            LINK.emit("approximated", EXCLUSIVE_SYNC)
+            LINK.effects.insert(-1, ("approximated", EXCLUSIVE_SYNC))  # before the sync, which may trigger a crash
+        (SCHEDULER.wait_exclusively if is_exclusive else wait)(is_synced)
+
+    def begin_sync(
+        self, inodes: Collection[int] = (), *, is_global: bool = False, descriptor: int = -1, part: range | None = None
+    ) -> Callable[[], bool]:
+        """Begin a sync on a node, and return a test of whether it has completed.
+
+        `descriptor` may refer to the only file, and `part` may limit the sync to some of its bytes.
+        """
         tree, tails = None, []
         if self.is_active:
             if self.has_new_names or descriptor < 0:
                 tree, self.has_new_names = scan(own_root()), False
             if descriptor < 0 and tree:
                 paths = {inode: path for path, (mode, inode, _) in tree.items() if stat.S_ISREG(mode)}
-                tails = [self._tail(inode, path) for inode, path in paths.items() if is_global or inode in inodes]
+                tails = [self._tail(inode, path, part) for inode, path in paths.items() if is_global or inode in inodes]
             else:
-                tails = [self._tail(inode, path_of(descriptor)) for inode in inodes]
+                tails = [self._tail(inode, path_of(descriptor), part) for inode in inodes]
         number = self._begun = self._begun + 1
         LINK.emit("sync", tree, tails)
-        (SCHEDULER.wait_exclusively if is_exclusive else wait)(lambda: self._completed >= number)
+        return lambda: self._completed >= number
 
-    def _tail(self, inode: int, path: str) -> tuple[int, int, bytes]:
-        offset = self.lengths.get(inode, 0)
+    def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, bytes]:
+        """Return the inode, followed by the arguments of `Contents.replace` that make its changes durable."""
         with FileIO(real_open(path, os.O_RDONLY)) as file:
-            file.seek(offset)
-            data = file.readall()
-        if inode in self.unseen or _can_overwrite(inode):
+            size = fstat(file.fileno()).st_size
+            start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
+            end = size if part is None else min(part.stop, size)
+            data = read_range(file.fileno(), start, end)
+        if part is not None or inode in self.unseen or (not self.sees_all_calls and _can_overwrite(inode)):
             self.lengths.pop(inode, None)
         else:
-            self.lengths[inode] = offset + len(data)
-        return inode, offset, data
+            self.lengths[inode] = size
+        return inode, start, end, size, data
 
     def note_position(self, descriptor: int, offset: int) -> int:
         """Record that a descriptor may write at `offset`, and return the offset."""
@@ -147,13 +160,19 @@ def _can_overwrite(inode: int) -> bool:
 
 
 def fsync(fd: Any, *, is_exclusive: bool = False) -> None:
-    descriptor = fd if isinstance(fd, int) else fd.fileno()
+    if is_synced := begin_fsync(fd if isinstance(fd, int) else fd.fileno()):
+        JOURNAL.wait(is_synced, is_exclusive=is_exclusive)
+
+
+def begin_fsync(descriptor: int, part: range | None = None) -> Callable[[], bool] | None:
+    """Begin to sync an open file. Return a test of whether that has completed, or None if it is not on a node's disk."""
     status, path = fstat(descriptor), path_of(descriptor)
     if not stat.S_ISREG(status.st_mode) and not stat.S_ISDIR(status.st_mode):
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
-    if is_own(path):
-        inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
-        JOURNAL.sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor, is_exclusive=is_exclusive)
+    if not is_own(path) or LINK.name not in LINK.nodes:
+        return None
+    inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
+    return JOURNAL.begin_sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor, part=part)
 
 
 class _Map(mmap.mmap):

@@ -14,6 +14,7 @@ from service_runs import SECOND
 from upheld import UsageError
 from upheld.harness.plan import Fault, Occurrence
 from upheld.harness.randomness import SeededRng, stream
+from upheld.harness.services.contents import Contents
 from upheld.harness.services.folders import KEPT_WHOLE, Folder
 from upheld.harness.services.tears import SECTOR_BYTES, tear
 
@@ -172,10 +173,32 @@ def test_threads_can_share_a_buffered_synchronous_file():
     assert json.loads(files) == {"a": "11"}
 
 
+def contents_of(data):
+    return Contents(bytearray(data).rstrip(b"\0"), len(data))
+
+
+def test_contents_agree_with_plain_bytes():
+    rng, plain, contents = random.Random(0), bytearray(), Contents()
+    for _ in range(2000):
+        start, end, size = sorted(rng.choices(range(12), k=3))
+        data = bytes(rng.choices([0, 0, 1, 2], k=end - start))
+        plain = plain[:size].ljust(size, b"\0")
+        plain[start:end] = data
+        contents.replace(start, end, size, data.rstrip(b"\0"))
+        assert contents == contents_of(plain)
+
+
+def test_a_final_hole_is_neither_read_nor_written(tmp_path):
+    contents = Contents(bytearray(b"a\0b"), 1 << 36)
+    contents.write(tmp_path / "log")
+    assert Contents.read(tmp_path / "log") == contents
+    (tmp_path / "log").unlink()
+
+
 @pytest.mark.parametrize("seed", range(20))
 def test_tears_have_exactly_the_results_of_the_definition(seed):
     rng = random.Random(seed)
-    old = rng.randbytes(rng.choice([0, 5, 512, 515, 1100, 1536]))
+    old = rng.randbytes(rng.choice([0, 5, 512, 515, 1100, 1536])) + bytes(rng.choice([0, 600]))
     new = bytearray(old)
     for _ in range(rng.randrange(4)):
         offset = rng.choice([each for each in (0, 509, 512, 1020, len(new)) if each <= len(new)])
@@ -185,7 +208,8 @@ def test_tears_have_exactly_the_results_of_the_definition(seed):
     allowed = {new[:cut] + old[cut : len(new)] for cut in cuts}
     draws, found = SeededRng(stream(seed, "tears")), set()
     for _ in range(100):
-        found.update(tear(old, new, draws) for _ in range(200))
+        torn = (tear(contents_of(old), contents_of(new), draws) for _ in range(200))
+        found.update(bytes(each.data).ljust(each.size, b"\0") for each in torn)
         if found >= allowed:
             break
     assert found == allowed

@@ -1,0 +1,53 @@
+"""The contents of a file, without the zeros at its end. A preallocated log can have gigabytes of those."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from dataclasses import dataclass, field
+from os import lseek, pread
+from pathlib import Path
+
+
+def read_range(descriptor: int, start: int, end: int) -> bytes:
+    """Return this range of a file without trailing zeros, and without reading a final hole. It moves the descriptor."""
+    data_end = start
+    with suppress(OSError):  # no more data follows
+        while data_end < end:
+            hole = lseek(descriptor, lseek(descriptor, data_end, os.SEEK_DATA), os.SEEK_HOLE)
+            data_end = hole if hole > data_end else end  # some file systems report no progress
+    return pread(descriptor, min(data_end, end) - start, start).rstrip(b"\0")
+
+
+@dataclass
+class Contents:
+    """`size` bytes, of which all after `data` are zeros. `data` never ends with a zero, so equal contents compare equal."""
+
+    data: bytearray = field(default_factory=bytearray)
+    size: int = 0
+
+    @classmethod
+    def read(cls, path: Path) -> Contents:
+        with path.open("rb", buffering=0) as file:
+            size = file.seek(0, os.SEEK_END)
+            return cls(bytearray(read_range(file.fileno(), 0, size)), size)
+
+    def write(self, path: Path) -> None:
+        with path.open("wb") as file:
+            file.write(self.data)
+            file.truncate(self.size)
+
+    def prefix(self, size: int) -> Contents:
+        """Return a copy of up to `size` bytes."""
+        return Contents(self.data[:size].rstrip(b"\0"), min(size, self.size))
+
+    def replace(self, start: int, end: int, size: int, data: bytes | bytearray) -> None:
+        """Replace a range with `data` followed by zeros, and set the size."""
+        rest = self.data[end:size]
+        del self.data[min(start, size) :]
+        for offset, part in ((start, data), (end, rest)):
+            if part:
+                self.data += bytes(offset - len(self.data)) + part
+        if self.data.endswith(b"\0"):
+            self.data = self.data.rstrip(b"\0")
+        self.size = size
