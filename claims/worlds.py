@@ -15,7 +15,7 @@ from ..harness.campaigns.determinism import check_program
 from ..harness.campaigns.killed_runs import require_finishes
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
-from ..harness.campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
+from ..harness.campaigns.toolchain import built_program_of, explain_toolchain_changes, find_toolchain_changes
 from ..harness.modules import ProgramOrigin, origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
@@ -114,6 +114,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         system, origin = registry.system(plan.system), registry.origin_of(plan.system)
         if program := program_of(origin):
             _explain_program_replay(result, system, program, options)
+        elif changes := find_toolchain_changes(plan.expect.toolchain, built_program_of(origin)):
+            options.warn(explain_toolchain_changes(changes, is_different=result.expected not in {"", result.digest}))
 
         def prepare_saving(name: str, run: Run, saved: Plan, verdicts: dict[str, Verdict]) -> Callable[[], Path]:
             run = dataclasses.replace(run, plan=saved)
@@ -154,7 +156,7 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
 
 
 class ServicesWorld(SimulatorWorld):
-    """Unmodified Python programs in the simulator. A replay is exact with the same Python and libraries."""
+    """Unmodified Python and Go programs in the simulator. A replay is exact with the same toolchains and libraries."""
 
     name = "services"
     faults = frozenset(SUPPORTED)

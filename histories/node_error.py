@@ -30,7 +30,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
         is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
         details: For a program, the lines that show the event and its standard error.
-        violates: In a service, what it shows to be false, or "".
+        violates: In a service, what it shows to be false, or "". A runtime check is one of Go's, as for nil pointers.
         is_handled: Whether a service caught and logged it.
     """
 
@@ -41,7 +41,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
     occasion: str = ""
     is_programming_error: bool = False
     details: tuple[str, ...] = ()
-    violates: Literal["", "assertion", "invariant"] = ""
+    violates: Literal["", "assertion", "invariant", "runtime-check"] = ""
     is_handled: bool = False
 
     @property

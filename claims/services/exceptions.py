@@ -38,5 +38,7 @@ def _explain(error: NodeError, time_ns: int) -> tuple[str, ...]:
     raised = f"  {error.site}: {error.message}".removesuffix(": ")
     if error.violates == "invariant":
         return f"The invariant is violated {place}:", raised
+    if error.violates == "runtime-check":
+        return f"A runtime error ended the server {place}:", raised
     problem = "An assertion failed" if error.violates else "An exception was raised"
     return f"{problem} {place}{error.occasion and ', '}{error.occasion}:", raised

@@ -14,21 +14,33 @@ from pathlib import Path
 from typing import Final
 
 from ...histories.text import escape
-from ..modules import ProgramOrigin
+from ..modules import ProgramOrigin, program_of, split_origin
 from ..plan import Program
 from ..programs.go.build import read_go_variables
 from ..programs.go.package import GoPackage, find_package
+from .source import user_sources
 
 GO_VARIABLES: Final = ("GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT")
 
 
-def describe_toolchain(program: Program | ProgramOrigin | None) -> dict[str, str]:
+def built_program_of(origin: str) -> ProgramOrigin | GoPackage | None:
+    """Return the program of an origin that has been loaded, or else the place of the Go code that its service runs."""
+    if program := program_of(origin):
+        return program
+    files = map(Path, user_sources(origin)) if split_origin(origin)[1] else ()
+    folders = [file.parent for file in files if file.suffix == ".go" or file.name == "go.mod"]
+    return GoPackage(min(folders), (".",)) if folders else None
+
+
+def describe_toolchain(program: Program | ProgramOrigin | GoPackage | None) -> dict[str, str]:
     """Return the settings of the toolchain and the name of the processor, or {} unless the program is a Go package."""
+    if isinstance(program, GoPackage):
+        return dict(_describe_package(program))
     package = find_package(Program(program.command, "real", program.home)) if program else None
     return {} if package is None else dict(_describe_package(package))
 
 
-def find_toolchain_changes(saved: Mapping[str, str], program: Program | ProgramOrigin | None) -> list[str]:
+def find_toolchain_changes(saved: Mapping[str, str], program: Program | ProgramOrigin | GoPackage | None) -> list[str]:
     """Return a phrase such as `GOVERSION go1.24.4 (now go1.25.0)` for each saved setting that has changed."""
     current = describe_toolchain(program) if saved else {}
     return [

@@ -34,6 +34,11 @@ class CommandLine(NamedTuple):
         """Whether the program is the interpreter that runs upheld."""
         return self.words[0] in {"python", "python3"}
 
+    @property
+    def is_go(self) -> bool:
+        """Whether the program is a Go package for upheld to build; see `go_run`."""
+        return list(self.words[:2]) == ["go", "run"]
+
 
 @dataclass(frozen=True, kw_only=True, eq=False)
 class ClusterDescription:

@@ -12,8 +12,11 @@ from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...usercode.loading import load_object
 from ..commands.description import ClusterDescription, CommandLine
+from ..commands.go_run import read_go_run
 from ..commands.placeholders import with_here
 from ..commands.server import Server
+from ..programs.go.build import build_ordinary
+from ..programs.go.package import GoPackage
 from ..services.definition import Service, cluster_of
 
 
@@ -65,7 +68,11 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     cluster.write_files(server)
     command = cluster.command_line(server)
     words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
-    if command.is_python:
+    if command.is_go:
+        program = read_go_run(command.words, cluster.here)
+        executable = build_ordinary(GoPackage(program.folder, program.targets, program.tags))
+        words = [str(executable), *cluster.resolve_paths(program.arguments, server)]
+    elif command.is_python:
         words[0] = sys.executable
         environment.setdefault("PYTHONSAFEPATH", "")  # a script imports from its own folder, as in the simulator
         path = [*cluster.python_path(command), str(cluster.here), os.environ.get("PYTHONPATH", "")]

@@ -19,9 +19,11 @@ from ...specs.model import Model
 from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
 from .definition import Service, cluster_of
+from .go_layout import GoLayout
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
+from .programs import GoBuilds
 from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
 
 SERVERS_MAX: Final = 4
@@ -48,6 +50,7 @@ class ServiceHost:
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
         described: The service, if commands start its nodes.
+        builds: The Go servers that those commands run.
         packages: The installed top-level packages that the warm-up imported.
         calm_ports: For each number of nodes, the notes about ports in a run without faults (see `localhost`).
     """
@@ -58,6 +61,7 @@ class ServiceHost:
     model: Model[Any] | None = None
     is_strict: bool = False
     described: Service | None = None
+    builds: GoBuilds = field(default_factory=GoBuilds)
     packages: set[str] = field(default_factory=set)
     calm_ports: dict[int, Sequence[Note]] = field(default_factory=dict)
 
@@ -98,8 +102,17 @@ class ServiceHost:
         service = self.described
         if service is None or (cluster := cluster_of(service)) is None:
             return ServiceRun(self.reference, server, plan, root)
-        layout = Layout(cluster, service.addresses, plan.node_ids)
-        return CommandRun(self.reference, server, plan, root, cluster=cluster, layout=layout, targets=service.targets)
+        return CommandRun(
+            self.reference,
+            server,
+            plan,
+            root,
+            cluster=cluster,
+            layout=Layout(cluster, service.addresses, plan.node_ids),
+            go_layout=GoLayout(cluster, service.addresses, plan.node_ids),
+            builds=self.builds,
+            targets=service.targets,
+        )
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

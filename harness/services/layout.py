@@ -32,7 +32,7 @@ class PythonProgram(NamedTuple):
 
 
 def read_program(command: CommandLine) -> PythonProgram:
-    """Return the program that a command runs, or raise `UsageError` if the simulator cannot run it."""
+    """Return the Python program that a command runs, or raise `UsageError` if the simulator cannot run it."""
     for name in command.environment:
         if name.startswith("PYTHON") and name not in {*IGNORED_OPTIONS, "PYTHONPATH"}:
             raise UsageError(f"the simulator cannot set {name} for one node; remove it, or use `upheld live`")
@@ -42,8 +42,8 @@ def read_program(command: CommandLine) -> PythonProgram:
         case [script, *arguments] if command.is_python and script.endswith(".py"):
             return PythonProgram(script, arguments, is_module=False)
     raise UsageError(
-        f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py` and `python -m MODULE`; "
-        "test this service on real processes with `upheld live`"
+        f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py`, `python -m MODULE` and "
+        "`go run PACKAGE`; give it the source, or test this service on real processes with `upheld live`"
     )
 
 

@@ -124,8 +124,11 @@ class ServiceNode:
             self.effects.update(stopped=session.on_stopped, quit=session.on_quit)
             boot["debug_event"] = session.event_for(self.name, out.kernel.now)
         self._output = OutputRecorder(out.kernel, self.folder.path) if out.kernel.full else None
-        self.process = MachineProcess(run.server, boot)
+        self.process = self._start_process(boot)
         self._apply_reply(self.process, now_ns)
+
+    def _start_process(self, boot: dict[str, Any]) -> MachineProcess:
+        return MachineProcess(self._current_run().server, boot)
 
     def on_message(self, sender: str, message: Message, out: Any, /) -> None:
         assert isinstance(message, Segment)

@@ -137,11 +137,11 @@ class MachineProcess(_Connection):
         report: After `kill`, the stacks that it dumped if it had died of a fatal signal.
     """
 
-    def __init__(self, server: ForkServer, boot: Mapping[str, Any]) -> None:
+    def __init__(self, server: ForkServer, boot: Mapping[str, Any], passed: Sequence[int] = ()) -> None:
         super().__init__()
         self._server, self._name, self.report = server, boot["name"], ""
         with self._other as other:
-            self.pid = server.request("fork", boot, [other.fileno()])
+            self.pid = server.request("fork", boot, [other.fileno(), *passed])
 
     def watch(self) -> str | None:
         """Wait for a reply and return None, or return a refusal if the process is stuck."""

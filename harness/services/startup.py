@@ -13,10 +13,15 @@ from typing import Any, Final
 from ...histories.recorder import SUCCESSOR
 from ...impl.node import MS, Context, Invocation
 from ..commands.description import ClusterDescription
+from ..commands.go_run import read_go_run
 from .channel import Entry
+from .go_layout import GoLayout
+from .go_process import GoMachineProcess, go_command
 from .layout import Layout
 from .localhost import LISTENED
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
+from .processes import MachineProcess
+from .programs import GoBuilds
 
 POLL: Final = "startup"
 POLL_NS: Final = 10 * MS
@@ -31,6 +36,8 @@ class CommandRun(ServiceRun):
 
     cluster: ClusterDescription
     layout: Layout
+    go_layout: GoLayout
+    builds: GoBuilds
     targets: Collection[str]
     opened: set[str] = field(default_factory=set)
 
@@ -65,6 +72,15 @@ class CommandNode(ServiceNode):
         run = self._current_run()
         if kind == LISTENED and facts[1] == run.layout.port(self.name):
             run.opened.add(self.name)
+
+    def _start_process(self, boot: dict[str, Any]) -> MachineProcess:
+        run = self._current_run()
+        command = run.layout.commands.get(self.name)
+        if command is None or not command.is_go:
+            return super()._start_process(boot)
+        program = read_go_run(command.words, run.cluster.here)
+        command = go_command(run.go_layout.commands[self.name], program, run.cluster, self.folder.path)
+        return GoMachineProcess(run.server, boot, run.builds.of(program), command)
 
     def _must_wait(self) -> bool:
         run, nodes = self._current_run(), self.context.peers

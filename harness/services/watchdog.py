@@ -8,7 +8,7 @@ import signal
 import sys
 import sysconfig
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -33,27 +33,38 @@ OWN_SIGNALS: Final = frozenset({"SIGSEGV", "SIGABRT", "SIGBUS", "SIGFPE", "SIGIL
 
 
 def watch(pid: int, has_reply: Callable[[float], bool], take_report: Callable[[], str]) -> str | None:
-    """Wait for a reply and return None, or return a refusal if the process is stuck.
+    """Wait for a reply and return None, or return a refusal if the process is stuck."""
+    if problem := wait_for_reply([pid], has_reply):
+        with suppress(ProcessLookupError):
+            return f"{', through '.join(running_lines(_dump(pid, take_report)))}: the program {problem}"
+    return None
 
-    Time in which it waits for a CPU or a disk, or is stopped, does not count, so the load of the computer is irrelevant.
+
+def wait_for_reply(pids: Sequence[int], has_reply: Callable[[float], bool]) -> str | None:
+    """Wait for a reply from processes that take turns and return None, or return a phrase for how they are stuck.
+
+    Time in which one waits for a CPU or a disk, or is stopped, does not count, so the load of the computer is irrelevant.
     """
     if has_reply(SAMPLE_S):
         return None
-    with suppress(psutil.NoSuchProcess, ProcessLookupError):
-        process = psutil.Process(pid)
-        start_s, blocked_s = sum(process.cpu_times()[:2]), 0.0
+    with suppress(psutil.NoSuchProcess):
+        processes = [psutil.Process(pid) for pid in pids]
+        start_s, blocked_s = _cpu_s(processes), 0.0
         while not has_reply(SAMPLE_S):
-            blocked_s += SAMPLE_S * _is_blocked(process)
-            busy_s = sum(process.cpu_times()[:2]) - start_s
+            blocked_s += SAMPLE_S * all(map(_is_blocked, processes))
+            busy_s = _cpu_s(processes) - start_s
             if busy_s + blocked_s >= PATIENCE_S:
-                problem = (
+                return (
                     f"computed for {PATIENCE_S} s without waiting; if this loop polls, add a sleep to it"
                     if busy_s > blocked_s
                     else f"blocked for {PATIENCE_S} s in a call that is not simulated; "
                     "wait with Python's time, threading, socket or asyncio module instead"
                 )
-                return f"{', through '.join(running_lines(_dump(pid, take_report)))}: the program {problem}"
     return None
+
+
+def _cpu_s(processes: Sequence[psutil.Process]) -> float:
+    return sum(sum(each.cpu_times()[:2]) for each in processes)
 
 
 def _is_blocked(process: psutil.Process) -> bool:

@@ -40,7 +40,7 @@ def build_ordinary(package: GoPackage) -> Path:
         UsageError: Go is not installed, or the package does not compile.
     """
     executable = _make_folder() / "node"
-    _run_go(package, "build", "-buildmode=exe", "-buildvcs=false", "-o", str(executable), *package.targets)
+    run_go(package, "build", "-buildmode=exe", "-buildvcs=false", "-o", str(executable), *package.arguments)
     return executable
 
 
@@ -81,11 +81,18 @@ def build_goroutine_node(
     """
     require_platform(Feature.GOROUTINES)
     without_c = {"CGO_ENABLED": os.getenv("CGO_ENABLED", "0")}  # a static executable starts faster
+    return build_hosted(package, files or {}, {**without_c, **(environment or {})}, twin_of)
+
+
+def build_hosted(
+    package: GoPackage, files: Mapping[Path, str | None], environment: Mapping[str, str], twin_of: Path | None = None
+) -> Path:
+    """Return an executable on the hosting runtime. See `build_goroutine_node` for the arguments."""
     runtime = HOSTING if twin_of is None else INSPECTING
     try:
-        return _build_patched(package, runtime, files or {}, {**without_c, **(environment or {})}, twin_of)
+        return _build_patched(package, runtime, files, environment, twin_of)
     except GoBuildError as error:
-        if error.output.startswith("# runtime\n"):
+        if error.output.startswith(("# runtime\n", "# syscall\n")):
             raise _cannot_patch(package, error.output.splitlines()[1]) from error
         raise
 
@@ -99,7 +106,7 @@ def _build_patched(
 ) -> Path:
     folder = _make_folder(twin_of.parent if twin_of else None)  # a worker may be killed before it cleans up
     goroot, executable = folder / "goroot", folder / "node"
-    original = Path(_run_go(package, "env", "GOROOT", environment=environment).strip())
+    original = Path(run_go(package, "env", "GOROOT", environment=environment).strip())
     # Go refuses to overlay files in its module cache, where it keeps downloaded toolchains. A link avoids that path.
     if runtime in (HOSTING, INSPECTING):
         _link_with_host(goroot, original)
@@ -117,9 +124,9 @@ def _build_patched(
     }
 
     def build(*more_flags: str) -> None:
-        arguments = (*flags, *runtime.flags, *more_flags, *package.targets)
+        arguments = (*flags, *runtime.flags, *more_flags, *package.arguments)
         try:
-            _run_go(package, "build", *arguments, environment={**environment, **toolchain})
+            run_go(package, "build", *arguments, environment={**environment, **toolchain})
         except GoBuildError as error:
             raise GoBuildError(package, name_originals(error.output, overlay, package.folder)) from None
 
@@ -151,7 +158,7 @@ def _link_with_host(goroot: Path, original: Path) -> None:
 
 
 def _cannot_patch(package: GoPackage, reason: str) -> UncontrolledTime:
-    version = _run_go(package, "env", "GOVERSION").strip() or "this version of Go"
+    version = run_go(package, "env", "GOVERSION").strip() or "this version of Go"
     return UncontrolledTime(
         f"upheld cannot patch the runtime of {version} ({reason}); it is tested with Go 1.24 to 1.26"
     )
@@ -159,7 +166,7 @@ def _cannot_patch(package: GoPackage, reason: str) -> UncontrolledTime:
 
 def read_go_variables(package: GoPackage, names: tuple[str, ...]) -> dict[str, str]:
     """Return the values that `go env` gives these variables in the package's folder."""
-    return dict(zip(names, _run_go(package, "env", *names).splitlines(), strict=False))
+    return dict(zip(names, run_go(package, "env", *names).splitlines(), strict=False))
 
 
 def forget_builds() -> None:
@@ -176,7 +183,7 @@ class GoBuildError(UsageError):
         self.output = output
 
 
-def _run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] | None = None) -> str:
+def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] | None = None) -> str:
     """Run the `go` command in the package's folder, and return its output."""
     try:
         process = subprocess.run(  # noqa: S603  # the user's toolchain

@@ -5,7 +5,7 @@ standard input and its random numbers from the seed (see `runtime.go`), so a run
 
 A plan that interleaves goroutines gets further patches (see `interleaving.go`). They change what a program allocates and
 draws, so other plans must be built without them to keep their digests. For the same reason, the nodes of a conformance
-suite have a third runtime (see `hosting.go`).
+suite have a third runtime (see `hosting.go`). Unmodified servers use that one too, with a build tag (see `serving.go`).
 """
 
 from __future__ import annotations
@@ -128,10 +128,74 @@ HOSTING_PATCHES: Final = (
     Patch("runtime/stack.go", "startingStackSize uint32 = fixedStack", "startingStackSize uint32 = 8 << 10"),
     Patch("runtime/stack.go", "if debug.adaptivestackstart == 0 {", "if true {"),
     # All nodes would compete for the real port of a server for pprof or metrics, and those that lose may exit.
-    _append("net/http/server.go", ") ListenAndServe() error {", "if true { select {} }"),
+    _append("net/http/server.go", ") ListenAndServe() error {", "if !runtime.UpheldServes { select {} }"),
     # Standard output is for the answers.
-    Patch("os/file.go", "NewFile(uintptr(syscall.Stdout),", "NewFile(uintptr(syscall.Stderr),"),
+    Patch("os/file.go", "NewFile(uintptr(syscall.Stdout),", "NewFile(uintptr(upheldStdout()),"),
+    Patch(
+        "os/file.go",
+        "func (f *File) Name() string {",
+        "func upheldStdout() int { if runtime.UpheldServes { return syscall.Stdout }; return syscall.Stderr }; "
+        "func (f *File) Name() string {",
+    ),
 )
+
+SERVER_TAG: Final = "upheld_server"
+
+
+def _in_servers(file: str, anchor: str, code: str) -> Patch:
+    """Insert code that the compiler removes from all builds without `SERVER_TAG`, which thus keep their digests."""
+    condition = "UpheldServes" if file.startswith("runtime/") else "runtime.UpheldServes"
+    return _append(file, anchor, f"if {condition} {{ {code} }}")
+
+
+def _forward_system_calls() -> Iterator[Patch]:
+    for name, count in (("Syscall", 3), ("Syscall6", 6), ("RawSyscall6", 6)):
+        parameters = ", ".join(f"a{number + 1}" for number in range(count))
+        yield _in_servers(
+            "syscall/syscall_linux.go",
+            f"func {name}(trap, {parameters} uintptr) (r1, r2 uintptr, err Errno) {{",
+            f"r, e := runtime.UpheldSyscall(trap, {parameters}{', 0' * (6 - count)}); return r, 0, Errno(e)",
+        )
+
+
+SERVER_PATCHES: Final = (
+    Patch("runtime/proc.go", "\tgcenable()", "\tgcenable(); if UpheldServes { upheldStartServer() }"),
+    # System calls.
+    *_forward_system_calls(),
+    Patch("syscall/syscall_unix.go", "if fd == 0 {", "if !runtime.UpheldServes && fd == 0 {"),
+    _in_servers(
+        "runtime/signal_unix.go",
+        "func sighandler(sig uint32, info *siginfo, ctxt unsafe.Pointer, gp *g) {",
+        "if sig == _SIGSYS { upheldOnTrap(unsafe.Pointer(info), ctxt); return }",
+    ),
+    # Signals are blocked during a fork, so the machine must learn of a subprocess before that.
+    _in_servers(
+        "syscall/exec_unix.go",
+        "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
+        "return 0, Exec(argv0, argv, nil)",
+    ),
+    # The vDSO gives the real time and real random numbers without a system call.
+    _in_servers("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "return"),
+    _in_servers("runtime/debug.go", "func NumCPU() int {", "return 4"),
+    _in_servers("runtime/proc.go", "func startTemplateThread() {", "return"),
+    # The machine reports which sockets are ready.
+    _in_servers("runtime/netpoll_epoll.go", "func netpollinit() {", "return"),
+    _in_servers("runtime/netpoll_epoll.go", "func netpollBreak() {", "return"),
+    _in_servers("runtime/netpoll_epoll.go", "(fd uintptr, pd *pollDesc) uintptr {", "return upheldWatch(fd, pd)"),
+    _in_servers("runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr {", "return upheldUnwatch(fd)"),
+    # A program can install signal handlers, but they are never called.
+    _in_servers("runtime/sigqueue.go", "func sigsend(s uint32) bool {", "return false"),
+    _in_servers("runtime/signal_unix.go", "func sigignore(sig uint32) {", "return"),
+    # Stalls and spinning goroutines.
+    _in_servers("runtime/upheld_interleaving.go", "func upheldSwitch(kind int) {", "upheldCountSteps(1)"),
+    _in_servers("runtime/proc.go", "func Gosched() {", "upheldCountSteps(1)"),
+    Patch("runtime/proc.go", "\tmcall(park_m)", "\tif UpheldServes { gp.racectx = 0 }; mcall(park_m)"),
+    # Failures.
+    _in_servers("runtime/panic.go", "func gopanic(e any) {", "upheldOnPanic(e)"),
+    _in_servers("runtime/proc.go", "func runExitHooks(code int) {", "upheldOnExit(code)"),
+)
+
+HOSTING_FILES: Final = ("hosting.go", "serving.go", "not_serving.go", "real_syscall.go", "real_syscall_go124.go")
 
 
 class Runtime(NamedTuple):
@@ -145,8 +209,8 @@ class Runtime(NamedTuple):
 PLAIN: Final = Runtime(ADDED, PATCHES)
 INTERLEAVING: Final = Runtime(ADDED | INTERLEAVING_ADDED, PATCHES + INTERLEAVING_PATCHES, INTERLEAVING_FLAGS)
 HOSTING: Final = Runtime(
-    {**INTERLEAVING.added, "runtime/upheld_hosting.go": "hosting.go"},
-    INTERLEAVING.patches + HOSTING_PATCHES,
+    {**INTERLEAVING.added, **{f"runtime/upheld_{name}": name for name in HOSTING_FILES}},
+    INTERLEAVING.patches + HOSTING_PATCHES + SERVER_PATCHES,
     (*INTERLEAVING_FLAGS, "-ldflags=-w"),  # debugging information would double the time to link
 )
 INSPECTING: Final = Runtime(

@@ -23,6 +23,12 @@ class GoPackage(NamedTuple):
 
     folder: Path
     targets: tuple[str, ...]
+    tags: tuple[str, ...] = ()
+
+    @property
+    def arguments(self) -> tuple[str, ...]:
+        """The arguments with which the `go` command selects the package and its files."""
+        return (f"-tags={','.join(self.tags)}", *self.targets) if self.tags else self.targets
 
 
 def find_package(program: Program) -> GoPackage | None:

@@ -28,7 +28,7 @@ from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kil
 from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
-from ..programs import find_programs
+from ..programs import GoBuilds, find_programs
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .operations import draw_calls, draw_operations, draw_write_probes
@@ -85,9 +85,10 @@ class Planner:
         self._has_final_writes = has_final_writes
         self.failing_probes: list[Plan] = []
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
+        builds = GoBuilds()
         if cluster := cluster_of(service):
             nodes = [f"n{number + 1}" for number in range(service.nodes)]
-            find_programs(cluster, Layout(cluster, service.addresses, nodes))
+            find_programs(service, cluster, Layout(cluster, service.addresses, nodes), builds)
         has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
             reference=reference,
@@ -96,6 +97,7 @@ class Planner:
             model=model,
             is_strict=is_strict,
             described=service if cluster else None,
+            builds=builds,
         )
         variant = Variant(
             nodes=host.node,

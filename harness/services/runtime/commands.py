@@ -14,6 +14,7 @@ from ....histories.values import Value, freeze
 from ...commands.description import ClusterDescription
 from ...commands.server import Answer, Server, takes_server
 from ..definition import Service, is_async
+from ..go_layout import GoLayout
 from ..layout import Layout, read_program
 from ..machine import ADMIN, Machine, ServiceCall
 from .admin import administer
@@ -22,6 +23,7 @@ from .link import LINK
 from .main_program import run_main
 from .network.declared import declare
 from .network.names import hosts
+from .syncs import JOURNAL
 
 FILES_WRITTEN: Final = ".upheld-files"
 """A file in a node's home folder. It says that the initial files are durable, so that a restart leaves them alone."""
@@ -50,17 +52,23 @@ def with_functions(
     perform = client.perform_async if is_async(service) else client.perform
     if machine.name == ADMIN:
         return replace(service, start=lambda _: administer(cluster, servers.values()), perform=perform, invariant=None)
-    return replace(service, start=partial(_start, cluster, layout), perform=perform)
+    return replace(service, start=partial(_start, cluster, layout, service.addresses), perform=perform)
 
 
-def _start(cluster: ClusterDescription, layout: Layout, machine: Machine) -> NoReturn:
+def _start(cluster: ClusterDescription, layout: Layout, addresses: object, machine: Machine) -> NoReturn:
     server, command = layout.servers[machine.name], layout.commands[machine.name]
+    JOURNAL.sees_all_calls = command.is_go
     marker = Path.home() / FILES_WRITTEN
     if cluster.files and not marker.exists():
-        cluster.write_files(server)
+        placeholders = GoLayout(cluster, addresses, machine.nodes) if command.is_go else layout
+        cluster.write_files(replace(server, fill=partial(placeholders.fill, machine.name)))
         os.sync()
         marker.touch()
         os.sync()
+    if command.is_go:
+        from .go.server import run_server  # noqa: PLC0415  # Python programs must not pay for it
+
+        run_server(cluster.here)
     os.environ.update(command.environment)
     sys.path[:0] = cluster.python_path(command)
     program = read_program(command)

@@ -76,7 +76,8 @@ def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:
 
 
 def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int]]) -> str:
-    return scrub(f"{', through '.join(locate_frames(frames))}: {call} cannot be simulated; {advice}")
+    lines = LINK.locate_caller() if LINK.locate_caller else locate_frames(frames)
+    return scrub(f"{', through '.join(lines)}: {call} cannot be simulated; {advice}")
 
 
 def describe(error: BaseException) -> tuple[str, str, str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 import sys
 from _signal import SIG_IGN, SIGINT, SIGKILL, signal  # type: ignore[import-not-found]  # it has no stub
-from _socket import CMSG_SPACE, socket
+from _socket import CMSG_SPACE
 from contextlib import suppress
 from importlib import import_module
 from os import _exit, chdir, close, dup, dup2, fork, kill, waitpid, waitstatus_to_exitcode
@@ -14,6 +14,7 @@ from typing import Any, Final, NoReturn
 from .. import channel
 from .imports import library_folders, report_imports
 from .link import LINK
+from .originals import socket
 from .patching import patch_aliases
 
 PARTS: Final = (
@@ -38,6 +39,8 @@ PARTS: Final = (
 )
 """The modules whose `install` replaces a part of the standard library. Each is imported after those before it ran."""
 
+PASSED_DESCRIPTORS_MAX: Final = 4
+
 
 def serve(descriptor: int, report_descriptor: int, epoch_ns: int) -> NoReturn:
     """Run the server. It and its machines skip the interpreter's shutdown, which would wait for simulated threads."""
@@ -53,7 +56,7 @@ def serve(descriptor: int, report_descriptor: int, epoch_ns: int) -> NoReturn:
 
 
 def _serve(descriptor: int, epoch_ns: int) -> None:
-    """Answer requests until the simulator closes the connection. Each starts with one byte, which may carry a socket."""
+    """Answer requests until the simulator closes the connection. Each starts with one byte, which may carry descriptors."""
     connection, children = socket(fileno=descriptor), set[int]()
     signal(SIGINT, SIG_IGN)
     LINK.wall_offset_ns = epoch_ns
@@ -64,7 +67,7 @@ def _serve(descriptor: int, epoch_ns: int) -> None:
     _part("roles")
     with suppress(EOFError, ConnectionError):
         while True:
-            ancillary = connection.recvmsg(1, CMSG_SPACE(4))[1]
+            ancillary = connection.recvmsg(1, CMSG_SPACE(4 * PASSED_DESCRIPTORS_MAX))[1]
             request, argument = channel.receive(descriptor)
             reply: Any = 0
             if request == "import":
@@ -76,14 +79,15 @@ def _serve(descriptor: int, epoch_ns: int) -> None:
                 children.remove(argument)
                 reply = _end(argument)
             else:
-                passed = int.from_bytes(ancillary[0][2], sys.byteorder)
+                passed = memoryview(ancillary[0][2]).cast("i").tolist()
                 gc.freeze()
                 if not (reply := fork()):
                     close(descriptor)
                     children.clear()
-                    _boot(passed, **argument)
+                    _boot(passed[0], passed_descriptors=passed[1:], **argument)
                 children.add(reply)
-                close(passed)
+                for each in passed:
+                    close(each)
             channel.send(descriptor, reply)
     for child in children:
         _end(child)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from os import _exit
 from typing import Any, Final, NoReturn
 
@@ -32,6 +32,9 @@ class Link:
         on_exception: Called with each unhandled exception.
         declared_assertions: The subclasses of `AssertionError` that a client lists as definite failures.
         on_query: Answers the simulator's query, without any effect on the program.
+        passed_descriptors: Those that the simulator sent with the request to start this machine.
+        go_modules, go_system_calls: For a Go server, as in `programs.go.servers.ServerBuild`.
+        locate_caller: For a Go server, returns the lines of the system call in progress.
     """
 
     def __init__(self) -> None:
@@ -49,6 +52,10 @@ class Link:
         self.on_exception: Callable[[BaseException], object] = id
         self.declared_assertions: tuple[type[BaseException], ...] = ()
         self.on_query: Callable[[], object] = tuple
+        self.passed_descriptors: Sequence[int] = ()
+        self.go_modules: Sequence[str] = ()
+        self.go_system_calls: Mapping[int, str] = {}
+        self.locate_caller: Callable[[], list[str]] | None = None
         self.effects: list[channel.Entry] = []
 
     def emit(self, *effect: Any) -> None:

@@ -77,7 +77,7 @@ def _skip(error: int) -> bytes:
     return INSTRUCTION.pack(RETURN, 0, 0, 0x50000 | error)
 
 
-def _when(field: int, value: int, code: bytes, mask: int = 0) -> bytes:
+def when(field: int, value: int, code: bytes, mask: int = 0) -> bytes:
     """Return BPF code that runs `code` if the field has the value."""
     load = INSTRUCTION.pack(LOAD, 0, 0, field) + (INSTRUCTION.pack(AND, 0, 0, mask) if mask else b"")
     return load + INSTRUCTION.pack(JUMP_IF_EQUAL, 0, len(code) // INSTRUCTION.size, value) + code
@@ -86,8 +86,8 @@ def _when(field: int, value: int, code: bytes, mask: int = 0) -> bytes:
 UNSUPPORTED: Final = _skip(errno.EAFNOSUPPORT)
 COMMON_RULES: Final = {
     "socket": (
-        _when(FIRST_ARGUMENT, AF_UNIX, _when(SECOND_ARGUMENT, SOCK_STREAM, ALLOW, SOCK_TYPE_MASK) + UNSUPPORTED)
-        + _when(FIRST_ARGUMENT, AF_NETLINK, UNSUPPORTED)
+        when(FIRST_ARGUMENT, AF_UNIX, when(SECOND_ARGUMENT, SOCK_STREAM, ALLOW, SOCK_TYPE_MASK) + UNSUPPORTED)
+        + when(FIRST_ARGUMENT, AF_NETLINK, UNSUPPORTED)
         + TRAP
     ),
     **dict.fromkeys(("connect", "bind", "execve", "execveat", "vfork", "rt_sigqueueinfo", "pidfd_send_signal"), TRAP),
@@ -96,9 +96,9 @@ COMMON_RULES: Final = {
     "io_uring_setup": _skip(errno.ENOSYS),
 }
 MACHINE_RULES: Final = {
-    "clone": _when(FIRST_ARGUMENT, 0, TRAP, CLONE_THREAD),
+    "clone": when(FIRST_ARGUMENT, 0, TRAP, CLONE_THREAD),
     "fork": TRAP,
-    "kill": _when(SECOND_ARGUMENT, 0, ALLOW) + TRAP,
+    "kill": when(SECOND_ARGUMENT, 0, ALLOW) + TRAP,
 }
 """The rules for calls that the fork server itself needs."""
 
@@ -120,13 +120,13 @@ class _Filters:
         return _prctl(PR_SET_NO_NEW_PRIVS, 1) and self._add(COMMON_RULES)
 
     def confine_machine(self) -> None:
-        to_itself = _when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
+        to_itself = when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
         if not self._add({**MACHINE_RULES, "tgkill": to_itself}):
             _note_missing()
 
     def _add(self, rules: Mapping[str, bytes]) -> bool:
-        cases = b"".join(_when(NUMBER, number, code) for name, code in rules.items() if (number := self._numbers[name]))
-        program = _when(ARCHITECTURE, self._architecture.identifier, cases) + ALLOW
+        cases = b"".join(when(NUMBER, number, code) for name, code in rules.items() if (number := self._numbers[name]))
+        program = when(ARCHITECTURE, self._architecture.identifier, cases) + ALLOW
         address = ctypes.cast(ctypes.c_char_p(program), ctypes.c_void_p).value
         return _prctl(PR_SET_SECCOMP, MODE_FILTER, struct.pack("HP", len(program) // INSTRUCTION.size, address))
 

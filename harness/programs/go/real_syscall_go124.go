@@ -1,0 +1,7 @@
+//go:build upheld_server && !go1.26
+
+package runtime
+
+import "internal/runtime/syscall"
+
+var upheldRealSyscall = syscall.Syscall6

@@ -1,0 +1,175 @@
+"""Builds an unmodified server on the hosting runtime, and keeps the executable for later commands and for workers.
+
+Go caches compiled packages, but linking a large server takes seconds. An executable is therefore stored under a digest
+of all that it depends on. Only the standard library is overlaid, so a dependency builds in the module cache as it is.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import sys
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from hashlib import blake2b
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+from ....histories.errors import UsageError
+from ....histories.text import escape
+from ....usercode.ownership import display_path
+from ....usercode.sources import read_source
+from .build import GoBuildError, build_hosted, read_go_variables, run_go
+from .overlay import SERVER_TAG
+from .package import GoPackage
+
+WITHOUT_C: Final = {"CGO_ENABLED": "0"}
+VARIABLES: Final = ("GOVERSION", "GOOS", "GOARCH", "GOAMD64", "GOARM64", "GOEXPERIMENT", "GOFIPS140", "GOFLAGS")
+"""The settings of the toolchain that change an executable."""
+
+SOURCE_FIELDS: Final = ("GoFiles", "SFiles", "HFiles", "SysoFiles", "EmbedFiles")
+FIELDS: Final = ("ImportPath", "Name", "Dir", "Standard", "DepOnly", "Module", "CgoFiles", *SOURCE_FIELDS)
+MODULE_FILES: Final = ("go.mod", "go.sum", "vendor/modules.txt")
+
+UNUSED_MAX_S: Final = 5 * 24 * 3600
+"""Executables that were not used for this long are removed, as in Go's own cache."""
+
+
+class ServerBuild(NamedTuple):
+    """The executable of a server, and what a machine must know about it.
+
+    Attributes:
+        sources: The contents of the files that it was built from, other than downloaded modules, by path.
+        modules: The modules that count as the user's: that of the main package, and those in local folders.
+        system_calls: The name of each system call of the processor, by number.
+    """
+
+    executable: Path
+    sources: Mapping[str, bytes]
+    modules: tuple[str, ...]
+    system_calls: Mapping[int, str]
+
+
+def build_server(package: GoPackage) -> ServerBuild:
+    """Return the build of a main package, from the cache if possible.
+
+    Raises:
+        UsageError: Go is not installed, its runtime cannot be patched, or the package does not compile without cgo.
+    """
+    try:
+        return _build_server(package)
+    except GoBuildError as error:
+        if names := _find_cgo_packages(package):
+            advice = "C code cannot be simulated. If that is the cause, leave it out with -tags, or use `upheld live`"
+            raise UsageError(f"{error}\nThese packages use cgo: {', '.join(names)}. {advice}") from None
+        raise
+
+
+def _build_server(package: GoPackage) -> ServerBuild:
+    settings = read_go_variables(package, ("GOROOT", "GOMOD", "GOWORK", "GOMODCACHE", *VARIABLES))
+    listed = _list_packages(package, WITHOUT_C)
+    if [each["Name"] for each in listed if not each.get("DepOnly")] != ["main"]:
+        raise UsageError(f"{_name_of(package)} is not a main package; name the one that has `func main`")
+
+    files = dict(_find_sources(listed, settings))
+    sources = {str(path): read_source(str(path)) for path in files.values()}
+    inputs = (
+        [settings[name] for name in VARIABLES],
+        package.tags,
+        listed[-1]["ImportPath"],
+        [(name, sources[str(path)]) for name, path in files.items()],
+        [path.read_bytes() for path in sorted(Path(__file__).parent.glob("*.*"))],
+    )
+    executable = _cache_folder() / blake2b(repr(inputs).encode(), digest_size=16).hexdigest()
+    if not executable.is_file():
+        _store(_compile(package, sources, len(listed)), executable)
+    with suppress(OSError):  # the cache may be read-only
+        os.utime(executable)
+
+    modules = {each["Module"]["Path"] for each in listed if _is_users(each)}
+    return ServerBuild(executable, sources, tuple(sorted(modules)), _read_system_calls(settings))
+
+
+def _name_of(package: GoPackage) -> str:
+    return display_path(package.folder) if package.targets == (".",) else " ".join(package.targets)
+
+
+def _list_packages(package: GoPackage, environment: Mapping[str, str]) -> list[dict[str, Any]]:
+    """Return the package after all that it imports, without the standard library. Missing modules are downloaded."""
+    options = ("-deps", "-buildvcs=false", f"-json={','.join(FIELDS)}")
+    output = run_go(package, "list", *options, *package.arguments, environment=environment)
+    listed = json.loads("[" + output.replace("\n}\n{", "},{") + "]")  # it prints one object after another
+    return [each for each in listed if not each.get("Standard")]
+
+
+def _find_cgo_packages(package: GoPackage) -> list[str]:
+    try:
+        return [each["ImportPath"] for each in _list_packages(package, {"CGO_ENABLED": "1"}) if each.get("CgoFiles")]
+    except GoBuildError:
+        return []
+
+
+def _is_users(listed: Mapping[str, Any]) -> bool:
+    module = listed.get("Module")
+    if module is None:  # single files, which are recognized by their package
+        return False
+    return not listed.get("DepOnly") or "Version" not in module.get("Replace", module)
+
+
+def _find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, str]) -> Iterator[tuple[str, Path]]:
+    """Yield the files that the user can edit, each with a name that does not depend on its location."""
+    roots = {"": Path(settings["GOMOD"]).parent}
+    for each in listed:
+        folder = Path(each["Dir"])
+        if folder.is_relative_to(settings["GOMODCACHE"]):
+            continue
+        for field in SOURCE_FIELDS:
+            for name in each.get(field, ()):
+                yield f"{each['ImportPath']}/{name}", folder / name
+        if root := each.get("Module", {}).get("Dir"):
+            roots[each["Module"]["Path"]] = Path(root)
+    for module, root in roots.items():
+        yield from ((f"{module}/{name}", root / name) for name in MODULE_FILES if (root / name).is_file())
+    if Path(settings["GOWORK"]).is_file():
+        yield "go.work", Path(settings["GOWORK"])
+
+
+def _compile(package: GoPackage, sources: Mapping[str, bytes], packages: int) -> Path:
+    name = escape(_name_of(package))
+    sys.stderr.write(f"Building {name} for the simulator (packages: {packages:,}); a first build can take minutes\n")
+    executable = build_hosted(package._replace(tags=(*package.tags, SERVER_TAG)), {}, WITHOUT_C)
+    for file, source in sources.items():
+        if Path(file).read_bytes() != source:
+            raise UsageError(f"{display_path(file)} has changed since the test began; start again")
+    return executable
+
+
+def _cache_folder() -> Path:
+    return Path(os.getenv("XDG_CACHE_HOME") or Path.home() / ".cache").absolute() / "upheld" / "go-servers"
+
+
+def _store(built: Path, executable: Path) -> None:
+    """Move an executable into the cache, where other processes see all of it or nothing."""
+    try:
+        executable.parent.mkdir(parents=True, exist_ok=True)
+        partial = executable.with_suffix(f".{os.getpid()}")
+        shutil.move(built, partial)
+        partial.replace(executable)
+    except OSError as error:
+        raise UsageError(
+            f"cannot store the build in {executable.parent}: {error.strerror}; set XDG_CACHE_HOME to another folder"
+        ) from error
+    for each in executable.parent.iterdir():
+        with suppress(OSError):  # another process has removed it
+            if each.stat().st_mtime < time.time() - UNUSED_MAX_S:
+                each.unlink()
+
+
+def _read_system_calls(settings: Mapping[str, str]) -> dict[int, str]:
+    """Return the table from the toolchain's copy of x/sys. That of package syscall lacks the newer calls."""
+    folder = Path(settings["GOROOT"], "src/cmd/vendor/golang.org/x/sys/unix")
+    text = (folder / f"zsysnum_linux_{settings['GOARCH']}.go").read_text(encoding="utf-8")
+    return {int(number): name.lower() for name, number in re.findall(r"SYS_(\w+) *= (\d+)", text)}

@@ -1,0 +1,215 @@
+//go:build upheld_server
+
+// This file is added to Go's package runtime for unmodified servers (see overlay.py).
+//
+// A simulated machine acts as the server's operating system (see services/runtime/go). The runtime sends it the number
+// and the arguments of each system call, and the machine reads and writes the buffers in this process's memory.
+// Nothing here allocates, so nothing real can move a garbage collection. The machine is connected to standard input.
+
+package runtime
+
+import "unsafe"
+
+// UpheldServes enables the patches for servers.
+const UpheldServes = true
+
+// The requests other than system calls. services/runtime/go/process.py describes them.
+const (
+	upheldRequestBoot = 1<<16 + iota
+	upheldRequestIdle
+	upheldRequestWatch
+	upheldRequestUnwatch
+	upheldRequestTrapped
+	upheldRequestRuntimeError
+	upheldRequestExit
+	upheldRequestContinue
+)
+
+// The first word of a reply.
+const (
+	upheldReplyReturn = iota
+	upheldReplyBlock
+	upheldReplyExecute
+	upheldReplyStacks
+)
+
+const (
+	upheldErrnoMax = 4095
+
+	// A goroutine that takes so many steps without waiting is spinning. From then on, it sleeps after every few steps.
+	upheldBusySteps   = 1_000_000
+	upheldSpinSteps   = 2_000
+	upheldSpinSleepNs = 10e6
+
+	// A synchronization operation is one step. A system call takes much longer.
+	upheldSystemCallSteps = 16
+)
+
+type upheldArguments [6]uintptr
+
+var upheldServer struct {
+	driver  guintptr
+	request struct {
+		number    uintptr
+		goroutine guintptr
+		arguments upheldArguments
+	}
+	reply struct {
+		kind   uintptr
+		values [31]uintptr
+	}
+	stepsToStall int // 0 if no stall is planned
+	stallNs      int64
+}
+
+// upheldAsk sends a request and returns its result. Before that, the machine may ask for real system calls or stacks.
+// It is nosplit because the arguments may be addresses on the stack.
+//
+//go:nosplit
+func upheldAsk(number uintptr, arguments *upheldArguments) uintptr {
+	request, reply := &upheldServer.request, &upheldServer.reply
+	request.number = number
+	request.goroutine.set(getg())
+	request.arguments = *arguments
+	for {
+		write1(0, unsafe.Pointer(request), int32(unsafe.Sizeof(*request)))
+		if read(0, unsafe.Pointer(reply), int32(unsafe.Sizeof(*reply))) <= 0 {
+			exit(0)
+		}
+		request.number = upheldRequestContinue
+		switch v := &reply.values; reply.kind {
+		case upheldReplyExecute:
+			request.arguments[0], _, request.arguments[1] = upheldRealSyscall(v[0], v[1], v[2], v[3], v[4], v[5], v[6])
+		case upheldReplyStacks:
+			request.arguments[0] = upheldWriteStacks(v[0] != 0)
+		default:
+			return v[0]
+		}
+	}
+}
+
+// upheldWriteStacks writes the stack of the current goroutine, or all stacks, to upheldInput, and returns their length.
+func upheldWriteStacks(all bool) uintptr {
+	gp := getg()
+	if gp == gp.m.curg {
+		return uintptr(Stack(upheldInput[:], all))
+	}
+	// This is the handler of SIGSYS. The machine has sent the address of the interrupted context.
+	context := sigctxt{ctxt: *(*unsafe.Pointer)(unsafe.Pointer(&upheldServer.reply.values[1]))}
+	gp.writebuf = upheldInput[:0]
+	tracebacktrap(context.sigpc(), context.sigsp(), context.siglr(), gp.m.curg)
+	length := len(gp.writebuf)
+	gp.writebuf = nil
+	return uintptr(length)
+}
+
+// UpheldSyscall replaces the system calls of package syscall, which those of golang.org/x/sys also pass through.
+//
+//go:nosplit
+func UpheldSyscall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uintptr) {
+	arguments := upheldArguments{a1, a2, a3, a4, a5, a6}
+	before := getg().stack
+	upheldCountSteps(upheldSystemCallSteps)
+	upheldSwitch(upheldChannel)
+	for {
+		// The stack may have moved since the caller converted its pointers to integers.
+		for i := range arguments {
+			if before.lo <= arguments[i] && arguments[i] < before.hi {
+				arguments[i] += getg().stack.hi - before.hi
+			}
+		}
+		before = getg().stack
+		result = upheldAsk(number, &arguments)
+		if upheldServer.reply.kind != upheldReplyBlock {
+			break
+		}
+		gopark(nil, nil, waitReasonIOWait, traceBlockNet, 1)
+	}
+	if errno = -result; errno > 0 && errno <= upheldErrnoMax {
+		return ^uintptr(0), errno
+	}
+	return result, 0
+}
+
+// upheldCountSteps stalls the current goroutine if the machine has planned that, or if it is spinning.
+//
+//go:yeswritebarrierrec
+func upheldCountSteps(steps int) {
+	gp := getg()
+	if gp != gp.m.curg || gp == upheldServer.driver.ptr() || gp.m.p == 0 || !canPreemptM(gp.m) {
+		return
+	}
+	// Only the race detector uses this field. Here it counts the steps since gopark last cleared it.
+	gp.racectx += uintptr(steps)
+	if gp.racectx > upheldBusySteps && !isSystemGoroutine(gp, true) {
+		timeSleep(upheldSpinSleepNs)
+		gp.racectx = upheldBusySteps - upheldSpinSteps
+	}
+	if upheldServer.stepsToStall > 0 {
+		upheldServer.stepsToStall = max(upheldServer.stepsToStall-steps, 0)
+		if upheldServer.stepsToStall == 0 && !isSystemGoroutine(gp, true) {
+			timeSleep(upheldServer.stallNs)
+		}
+	}
+}
+
+// upheldStartServer runs before any package outside the runtime is initialized.
+func upheldStartServer() {
+	upheldAsk(upheldRequestBoot, &upheldArguments{uintptr(unsafe.Pointer(&upheldInput))})
+	go upheldDriveServer()
+}
+
+// upheldDriveServer takes the place of the driver of package sim.
+func upheldDriveServer() {
+	upheldServer.driver.set(getg())
+	for {
+		upheldRunUntilIdle()
+		upheldAsk(upheldRequestIdle, &upheldArguments{uintptr(upheldNextWakeUp())})
+		values := &upheldServer.reply.values
+		upheldSetClocks(int64(values[0]), int64(values[1]))
+		upheldServer.stepsToStall = int(values[2])
+		upheldServer.stallNs = int64(values[3])
+		for wakeUps := values[4:]; wakeUps[0] != 0; wakeUps = wakeUps[2:] {
+			upheldWake(*(*unsafe.Pointer)(unsafe.Pointer(&wakeUps[0])), int32(wakeUps[1]))
+		}
+	}
+}
+
+// upheldWake wakes the reader ('r') or the writer ('w') of a poll descriptor, or a goroutine in a blocked call (0).
+func upheldWake(target unsafe.Pointer, mode int32) {
+	if mode == 0 {
+		goready((*g)(target), 0)
+		return
+	}
+	var delta int32
+	if gp := netpollunblock((*pollDesc)(target), mode, true, &delta); gp != nil {
+		goready(gp, 0)
+	}
+	netpollAdjustWaiters(delta)
+}
+
+func upheldWatch(fd uintptr, pd *pollDesc) (errno uintptr) {
+	return -upheldAsk(upheldRequestWatch, &upheldArguments{fd, uintptr(unsafe.Pointer(pd))})
+}
+
+func upheldUnwatch(fd uintptr) (errno uintptr) {
+	return -upheldAsk(upheldRequestUnwatch, &upheldArguments{fd})
+}
+
+// upheldOnTrap handles a system call that bypassed package syscall, and that the seccomp filter has stopped.
+//
+//go:yeswritebarrierrec
+func upheldOnTrap(info, context unsafe.Pointer) {
+	upheldAsk(upheldRequestTrapped, &upheldArguments{uintptr(info), uintptr(context)})
+}
+
+func upheldOnPanic(value any) {
+	if err, ok := value.(Error); ok && getg() == getg().m.curg {
+		length := copy(upheldInput[:], err.Error())
+		upheldAsk(upheldRequestRuntimeError, &upheldArguments{uintptr(length)})
+	}
+}
+
+func upheldOnExit(status int) {
+	upheldAsk(upheldRequestExit, &upheldArguments{uintptr(status)})
+}

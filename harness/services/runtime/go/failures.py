@@ -1,0 +1,123 @@
+"""Names the lines of Go at which a server failed, exited or waits."""
+
+from __future__ import annotations
+
+import os
+import re
+from typing import Final, NoReturn
+
+from ....programs.go.tracebacks import HEADING, Frame, Stack, parse_goroutines, parse_stack
+from ..errors import MESSAGE_MAX, STANDARD_LIBRARY, scrub
+from ..link import LINK
+from .descriptors import OUTPUT
+from .process import PROCESS
+
+REPORT_BYTES_MAX: Final = 1 << 22
+OUT_OF_MEMORY: Final = re.compile(r"out of memory|cannot allocate memory|failed to reserve")
+
+RESTING_STATES: Final = ("IO wait", "sleep")
+"""The states of goroutines that are least likely to explain a hang."""
+
+
+def _is_users(frame: Frame) -> bool:
+    prefixes = tuple(module + separator for module in LINK.go_modules for separator in "/@")
+    return frame.function.startswith("main.") or frame.file.startswith(prefixes)
+
+
+def locate(stack: Stack) -> list[str]:
+    """Return the user's innermost line in a stack, followed by a library's line if that comes before it."""
+    library: list[str] = []
+    for frame in stack:
+        *folders, name = re.sub(r"(/v\d+)?@[^/]+", "", frame.file).split("/")
+        if _is_users(frame):
+            return [f"{name}:{frame.line}", *library]
+        if "@" in frame.file and not library:  # only downloaded modules have a version
+            library = [f"{folders[-1]}/{name}:{frame.line}"]
+    return library or [STANDARD_LIBRARY]
+
+
+def locate_caller() -> list[str]:
+    """Return the lines of the goroutine that made the current request."""
+    return locate(parse_stack(PROCESS.read_stacks(of_all=False)))
+
+
+def list_waiting_lines() -> list[str]:
+    """Return a location for each goroutine in the user's packages, the most likely causes of a hang first.
+
+    Those are the waits for a lock, and then the newest goroutines, which usually serve the requests that hang.
+    """
+    goroutines = [
+        each for each in parse_goroutines(PROCESS.read_stacks(of_all=True)) if any(map(_is_users, each.stack))
+    ]
+    goroutines.sort(key=lambda each: ("Mutex" not in each.state, each.state in RESTING_STATES, -each.number))
+    return [f"{', through '.join(locate(each.stack))} [{each.state}]" for each in goroutines]
+
+
+class Failures:
+    """Reports the panics and the end of a server."""
+
+    def __init__(self) -> None:
+        self._printed = self._reported = 0
+        self._runtime_errors: list[tuple[str, str]] = []
+
+    def on_runtime_error(self, length: int) -> None:
+        """Remember a panic that the runtime has started. The program may still recover from it."""
+        message = PROCESS.read(PROCESS.scratch, length).decode(errors="replace")
+        stack = parse_stack(PROCESS.read_stacks(of_all=False))
+        if not any(frame.file == "fmt/print.go" for frame in stack):  # it calls `String` on nil pointers, and recovers
+            self._runtime_errors.append((message, locate(stack)[0]))
+
+    def on_idle(self) -> None:
+        for message, location in self._runtime_errors[self._reported :]:
+            LINK.emit("raised", "panic", _shorten(message), location, "in code that recovered", {"is_handled": True})
+        self._reported = len(self._runtime_errors)
+        if LINK.is_traced:
+            self._copy_printed()
+
+    def on_exit(self, status: int) -> NoReturn:
+        """End the machine after `os.Exit` or the end of `main`. Its line, not its last log, identifies a crash loop."""
+        location = locate_caller()[0].replace(STANDARD_LIBRARY, "the end of main" if not status else STANDARD_LIBRARY)
+        lines = b"".join(OUTPUT.latest).decode(errors="replace").strip().splitlines()
+        message = f"status {status}" + (f", after printing: {lines[-1].strip()}" if lines else "")
+        self.on_idle()
+        _crash("ProcessExit", message, location)
+
+    def on_end(self) -> NoReturn:
+        """End the machine after the runtime has ended the server."""
+        self._copy_printed()
+        start = max(0, self._printed - REPORT_BYTES_MAX)
+        report = os.pread(PROCESS.errors, REPORT_BYTES_MAX, start).decode(errors="replace")
+        heading = [None, *HEADING.finditer(report)][-1]
+        if heading is None or (heading[0].startswith("fatal") and OUT_OF_MEMORY.search(heading[1])):
+            LINK.end("refused", "the Go server was ended from outside the simulation; check whether memory ran out")
+        kind, _, message = heading[0].partition(": ")
+        lines = locate(_first_stack(report[heading.end() :]))
+        if kind == "SIGQUIT":
+            problem = "the program computed for too long without waiting; if this loop polls, add a sleep to it"
+            LINK.end("refused", f"{', through '.join(lines)}: {problem}")
+        # A program that recovers and panics again has another stack, so prefer the place of the error itself.
+        causes = [location for text, location in self._runtime_errors if text in message]
+        location = causes[-1] if causes else lines[0]
+        if causes or kind == "fatal error":
+            LINK.emit("raised", kind, _shorten(message), location, "", {"violates": "runtime-check"})
+        _crash(kind, message, location)
+
+    def _copy_printed(self) -> None:
+        """Add what the runtime has printed to the machine's output."""
+        while data := os.pread(PROCESS.errors, 1 << 16, self._printed):
+            self._printed += os.write(1, data)
+
+
+def _first_stack(report: str) -> Stack:
+    """Return the stack of the goroutine that was running, which follows any stack of the runtime itself."""
+    goroutine = re.search(r"^goroutine [1-9].*\n((?:.+\n)+)", report, re.MULTILINE)
+    return parse_stack(goroutine[1]) if goroutine else ()
+
+
+def _shorten(message: str) -> str:
+    return scrub(message)[:MESSAGE_MAX]
+
+
+def _crash(kind: str, message: str, location: str) -> NoReturn:
+    LINK.emit("close_all")
+    LINK.end("crashed", kind, _shorten(message), location)

@@ -1,0 +1,159 @@
+"""System calls that open, write, sync and lock the files of the machine's disk."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import struct
+from collections import deque
+from collections.abc import Callable
+from errno import EINVAL, EOPNOTSUPP, ESPIPE
+from stat import S_ISDIR, S_ISREG
+from typing import Final
+
+from ..errors import refuse
+from ..files import CHANGE_FLAGS, file_status_at
+from ..network.descriptors import os_error
+from ..paths import STREAMS, is_own
+from ..syncs import JOURNAL, begin_fsync
+from .descriptors import OpenFile, add, lookup, open_output
+from .paths import DEVICES, read_path, require_own, system_file
+from .process import PROCESS, Blocked, system_call
+
+FALLOC_FL_KEEP_SIZE: Final = 1
+LOCK_BYTES: Final = struct.calcsize("hhqqi0q")
+WAITING_LOCKS: Final = {fcntl.F_SETLKW: fcntl.F_SETLK, fcntl.F_OFD_SETLKW: fcntl.F_OFD_SETLK}
+"""For each command that waits for a lock, the one that does not."""
+
+
+class DiskFile(OpenFile):
+    """A real file or directory.
+
+    Attributes:
+        unlisted: The names in a directory that the server has not read yet, or None before it reads the first.
+    """
+
+    def __init__(self, descriptor: int, flags: int = 0) -> None:
+        super().__init__(descriptor, flags)
+        self._is_synchronous = bool(flags & os.O_DSYNC)
+        self.unlisted: deque[str] | None = None
+
+    def read(self, size: int, offset: int | None = None) -> bytes:
+        return os.read(self.descriptor, size) if offset is None else os.pread(self.descriptor, size, offset)
+
+    def write(self, data: bytes, offset: int | None = None) -> int:
+        if offset is None:
+            os.lseek(self.descriptor, 0, os.SEEK_CUR)  # the journal notes the position
+            written = os.write(self.descriptor, data)
+        else:
+            written = os.pwrite(self.descriptor, data, offset)
+        if self._is_synchronous and (is_synced := begin_fsync(self.descriptor)):
+            raise Blocked(is_synced, written)
+        return written
+
+    def control(self, command: int, argument: int) -> int:
+        if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), fcntl.F_GETLK, fcntl.F_OFD_GETLK}:
+            refuse(f"fcntl command {command} on a file", "turn off the feature that uses it, or use `upheld live`")
+        lock = PROCESS.read(argument, LOCK_BYTES)
+        if command in WAITING_LOCKS:
+            _wait_for_lock(lambda: fcntl.fcntl(self.descriptor, WAITING_LOCKS[command], lock))
+        else:
+            PROCESS.write(argument, fcntl.fcntl(self.descriptor, command, lock))
+        return 0
+
+
+def lookup_file(number: int, error: int = EINVAL) -> DiskFile:
+    file = lookup(number)
+    if not isinstance(file, DiskFile):
+        raise os_error(error)
+    return file
+
+
+@system_call("openat")
+def _open(directory: int, address: int, flags: int, mode: int) -> int:
+    name = PROCESS.read_text(address)
+    if name in STREAMS - DEVICES:
+        return open_output()
+    if (contents := system_file(name)) is not None:
+        file = DiskFile(os.memfd_create("system"))
+        os.pwrite(file.descriptor, contents, 0)
+        return add(file)
+    if flags & os.O_TMPFILE == os.O_TMPFILE:
+        raise os_error(EOPNOTSUPP)
+    path = read_path(directory, address, follows=not flags & (os.O_NOFOLLOW | os.O_EXCL))
+    if path in DEVICES:
+        return add(DiskFile(os.open(path, flags & os.O_ACCMODE)))
+    if flags & CHANGE_FLAGS:
+        require_own("writing to", path)
+    status = None if is_own(path) else file_status_at(path)
+    if status and not (S_ISREG(status.st_mode) or S_ISDIR(status.st_mode) or flags & os.O_NOFOLLOW):
+        require_own("opening the special file", path)
+    # The path is resolved, and must not lead anywhere else. Not every file system has direct I/O.
+    real_flags = flags & ~(os.O_SYNC | os.O_DIRECT) | os.O_NOFOLLOW
+    return add(DiskFile(os.open(path, real_flags, mode), flags))
+
+
+@system_call("lseek")
+def _seek(number: int, offset: int, whence: int) -> int:
+    file = lookup_file(number, ESPIPE)
+    if whence > os.SEEK_END:  # holes depend on the real file system
+        raise os_error(EINVAL)
+    file.unlisted = None
+    return os.lseek(file.descriptor, offset, whence)
+
+
+@system_call("ftruncate")
+def _ftruncate(number: int, size: int) -> None:
+    os.ftruncate(lookup_file(number).descriptor, size)
+
+
+@system_call("fallocate")
+def _allocate(number: int, mode: int, offset: int, length: int) -> None:
+    """Only set the size, since a hole costs no memory."""
+    descriptor = lookup_file(number, ESPIPE).descriptor
+    if mode not in {0, FALLOC_FL_KEEP_SIZE}:
+        raise os_error(EOPNOTSUPP)
+    if not mode and os.fstat(descriptor).st_size < offset + length:
+        os.ftruncate(descriptor, offset + length)
+
+
+@system_call("fsync", "fdatasync")
+def _fsync(number: int) -> None:
+    if is_synced := begin_fsync(lookup_file(number).descriptor):
+        raise Blocked(is_synced, 0)
+
+
+@system_call("sync", "syncfs")
+def _sync() -> None:
+    raise Blocked(JOURNAL.begin_sync(is_global=True), 0)
+
+
+@system_call("sync_file_range", "fadvise64", "readahead")
+def _advise(number: int) -> None:
+    """Accept a hint. Even `sync_file_range` makes nothing durable."""
+    lookup_file(number, ESPIPE)
+
+
+@system_call("flock")
+def _flock(number: int, operation: int) -> None:
+    descriptor = lookup_file(number).descriptor
+    if operation & fcntl.LOCK_NB:
+        fcntl.flock(descriptor, operation)
+    else:
+        _wait_for_lock(lambda: fcntl.flock(descriptor, operation | fcntl.LOCK_NB))
+
+
+def _wait_for_lock(try_lock: Callable[[], object]) -> None:
+    """Block the goroutine while `try_lock` finds the lock taken. Its repeated call then acquires what it already holds."""
+
+    def is_settled() -> bool:
+        try:
+            try_lock()
+        except OSError as error:
+            return not isinstance(error, BlockingIOError)
+        return True
+
+    try:
+        try_lock()
+    except BlockingIOError:
+        raise Blocked(is_settled) from None

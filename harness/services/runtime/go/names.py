@@ -1,0 +1,156 @@
+"""System calls that change the names and attributes of files."""
+
+from __future__ import annotations
+
+import os
+import time
+from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE
+from typing import Final
+
+from ...go_layout import EXECUTABLE
+from ..files import file_status_at
+from ..network.descriptors import os_error
+from ..paths import path_of
+from .files import lookup_file
+from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, require_own, to_real, to_virtual
+from .process import HANDLERS, PROCESS, system_call
+from .system import USER_ID
+
+AT_REMOVEDIR: Final = 0x200
+AT_SYMLINK_FOLLOW: Final = 0x400
+RENAME_NOREPLACE: Final = 1
+UTIME_NOW: Final = (1 << 30) - 1
+UTIME_OMIT: Final = (1 << 30) - 2
+
+
+def _read_existing(call: str, directory: int, address: int, *, follows: bool = False) -> str:
+    """Return the path of a file to change. A call that would fail anyway is not refused."""
+    path = read_path(directory, address, follows=follows)
+    if not file_status_at(path):
+        raise os_error(ENOENT)
+    return require_own(call, path)
+
+
+def _read_new(directory: int, address: int) -> str:
+    path = read_path(directory, address, follows=False)
+    if file_status_at(path):
+        raise os_error(EEXIST)
+    return require_own("creating", path)
+
+
+@system_call("mkdirat")
+def _mkdir(directory: int, address: int, mode: int) -> None:
+    os.mkdir(_read_new(directory, address), mode)
+
+
+@system_call("unlinkat")
+def _remove(directory: int, address: int, flags: int) -> None:
+    remove = os.rmdir if flags & AT_REMOVEDIR else os.unlink
+    remove(_read_existing("removing", directory, address))
+
+
+@system_call("renameat")
+def _rename(directory: int, address: int, target_directory: int, target: int) -> None:
+    source = _read_existing("renaming", directory, address)
+    os.rename(source, require_own("renaming a file to", read_path(target_directory, target, follows=False)))
+
+
+@system_call("renameat2")
+def _rename_with_flags(directory: int, address: int, target_directory: int, target: int, flags: int) -> None:
+    if flags == RENAME_NOREPLACE:
+        _read_new(target_directory, target)
+    elif flags:
+        raise os_error(EINVAL)
+    _rename(directory, address, target_directory, target)
+
+
+@system_call("linkat")
+def _link(directory: int, address: int, target_directory: int, target: int, flags: int) -> None:
+    source = _read_existing("a hard link to", directory, address, follows=bool(flags & AT_SYMLINK_FOLLOW))
+    os.link(source, _read_new(target_directory, target), follow_symlinks=False)
+
+
+@system_call("symlinkat")
+def _symlink(target: int, directory: int, address: int) -> None:
+    os.symlink(to_real(PROCESS.read_text(target)), _read_new(directory, address))
+
+
+@system_call("readlinkat")
+def _readlink(directory: int, address: int, buffer: int, size: int) -> int:
+    if PROCESS.read_text(address) == "/proc/self/exe":
+        target = EXECUTABLE
+    else:
+        target = to_virtual(os.readlink(read_path(directory, address, follows=False)))
+    return PROCESS.write(buffer, os.fsencode(target)[:size])
+
+
+@system_call("truncate")
+def _truncate(address: int, size: int) -> None:
+    os.truncate(_read_existing("truncating", AT_FDCWD, address, follows=True), size)
+
+
+@system_call("fchmodat", "fchmodat2")
+def _chmod(directory: int, address: int, mode: int) -> None:
+    os.chmod(_read_existing("changing the mode of", directory, address, follows=True), mode)
+
+
+@system_call("fchmod")
+def _fchmod(number: int, mode: int) -> None:
+    descriptor = lookup_file(number).descriptor
+    require_own("changing the mode of", path_of(descriptor))
+    os.fchmod(descriptor, mode)
+
+
+@system_call("fchown")
+def _fchown(_: int, user: int, group: int) -> None:
+    """Accept only the owner that every file already has."""
+    if not {user, group} <= {-1, USER_ID}:
+        raise os_error(EPERM)
+
+
+@system_call("fchownat")
+def _chown(directory: int, address: int, user: int, group: int) -> None:
+    _read_existing("changing the owner of", directory, address)
+    _fchown(directory, user, group)
+
+
+@system_call("utimensat")
+def _set_times(directory: int, address: int, times: int, flags: int) -> None:
+    """Set the modification time, which `stat` reports as all three times."""
+    path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
+    seconds, nanoseconds = PROCESS.unpack("16xqq", times) if times else (0, UTIME_NOW)
+    if nanoseconds != UTIME_OMIT:
+        time_ns = time.time_ns() if nanoseconds == UTIME_NOW else seconds * 10**9 + nanoseconds
+        os.utime(path, ns=(time_ns, time_ns), follow_symlinks=False)
+
+
+@system_call("getcwd")
+def _getcwd(buffer: int, size: int) -> int:
+    path = os.fsencode(to_virtual(os.getcwd())) + b"\0"
+    if len(path) > size:
+        raise os_error(ERANGE)
+    return PROCESS.write(buffer, path)
+
+
+@system_call("chdir")
+def _chdir(address: int) -> None:
+    os.chdir(read_path(AT_FDCWD, address))
+
+
+@system_call("fchdir")
+def _fchdir(number: int) -> None:
+    os.fchdir(lookup_file(number).descriptor)
+
+
+# x86-64 still has these older calls, and Go code that was translated from C uses them.
+HANDLERS.update(
+    open=lambda path, flags, mode: HANDLERS["openat"](AT_FDCWD, path, flags, mode),
+    stat=lambda path, buffer: HANDLERS["fstatat"](AT_FDCWD, path, buffer, 0),
+    lstat=lambda path, buffer: HANDLERS["fstatat"](AT_FDCWD, path, buffer, AT_SYMLINK_NOFOLLOW),
+    access=lambda path, mode: HANDLERS["faccessat"](AT_FDCWD, path, mode),
+    mkdir=lambda path, mode: _mkdir(AT_FDCWD, path, mode),
+    unlink=lambda path: _remove(AT_FDCWD, path, 0),
+    rmdir=lambda path: _remove(AT_FDCWD, path, AT_REMOVEDIR),
+    rename=lambda path, target: _rename(AT_FDCWD, path, AT_FDCWD, target),
+    readlink=lambda path, buffer, size: _readlink(AT_FDCWD, path, buffer, size),
+)

@@ -1,0 +1,89 @@
+"""Translates between the paths that the server sees (see `go_layout`) and real ones, and decides what it may touch."""
+
+from __future__ import annotations
+
+import os
+import re
+from errno import ENOENT, ENOTDIR
+from pathlib import Path
+from typing import Final
+
+from ....commands.addresses import LOOPBACK
+from ...go_layout import HERE
+from ...tree import HOME, TEMPORARY
+from ..errors import refuse
+from ..link import LINK
+from ..network.declared import NAMES
+from ..network.descriptors import os_error
+from ..network.names import hosts
+from ..paths import is_own, own_root, path_of, resolve
+from .descriptors import lookup
+from .process import PROCESS
+
+AT_FDCWD: Final = -100
+AT_SYMLINK_NOFOLLOW: Final = 0x100
+
+DEVICES: Final = frozenset({"/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"})
+HIDDEN: Final = re.compile(r"/(proc|sys|dev|etc|run|usr(/local)?/share/mime)(/|$)")
+"""The folders that describe the real computer. The server finds only `DEVICES` and `system_file` in them."""
+
+_mounts: Final[dict[str, str]] = {}
+"""The real folder for each folder that the server sees elsewhere."""
+
+
+def mount(here: Path) -> None:
+    for suffix in ("", HOME, TEMPORARY):
+        _mounts[f"/{LINK.name}{suffix}"] = LINK.folder + suffix
+    _mounts[f"/{LINK.name}/.."] = own_root()  # for `to_virtual`
+    _mounts[HERE] = str(here)
+
+
+def to_real(path: str) -> str:
+    for virtual, real in _mounts.items():
+        if f"{path}/".startswith(f"{virtual}/"):
+            return real + path.removeprefix(virtual)
+    return path
+
+
+def to_virtual(path: str) -> str:
+    for virtual, real in _mounts.items():
+        if f"{path}/".startswith(f"{real}/"):
+            return virtual + path.removeprefix(real)
+    return path
+
+
+def system_file(name: str) -> bytes | None:
+    """Return the contents of a simulated file in /etc, or None if this is not one."""
+    if name == "/etc/nsswitch.conf":
+        return b"hosts: files\n"
+    if name == "/etc/hosts":
+        addresses = {"localhost": LOOPBACK, **{host: address for address, host in hosts().items()}, **NAMES}
+        return "".join(f"{address} {host}\n" for host, address in addresses.items()).encode()
+    return None
+
+
+def read_path(directory: int, address: int, *, follows: bool = True) -> str:
+    """Return the real path for the arguments of a call such as `openat`. Only its last part can be a link."""
+    name = PROCESS.read_text(address)
+    if not name or (HIDDEN.match(name) and name not in DEVICES and to_virtual(name) == name):
+        raise os_error(ENOENT)
+    name = to_real(name)
+    if not name.startswith("/") and directory != AT_FDCWD:
+        parent = path_of(lookup(directory).descriptor)
+        if not parent:
+            raise os_error(ENOTDIR)
+        name = os.path.join(parent, name)
+    path = resolve(name, follows=follows)
+    if not path or (HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path):
+        raise os_error(ENOENT)
+    return path
+
+
+def require_own(call: str, path: str) -> str:
+    """Return a real path if the server may change what is there, and refuse otherwise."""
+    if not is_own(path) or path == own_root():
+        refuse(
+            f"{call} {to_virtual(path)!r}",
+            "all machines and runs would share this change, so give the server a relative path or one in {folder}",
+        )
+    return path

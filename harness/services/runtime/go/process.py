@@ -1,0 +1,170 @@
+"""The connection to the server's process, and its memory. `programs/go/serving.go` is the other end.
+
+The two processes take turns. A request is a number, the address of a goroutine and six arguments. Numbers below
+`Request.BOOT` are system calls, whose result is a negative error number if they fail.
+"""
+
+from __future__ import annotations
+
+import struct
+from _socket import CMSG_LEN, CMSG_SPACE, SCM_RIGHTS, SOL_SOCKET
+from collections.abc import Callable
+from enum import IntEnum, auto
+from errno import EFAULT
+from os import pread
+from typing import Any, Final
+
+from ..link import LINK
+from ..network.descriptors import os_error
+from ..originals import pwrite, read, socket, write
+
+
+class Request(IntEnum):
+    """The requests of the runtime, with their arguments."""
+
+    BOOT = 1 << 16  # the address of a scratch buffer
+    IDLE = auto()  # the delay of the next timer, or -1
+    WATCH = auto()  # a descriptor, and the address of its poll descriptor
+    UNWATCH = auto()  # a descriptor
+    TRAPPED = auto()  # the addresses of a `siginfo_t` and a `ucontext_t`
+    RUNTIME_ERROR = auto()  # the length of its text, which is in the scratch buffer
+    EXIT = auto()  # the status
+    CONTINUE = auto()  # the results of `EXECUTE` or `STACKS`
+
+
+RETURN, BLOCK, EXECUTE, STACKS = range(4)
+"""The kinds of reply. After `BLOCK`, the goroutine waits until it is woken, and then repeats its call."""
+
+REQUEST: Final = struct.Struct("8q")
+REPLIES: Final = [struct.Struct(f"{words}q") for words in range(33)]
+PATH_MAX: Final = 4096
+MESSAGE_HEADER: Final = "PIPnPni0P"
+"""The layout of `msghdr`: an address, buffers and ancillary data, each with its size, and flags."""
+
+
+class ServerEnded(Exception):
+    """The server's process has ended without an `EXIT` request."""
+
+
+class Blocked(Exception):
+    """A system call must wait until `is_ready()`. It then returns `result`, or is repeated if that is None."""
+
+    def __init__(self, is_ready: Callable[[], object], result: int | None = None) -> None:
+        self.is_ready = is_ready
+        self.result = result
+
+
+class Process:
+    """The server's process.
+
+    Attributes:
+        errors: The file with what the runtime itself prints, such as a panic.
+        scratch: The address of a large buffer that the program does not use.
+        context: The address of the registers of a trapped call while it is handled, or 0.
+        numbers: The number of each system call.
+    """
+
+    def __init__(self) -> None:
+        self.connection = self._memory = self.errors = -1
+        self.scratch = self.context = 0
+        self.numbers: dict[str, int] = {}
+
+    def start(self) -> None:
+        """Set the server's clocks, and wait for its first request."""
+        self.connection, self._memory, self.errors = LINK.passed_descriptors
+        self.numbers = {name: number for number, name in LINK.go_system_calls.items()}
+        clocks = b'{"monotonic_ns":%d,"wall_ns":%d}\n' % (LINK.now_ns, LINK.now_ns + LINK.wall_offset_ns)
+        self.scratch = self._exchange(clocks)[2]
+
+    def reply(self, *words: int) -> tuple[int, ...]:
+        """Send a reply, and return the next request."""
+        return self._exchange(REPLIES[len(words)].pack(*words))
+
+    def _exchange(self, data: bytes) -> tuple[int, ...]:
+        try:
+            write(self.connection, data)
+            return REQUEST.unpack(read(self.connection, REQUEST.size))
+        except (OSError, struct.error):
+            raise ServerEnded from None
+
+    def execute(self, name: str, *arguments: int) -> int:
+        """Make a real system call in the server, and return its result."""
+        unused = [0] * (6 - len(arguments))
+        _, _, result, error, *_ = self.reply(EXECUTE, self.numbers[name], *arguments, *unused)
+        if error:
+            raise os_error(error)
+        return result
+
+    def lend(self, descriptor: int) -> int:
+        """Duplicate a real descriptor into the server's process, and return its number there."""
+        vector = self.scratch + struct.calcsize(MESSAGE_HEADER)
+        ancillary = vector + struct.calcsize("Pn")
+        self.pack(MESSAGE_HEADER, self.scratch, 0, 0, vector, 1, ancillary, CMSG_SPACE(4), 0)
+        self.pack("Pn", vector, ancillary + CMSG_SPACE(4), 1)
+        connection = socket(fileno=self.connection)
+        try:
+            connection.setblocking(True)
+            connection.send(REPLIES[5].pack(EXECUTE, self.numbers["recvmsg"], 0, self.scratch, 0))
+            connection.sendmsg([b"."], [(SOL_SOCKET, SCM_RIGHTS, struct.pack("i", descriptor))])
+        finally:
+            connection.detach()
+        read(self.connection, REQUEST.size)
+        return int(self.unpack("i", ancillary + CMSG_LEN(0))[0])
+
+    def read_stacks(self, *, of_all: bool) -> str:
+        """Return the stack of the goroutine that made the request, or those of all goroutines."""
+        length = self.reply(STACKS, of_all, self.context)[2]
+        return self.read(self.scratch, length).decode(errors="replace")
+
+    def read(self, address: int, size: int) -> bytes:
+        try:
+            return pread(self._memory, size, address)
+        except OSError:
+            raise os_error(EFAULT) from None
+
+    def write(self, address: int, data: bytes) -> int:
+        """Write to the server's memory, and return the number of bytes."""
+        try:
+            return pwrite(self._memory, data, address)
+        except OSError:
+            raise os_error(EFAULT) from None
+
+    def read_text(self, address: int) -> str:
+        return self.read(address, PATH_MAX).partition(b"\0")[0].decode(errors="surrogateescape")
+
+    def unpack(self, layout: str, address: int) -> tuple[Any, ...]:
+        return struct.unpack(layout, self.read(address, struct.calcsize(layout)))
+
+    def pack(self, layout: str, address: int, *values: object) -> None:
+        """Write a structure, unless the address is null."""
+        if address:
+            self.write(address, struct.pack(layout, *values))
+
+    def read_vectors(self, address: int, count: int) -> list[tuple[int, int]]:
+        """Return the address and the size of each `iovec` in an array."""
+        return list(struct.iter_unpack("Pn", self.read(address, 16 * count)))
+
+    def gather(self, vectors: list[tuple[int, int]]) -> bytes:
+        return b"".join(self.read(address, size) for address, size in vectors)
+
+    def scatter(self, vectors: list[tuple[int, int]], data: bytes) -> int:
+        offset = 0
+        for address, size in vectors:
+            offset += self.write(address, data[offset : offset + size])
+        return offset
+
+
+PROCESS: Final = Process()
+
+Handler = Callable[..., int | None]
+HANDLERS: Final[dict[str, Handler]] = {}
+
+
+def system_call(*names: str) -> Callable[[Handler], Handler]:
+    """Register a handler. It takes the first arguments of the call, returns None for 0, and raises `OSError` to fail."""
+
+    def register(handler: Handler) -> Handler:
+        HANDLERS.update(dict.fromkeys(names, handler))
+        return handler
+
+    return register

@@ -1,0 +1,193 @@
+"""The main loop of a machine with a Go server: it answers system calls, and waits whenever all goroutines do.
+
+Computing takes no virtual time, so a handler would end before the next request arrives. Two kinds of stall let them
+overlap. The whole server may wait a moment when data arrives, and then handle all that came together. And one goroutine
+may sleep at a random step after that.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from errno import EINVAL, EPERM
+from functools import partial
+from pathlib import Path
+from random import Random
+from select import POLLIN, POLLOUT
+from typing import Final, NoReturn
+
+from ..errors import refuse
+from ..link import LINK
+from ..network.descriptors import ALWAYS_REPORTED, File, os_error
+from ..scheduler import wait
+from . import memory_maps, names, sockets, status  # noqa: F401  # they register their system calls
+from .confinement import confine, read_trapped_call, write_trapped_result
+from .descriptors import Pollable, add, lookup, open_output
+from .failures import Failures, list_waiting_lines, locate_caller
+from .files import DiskFile
+from .paths import mount
+from .process import BLOCK, HANDLERS, PROCESS, RETURN, Blocked, Handler, Request, ServerEnded
+
+STALL_RATES: Final = (0.0, 0.1, 0.5)
+"""The share of arrivals after which a server stalls. Each start draws one for each kind of stall."""
+
+SERVER_STALL_NS: Final = 1_000_000
+GOROUTINE_STALLS_NS: Final = (500_000, 2_000_000, 8_000_000, 30_000_000)
+STALL_STEPS_MAX: Final = 1024
+
+STEP_MIN_NS: Final = 1_000
+LOCAL_STEPS_MAX: Final = 1_000
+"""After so many steps that only the machine's own sockets caused, time passes, in case they never end."""
+
+WAKE_UPS_MAX: Final = 13
+"""The number that fit in one reply."""
+
+CALLER, READER, WRITER = 0, ord("r"), ord("w")
+
+
+def run_server(here: Path) -> NoReturn:
+    """Serve the Go process that the simulator has started for this machine, until either ends."""
+    failures = Failures()
+    LINK.locate_caller = locate_caller
+    os.umask(0o022)
+    mount(here)
+    add(DiskFile(os.open(os.devnull, os.O_RDONLY)))
+    open_output()
+    open_output()
+    try:
+        PROCESS.start()
+        confine()
+        _Server(failures).run()
+    except ServerEnded:
+        failures.on_end()
+
+
+class _Server:
+    """The goroutines that wait for the machine, each identified by an address in the server."""
+
+    def __init__(self, failures: Failures) -> None:
+        self._failures = failures
+        self._rng = Random(LINK.seed)  # noqa: S311  # it has to be predictable
+        self._server_stall_rate = self._rng.choice(STALL_RATES)
+        self._goroutine_stall_rate = self._rng.choice(STALL_RATES)
+        self._blocked: dict[int, Blocked] = {}
+        self._results: dict[int, int] = {}
+        self._watches: dict[int, tuple[File, int, Callable[[int], None]]] = {}
+        self._wake_ups: dict[tuple[int, int], None] = {}  # an ordered set
+        self._step_ns = LINK.now_ns
+        self._local_steps = 0
+        self._handlers: dict[int, Handler] = {
+            **{number: HANDLERS[name] for number, name in LINK.go_system_calls.items() if name in HANDLERS},
+            Request.WATCH: self._watch,
+            Request.UNWATCH: self._unwatch,
+            Request.TRAPPED: self._on_trapped,
+            Request.RUNTIME_ERROR: failures.on_runtime_error,
+            Request.EXIT: failures.on_exit,
+        }
+        self._arities = {number: _count_parameters(handler) for number, handler in self._handlers.items()}
+
+    def run(self) -> NoReturn:
+        reply: Sequence[int] = (RETURN, 0)
+        while True:
+            number, goroutine, *arguments = PROCESS.reply(*reply)
+            if number == Request.IDLE:
+                reply = self._on_idle(arguments[0])
+            elif goroutine in self._results:
+                reply = RETURN, self._results.pop(goroutine)
+            else:
+                try:
+                    reply = RETURN, self._call(number, arguments)
+                except Blocked as blocked:
+                    self._blocked[goroutine] = blocked
+                    reply = (BLOCK,)
+
+    def _call(self, number: int, arguments: Sequence[int]) -> int:
+        if number not in self._handlers:
+            name = LINK.go_system_calls.get(number, number)
+            refuse(f"the system call {name}", "turn off the feature that uses it, or use `upheld live`")
+        try:
+            return self._handlers[number](*arguments[: self._arities[number]]) or 0
+        except OSError as error:
+            return -(error.errno or EINVAL)
+
+    def _on_trapped(self, info: int, context: int) -> None:
+        """Perform a call for a signal handler. That cannot switch goroutines, so the whole server waits if it blocks."""
+        PROCESS.context = context
+        result = None
+        while result is None:
+            try:
+                result = self._call(*read_trapped_call(info, context))
+            except Blocked as blocked:
+                wait(blocked.is_ready)
+                result = blocked.result
+        write_trapped_result(context, result)
+        PROCESS.context = 0
+
+    def _watch(self, number: int, poll_descriptor: int) -> None:
+        opened = lookup(number)
+        if not isinstance(opened, Pollable):
+            raise os_error(EPERM)  # as epoll does for a regular file
+        watcher = partial(self._on_events, poll_descriptor)
+        self._watches[number] = opened.file, poll_descriptor, watcher
+        opened.file.watchers.append(watcher)
+        watcher(opened.file.ready)
+
+    def _unwatch(self, number: int) -> None:
+        if number in self._watches:
+            file, poll_descriptor, watcher = self._watches.pop(number)
+            file.watchers.remove(watcher)
+            for mode in (READER, WRITER):
+                self._wake_ups.pop((poll_descriptor, mode), None)
+
+    def _on_events(self, poll_descriptor: int, events: int) -> None:
+        if events & (POLLIN | ALWAYS_REPORTED):
+            self._wake_ups[poll_descriptor, READER] = None
+        if events & (POLLOUT | ALWAYS_REPORTED):
+            self._wake_ups[poll_descriptor, WRITER] = None
+
+    def _on_idle(self, delay_ns: int) -> list[int]:
+        """Wait until a goroutine can run. Return the reply with the clocks, a stall and the goroutines to wake."""
+        self._failures.on_idle()
+        LINK.on_query = list_waiting_lines
+        timer_ns = None if delay_ns < 0 else self._step_ns + max(delay_ns, STEP_MIN_NS)
+        self._local_steps += 1
+        while not self._has_wake_ups() and (timer_ns is None or LINK.now_ns < timer_ns):
+            self._local_steps = 0
+            LINK.exchange(timer_ns)
+        has_arrival = self._wake_ups and not self._local_steps
+        if self._local_steps > LOCAL_STEPS_MAX or (has_arrival and self._rng.random() < self._server_stall_rate):
+            self._stall()
+        LINK.on_query = tuple  # in any other request, printing the stacks could move the one that has its buffers
+
+        self._step_ns = LINK.now_ns
+        reply = [RETURN, LINK.now_ns, LINK.now_ns + LINK.wall_offset_ns, *self._draw_goroutine_stall()]
+        for wake_up in list(self._wake_ups)[:WAKE_UPS_MAX]:
+            del self._wake_ups[wake_up]
+            reply += wake_up
+        return [*reply, 0]
+
+    def _has_wake_ups(self) -> bool:
+        for goroutine, blocked in list(self._blocked.items()):
+            if blocked.is_ready():
+                del self._blocked[goroutine]
+                self._wake_ups[goroutine, CALLER] = None
+                if blocked.result is not None:
+                    self._results[goroutine] = blocked.result
+        return bool(self._wake_ups)
+
+    def _stall(self) -> None:
+        self._local_steps = 0
+        end_ns = LINK.now_ns + SERVER_STALL_NS
+        while LINK.now_ns < end_ns:
+            LINK.exchange(end_ns)
+
+    def _draw_goroutine_stall(self) -> tuple[int, int]:
+        """Return after how many steps the running goroutine sleeps, and for how long, or zeros."""
+        if not self._wake_ups or self._rng.random() >= self._goroutine_stall_rate:
+            return 0, 0
+        steps_max = STALL_STEPS_MAX >> self._rng.randrange(5)  # most handlers are short
+        return self._rng.randint(1, steps_max), self._rng.choice(GOROUTINE_STALLS_NS)
+
+
+def _count_parameters(handler: Handler) -> int:
+    return handler.__code__.co_argcount - hasattr(handler, "__self__")

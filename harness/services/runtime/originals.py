@@ -1,0 +1,8 @@
+"""Functions as they were before the runtime replaced them, for its modules that are imported after that."""
+
+from __future__ import annotations
+
+from _socket import socket
+from os import fstat, pwrite, read, write
+
+__all__ = ["fstat", "pwrite", "read", "socket", "write"]
