@@ -272,11 +272,11 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
 
         explanations.append(indented(format_rows(report_input.stress.interleaving)))
     if account:
-        from ..reports.services.brief import fold_repeats
+        from ..reports.services.brief import fold_background, fold_repeats
         from ..reports.services.terminal import AccountText
 
         if view.since_ns is None and view.until_ns is None:
-            account = [*fold_repeats(account)]
+            account = [*fold_background([*fold_repeats(account)])]
         explanations = [AccountText(account), Text(), *explanations]
     drawing = HistoryTimeline(
         report_input.history,

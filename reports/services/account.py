@@ -39,6 +39,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         is_marked: Whether it is an operation of the counterexample.
         is_invocation: Whether it is the start of an operation.
         is_setup: Whether it opens or closes a connection in the normal way.
+        is_exit: Whether it is a crash that no fault injected.
         binary_size: The number of bytes of the binary data that it shows, or 0.
     """
 
@@ -53,12 +54,15 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     is_marked: bool = False
     is_invocation: bool = False
     is_setup: bool = False
+    is_exit: bool = False
     binary_size: int = 0
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
         fields = msgspec.to_builtins(self).items()
-        return {name: value for name, value in fields if name not in {"is_invocation", "is_setup", "binary_size"}}
+        return {
+            name: value for name, value in fields if name not in {"is_invocation", "is_setup", "is_exit", "binary_size"}
+        }
 
     @property
     def time(self) -> str:
@@ -152,8 +156,12 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
                 rank = next(at for at in range(position, len(trace)) if trace[at].kind != UNSYNCED) + 0.5
                 yield rank, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=loss)
             case "crash", (why,):
-                text = injected_crash if why == "fault" or why in FAULTS else f"crash: {why}"
-                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+                is_exit = why != "fault" and why not in FAULTS
+                text = f"crash: {why}" if is_exit else injected_crash
+                yield (
+                    position,
+                    Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text, is_exit=is_exit),
+                )
             case "restart", _:
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
 

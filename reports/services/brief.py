@@ -8,11 +8,20 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
+from ...histories.text import counted
 from .account import Entry
 
 ENTRIES_MAX: Final = 24
 REPEATS_MAX: Final = 8
 """Entries that occur more often than this, apart from their numbers, are routine, as heartbeats are."""
+
+BACKGROUND_MAX: Final = 4
+"""If a run has more logs and binary traffic than a brief account can hold, it shows this many of those entries."""
+
+
+def _is_background(entry: Entry) -> bool:
+    """Return whether an entry is output, or traffic that cannot be read."""
+    return entry.kind in {"output", "framing"} or entry.is_setup or bool(entry.binary_size)
 
 
 def _shape(entry: Entry) -> tuple[str, int | str]:
@@ -53,7 +62,34 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
         else:
             continue
         ranked.append((rank, min(abs(index - anchor) for anchor in anchors), -index))
-    return [entries[index] for index in sorted(-index for *_, index in sorted(ranked)[:ENTRIES_MAX])]
+    chosen = [-index for *_, index in sorted(ranked)]
+    background = [index for index in chosen if _is_background(entries[index])]
+    omitted = set(background[BACKGROUND_MAX:] if len(background) > ENTRIES_MAX else ())
+    chosen = [index for index in chosen if index not in omitted]
+    return [entries[index] for index in sorted(chosen[:ENTRIES_MAX])]
+
+
+def fold_background(account: Sequence[Entry]) -> Iterator[Entry]:
+    """Yield the account with one entry for each long stretch of logs and binary traffic, followed by its last log line.
+
+    What a node prints as it ends by itself, such as a traceback, is kept whole.
+    """
+    exits = {(each.machine, each.time_ns) for each in account if each.is_exit}
+
+    def is_foldable(entry: Entry) -> bool:
+        return entry.kind == "folded" or (_is_background(entry) and (entry.machine, entry.time_ns) not in exits)
+
+    for folds, consecutive in groupby(account, is_foldable):
+        entries = list(consecutive)
+        if not folds or len(entries) <= REPEATS_MAX:
+            yield from entries
+            continue
+        lines = [each for each in entries if each.kind == "output"]
+        parts = [counted(len(lines), "line") + " of output"] if lines else []
+        if len(lines) < len(entries):
+            parts.append("binary or repeated traffic")
+        yield Entry(time_ns=entries[0].time_ns, kind="folded", text=f"... {' and '.join(parts)} (--time lists all)")
+        yield from lines[-1:]
 
 
 def fold_repeats(account: Sequence[Entry]) -> Iterator[Entry]:
