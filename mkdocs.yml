@@ -74,6 +74,7 @@ nav:
       - Other languages: languages.md
       - Go with goroutines: goroutines.md
       - Services: services.md
+      - Go servers: go-servers.md
       - Threads: stress.md
       - Maelstrom: maelstrom.md
       - Servers: servers.md

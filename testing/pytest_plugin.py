@@ -267,7 +267,7 @@ def stress(request: pytest.FixtureRequest) -> Stress:
 
 @pytest.fixture
 def check_service(request: pytest.FixtureRequest) -> CheckService:
-    """Test a Python service in the simulator: `check_service(SERVICE)`. See `upheld.testing.services.CheckService`."""
+    """Test a service in the simulator: `check_service(SERVICE)`. See `upheld.testing.services.CheckService`."""
     from .services import CheckService
 
     return CheckService(request.module, _folder(request.node), _given_seed(request.config), _runs(request.config))

@@ -36,7 +36,7 @@ NODES_MAX: Final = 254
 
 @dataclass(frozen=True, eq=False)
 class Service:
-    """A Python service to test in the simulator. Assign it to a name at the top level of a module.
+    """A service to test in the simulator. Assign it to a name at the top level of a module.
 
     For a server with a command line, use `Service.from_command`.
 
@@ -207,8 +207,9 @@ class Service:
         With `ready`, `setup` or `in_order`, faults and clients wait until the cluster is ready.
 
         Args:
-            command: The command that starts a node, with the placeholders of `upheld.cluster`. Its paths are relative
-                to the calling file. A dictionary gives one for each node, and under "*" one for all others.
+            command: The command that starts a node, with the placeholders of `upheld.cluster`. The simulator runs
+                `python FILE.py`, `python -m MODULE` and `go run PACKAGE`. Paths are relative to the calling file.
+                A dictionary gives one for each node, and under "*" one for all others.
             ask: `ask(call, server)` performs one operation without retries, and returns its result.
             ready: Returns whether a server with an open port is ready. An exception means "not yet".
             setup: Called with the servers once all ports are open, and before `ready`.

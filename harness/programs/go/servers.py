@@ -11,15 +11,17 @@ import os
 import re
 import shutil
 import sys
+import threading
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from hashlib import blake2b
+from itertools import count
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from ....histories.errors import UsageError
-from ....histories.text import escape
+from ....histories.text import counted, escape
 from ....usercode.ownership import display_path
 from ....usercode.sources import read_source
 from .build import GoBuildError, build_hosted, read_go_variables, run_go
@@ -33,6 +35,8 @@ VARIABLES: Final = ("GOVERSION", "GOOS", "GOARCH", "GOAMD64", "GOARM64", "GOEXPE
 SOURCE_FIELDS: Final = ("GoFiles", "SFiles", "HFiles", "SysoFiles", "EmbedFiles")
 FIELDS: Final = ("ImportPath", "Name", "Dir", "Standard", "DepOnly", "Module", "CgoFiles", *SOURCE_FIELDS)
 MODULE_FILES: Final = ("go.mod", "go.sum", "vendor/modules.txt")
+
+PROGRESS_INTERVAL_S: Final = 15
 
 UNUSED_MAX_S: Final = 5 * 24 * 3600
 """Executables that were not used for this long are removed, as in Go's own cache."""
@@ -60,12 +64,33 @@ def build_server(package: GoPackage) -> ServerBuild:
         UsageError: Go is not installed, its runtime cannot be patched, or the package does not compile without cgo.
     """
     try:
-        return _build_server(package)
+        with _showing_progress(package):
+            return _build_server(package)
     except GoBuildError as error:
         if names := _find_cgo_packages(package):
             advice = "C code cannot be simulated. If that is the cause, leave it out with -tags, or use `upheld live`"
             raise UsageError(f"{error}\nThese packages use cgo: {', '.join(names)}. {advice}") from None
         raise
+
+
+@contextmanager
+def _showing_progress(package: GoPackage) -> Iterator[None]:
+    """Print a line now and then, since downloads and a first build can take minutes."""
+    is_done = threading.Event()
+
+    def report() -> None:
+        for seconds in count(PROGRESS_INTERVAL_S, PROGRESS_INTERVAL_S):
+            if is_done.wait(PROGRESS_INTERVAL_S):
+                return
+            sys.stderr.write(f"preparing {escape(_name_of(package))} ... {seconds} s\n")
+
+    thread = threading.Thread(target=report)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_done.set()
+        thread.join()
 
 
 def _build_server(package: GoPackage) -> ServerBuild:
@@ -138,8 +163,7 @@ def _find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, st
 
 
 def _compile(package: GoPackage, sources: Mapping[str, bytes], packages: int) -> Path:
-    name = escape(_name_of(package))
-    sys.stderr.write(f"Building {name} for the simulator (packages: {packages:,}); a first build can take minutes\n")
+    sys.stderr.write(f"Building {escape(_name_of(package))} for the simulator ({counted(packages, 'package')})\n")
     executable = build_hosted(package._replace(tags=(*package.tags, SERVER_TAG)), {}, WITHOUT_C)
     for file, source in sources.items():
         if Path(file).read_bytes() != source:

@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from upheld.harness.programs.go.build import _link_with_host
-from upheld.harness.programs.go.overlay import INSPECTING, write_overlay
+from upheld.harness.programs.go.overlay import INSPECTING, SERVER_TAG, write_overlay
 
 pytestmark = [
     pytest.mark.long,  # the first run compiles the standard library
@@ -55,6 +55,11 @@ def vet(tmp_path_factory: pytest.TempPathFactory) -> Vet:
 def test_the_packages_that_upheld_adds_files_to(vet: Vet, tmp_path: Path) -> None:
     packages = sorted({str(PurePosixPath(name).parent) for name in INSPECTING.added})
     done = vet(tmp_path, *packages)
+    assert done.returncode == 0, done.stderr
+
+
+def test_the_runtime_for_servers(vet: Vet, tmp_path: Path) -> None:
+    done = vet(tmp_path, f"-tags={SERVER_TAG}", "runtime")
     assert done.returncode == 0, done.stderr
 
 
