@@ -1,9 +1,10 @@
-"""Refuses a feature on a platform that cannot run it."""
+"""Refuses a feature on a platform that cannot run it, and warns where it has never run."""
 
 from __future__ import annotations
 
 import sys
 from enum import Enum
+from functools import cache
 from typing import Final
 
 from ..histories.errors import UsageError
@@ -21,7 +22,7 @@ class Feature(Enum):
     SERVICES = "a simulated service"
 
 
-POSIX_FEATURES: Final = frozenset({Feature.MAELSTROM})
+POSIX_FEATURES: Final = frozenset({Feature.MAELSTROM, Feature.GOROUTINES})
 """The features that also run on macOS. The others need Linux."""
 
 
@@ -35,3 +36,12 @@ def require_platform(feature: Feature) -> None:
     if not is_supported:
         substitute = "WSL" if is_windows else "a virtual machine"
         raise UsageError(f"{feature.value} needs {systems}; run upheld in a Linux container or in {substitute}")
+
+
+@cache
+def warn_if_untested(feature: Feature) -> None:
+    """On macOS, say once that the feature is untested. This precedes the runs, so that it also accompanies an error."""
+    if sys.platform == "darwin":
+        sys.stderr.write(
+            f"upheld has never been tested with {feature.value} on a Mac; confirm a surprising result on Linux\n"
+        )

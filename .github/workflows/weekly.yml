@@ -70,3 +70,21 @@ jobs:
           init-shell: none
       - run: python3 -m venv /opt/tox && /opt/tox/bin/pip install tox
       - run: /opt/tox/bin/tox -e ${{ matrix.environment }}
+
+  # A job of its own, because macOS runs no containers. The tests that need Linux are skipped.
+  go-macos:
+    runs-on: macos-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: python -m pip install tox
+      - run: tox -e go

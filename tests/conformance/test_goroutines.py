@@ -7,15 +7,19 @@ import shlex
 import shutil
 import subprocess
 import sys
+from io import StringIO
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.loading import program_origin, suite_module
+from upheld.harness import platform_support
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
 from upheld.harness.programs.bridge.inspection import Wait, Waits
 from upheld.harness.programs.bridge.pool import forget_programs
+from upheld.harness.programs.go.overlay import PORTS, POSITION_INDEPENDENT
 from upheld.harness.programs.go.tracebacks import Frame, Goroutine, find_traceback, parse_goroutines
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.steps.blocked import format_waits
@@ -54,8 +58,8 @@ def run_command(*arguments, **environment):
     return json.loads(done.stdout)
 
 
-def load():
-    return suite_module(program_origin(suite_named(SUITE), "./store")).SYSTEM
+def load(command="./store"):
+    return suite_module(program_origin(suite_named(SUITE), command)).SYSTEM
 
 
 def record_writes():
@@ -71,11 +75,21 @@ def run_once(operations=(), faults=()):
     return run_plan(plan, system, trace="full")
 
 
-def test_other_platforms_are_told_to_use_linux(upheld, monkeypatch):
-    monkeypatch.setattr("upheld.harness.platform_support.sys", type("System", (), {"platform": "darwin"}))
+def test_windows_is_refused(upheld, monkeypatch):
+    monkeypatch.setattr("upheld.harness.platform_support.sys", type("System", (), {"platform": "win32"}))
     result = upheld(*CONFORM)
     assert result.status == 2
-    assert "a Go node with goroutines needs Linux" in result.err
+    assert "a Go node with goroutines needs Linux or macOS" in result.err
+
+
+@pytest.mark.parametrize(("platform", "notices"), [("darwin", 1), ("linux", 0)])
+def test_macos_reaches_the_build_with_one_notice(platform, notices, upheld, monkeypatch):
+    monkeypatch.setattr("upheld.harness.platform_support.sys", SimpleNamespace(platform=platform, stderr=StringIO()))
+    monkeypatch.setenv("PATH", "")
+    platform_support.warn_if_untested.cache_clear()
+    for _ in range(2):
+        assert "cannot run `go`" in upheld(*CONFORM).err
+    assert platform_support.sys.stderr.getvalue().count("never been tested") == notices
 
 
 @pytest.mark.parametrize(
@@ -140,7 +154,7 @@ def test_longest_waits_for_a_lock_are_listed_first():
 
 @pytest.mark.long
 @pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
-@pytest.mark.linux("runs Go in virtual time")
+@pytest.mark.posix("runs Go in virtual time")
 class TestBuiltNodes:
     def test_correct_node_is_upheld(self, upheld):
         result = upheld(*CONFORM, "--runs=5")
@@ -279,3 +293,33 @@ class TestBuiltNodes:
         result = upheld("conform", "crdt-counter", "--bin", "./store")
         assert result.status == 2
         assert "does not test nodes" in result.err
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
+@pytest.mark.posix("runs Go in virtual time")
+class TestPositionIndependentNodes:
+    @pytest.fixture(autouse=True)
+    def imitate_macos(self, tmp_path, monkeypatch):
+        shutil.copytree(Path(__file__).with_name("gob_node"), tmp_path / "gob_node")
+        monkeypatch.setitem(PORTS, "linux", POSITION_INDEPENDENT)
+        monkeypatch.setattr("upheld.harness.programs.child.ADDR_NO_RANDOMIZE", 0)
+        monkeypatch.delattr("select.poll", raising=False)
+        monkeypatch.delattr("selectors.PollSelector", raising=False)
+
+    def test_digest_does_not_depend_on_the_load_address(self):
+        system = load("./gob_node globals")
+        for seed in range(4):
+            plan = Plan(system=system.name, seed=seed, phases=Phases(*[MS] * 4))
+            runs = [run_plan(plan, system, trace="full") for _ in range(5)]
+            assert len(runs[0].evidence.trace.of_kind("encoded7")) == plan.nodes
+            assert len({run.digest for run in runs}) == 1
+        if len(list(Path().glob("loaded-at-*"))) == 1:
+            pytest.skip("this system does not randomize addresses")
+
+    def test_twin_repeats_the_run(self):
+        system = load("./gob_node")
+        run = run_plan(Plan(system=system.name, phases=Phases(*[MS] * 4)), system)
+        record = record_steps(run, system, {})
+        assert record.limitation == ""
+        assert {function.file for function in record.functions} == {"main.go"}

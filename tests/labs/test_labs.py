@@ -20,7 +20,7 @@ from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation, read_plan
 from upheld.harness.programs.bridge.pool import forget_programs
 from upheld.harness.programs.go.package import GoPackage
-from upheld.harness.programs.labs.build import is_lab
+from upheld.harness.programs.labs.build import build_lab, is_lab
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.steps.blocked import describe_blocked
 from upheld.harness.steps.simulated import record_steps
@@ -28,7 +28,7 @@ from upheld.harness.swarm import generate_plan
 from upheld.impl.node import MS, SECOND
 from upheld.reports.conformance import render_suite
 
-pytestmark = [pytest.mark.slow, pytest.mark.linux("goroutine nodes need Linux")]
+pytestmark = [pytest.mark.slow, pytest.mark.posix("runs Go nodes with goroutines")]
 
 CONFORM = ("conform", "raft", "--bin", "src/raft", "--jobs", 1)
 ALL_FIELDS = "fields read: currentTerm, role, votedFor, log, lastIncludedIndex, lastIncludedTerm=log.0.Term, commitIndex, matchIndex"
@@ -67,6 +67,20 @@ def test_each_year_is_measured_and_left_unchanged(year):
     assert settings["election_max_ns"] == pytest.approx(600 * MS, rel=0.15)
     assert settings["heartbeat_ns"] == pytest.approx(100 * MS, rel=0.15)
     assert read_files() == before
+
+
+def test_lab_and_its_twin_build_for_macos(monkeypatch):
+    monkeypatch.setenv("GOOS", "darwin")
+    monkeypatch.setenv("GOARCH", "arm64")
+    folder = write_lab(SOURCE).resolve()
+    node = build_lab(folder)
+    twin = build_lab(folder, twin_of=node)
+    mach_o_for_arm64 = bytes.fromhex("cffaedfe 0c000001")
+    for executable in (node, twin):
+        content = executable.read_bytes()
+        assert content.startswith(mach_o_for_arm64)
+        assert b"runtime.upheldPlainHash" in content
+        assert (b"sim.goroutineStacks" in content) == (executable == twin)
 
 
 OWN_NO_OP = (

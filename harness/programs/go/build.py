@@ -6,6 +6,7 @@ Only the linker runs again. Each executable is private to this process, so anoth
 Any change to a node's executable can change its schedule, and so the digests of saved runs. Even addresses matter:
 `sync.Map` hashes those of types, and each of its atomic operations may switch goroutines. The code that reports stacks
 is therefore only in a second build, the *twin*, which is linked so that its types have the addresses of the first.
+A position-independent build, as on macOS, hashes offsets instead, so its twin needs no such linking.
 """
 
 from __future__ import annotations
@@ -22,9 +23,20 @@ from tempfile import mkdtemp
 from typing import Final
 
 from ....histories.errors import UsageError
-from ...platform_support import Feature, require_platform
+from ...platform_support import Feature, require_platform, warn_if_untested
 from ..time_control import UncontrolledTime
-from .overlay import HOSTING, INSPECTING, INTERLEAVING, PLAIN, OverlayMismatch, Runtime, name_originals, write_overlay
+from .overlay import (
+    HOSTING,
+    INSPECTING,
+    INTERLEAVING,
+    PIE_FLAG,
+    PLAIN,
+    PORTS,
+    OverlayMismatch,
+    Runtime,
+    name_originals,
+    write_overlay,
+)
 from .package import HOST_PACKAGE, GoPackage
 
 ELF_HEADER_BYTES: Final = 4096
@@ -77,9 +89,11 @@ def build_goroutine_node(
 
     Raises:
         GoBuildError: The package does not compile.
-        UsageError: This is not Linux, Go is not installed, or its runtime cannot be patched.
+        UsageError: This is Windows, Go is not installed, or its runtime cannot be patched.
     """
     require_platform(Feature.GOROUTINES)
+    if twin_of is None:  # workers build twins, and would repeat the notice
+        warn_if_untested(Feature.GOROUTINES)
     without_c = {"CGO_ENABLED": os.getenv("CGO_ENABLED", "0")}  # a static executable starts faster
     return build_hosted(package, files or {}, {**without_c, **(environment or {})}, twin_of)
 
@@ -106,10 +120,13 @@ def _build_patched(
 ) -> Path:
     folder = _make_folder(twin_of.parent if twin_of else None)  # a worker may be killed before it cleans up
     goroot, executable = folder / "goroot", folder / "node"
-    original = Path(run_go(package, "env", "GOROOT", environment=environment).strip())
+    system, _, root = run_go(package, "env", "GOOS", "GOROOT", environment=environment).partition("\n")
+    original = Path(root.strip())
     # Go refuses to overlay files in its module cache, where it keeps downloaded toolchains. A link avoids that path.
     if runtime in (HOSTING, INSPECTING):
         _link_with_host(goroot, original)
+        if system in PORTS:
+            runtime = runtime.extend(PORTS[system])
     else:
         goroot.symlink_to(original)
     try:
@@ -131,7 +148,7 @@ def _build_patched(
             raise GoBuildError(package, name_originals(error.output, overlay, package.folder)) from None
 
     build()
-    if twin_of is not None:
+    if twin_of is not None and PIE_FLAG not in runtime.flags:
         code, constants = _read_segment_addresses(executable)[:2]
         if shift := constants - _read_segment_addresses(twin_of)[1]:  # the types follow the code, which has grown
             build(f"-ldflags=-w -T {code + ELF_HEADER_BYTES - shift}")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-import select
 import signal
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -50,11 +50,9 @@ class NodeProcess(LineProcess):
         self.monotonic_ns = self._wall_ns = 0
         self.due_ns: int | None = None
         self.held: list[bytes] = []
-        self._timeout_ms, self.is_hung = timeout_s * 1000, False
+        self._timeout_s, self.is_hung = timeout_s, False
         self._seed, self._rng = seed, SeededRng(stream(seed, "stalls"))
         self._stall_percentage = self._rng.choice(STALL_PERCENTAGES)
-        self._poll = select.poll()
-        self._poll.register(self.output, select.POLLIN)
 
     def launch(self, command: Sequence[str], folder: Path) -> None:
         launch = Launch(command=command, folder=folder, log=self.log.writer, seed=self._seed, environment=ENVIRONMENT)
@@ -86,7 +84,7 @@ class NodeProcess(LineProcess):
         self.begin_step(now_ns, clock.wall_ns())
         if had_events:
             return None
-        self.is_hung = not self._poll.poll(self._timeout_ms)
+        self.is_hung = not self._selector.select(self._timeout_s)
         chunk = self.output.read(IDLE_ANSWER_BYTES_MAX) or b""  # a short answer arrives in one piece
         if idle := IDLE_ANSWER.fullmatch(chunk):
             delay_ns = int(idle[1])
@@ -101,7 +99,8 @@ class NodeProcess(LineProcess):
 
     def interrupt(self) -> Traceback | None:
         """End a process that hangs, and return where it was. Its standard error is discarded."""
-        os.kill(self.pid, signal.SIGQUIT)  # Go prints the stacks, beginning with that of the running goroutine
+        if sys.platform != "win32":
+            os.kill(self.pid, signal.SIGQUIT)  # Go prints the stacks, beginning with that of the running goroutine
         self.wait_for_exit(EXIT_TIMEOUT_S)
         traceback = find_traceback(self.read_errors())
         self.log.clear()

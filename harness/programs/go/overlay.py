@@ -6,6 +6,7 @@ standard input and its random numbers from the seed (see `runtime.go`), so a run
 A plan that interleaves goroutines gets further patches (see `interleaving.go`). They change what a program allocates and
 draws, so other plans must be built without them to keep their digests. For the same reason, the nodes of a conformance
 suite have a third runtime (see `hosting.go`). Unmodified servers use that one too, with a build tag (see `serving.go`).
+What it needs on macOS is in `PORTS`, and reaches no build for Linux.
 """
 
 from __future__ import annotations
@@ -205,6 +206,10 @@ class Runtime(NamedTuple):
     patches: tuple[Patch, ...]
     flags: tuple[str, ...] = ()
 
+    def extend(self, other: Runtime) -> Runtime:
+        """Return this runtime with the files, patches and flags of another after its own."""
+        return Runtime({**self.added, **other.added}, self.patches + other.patches, self.flags + other.flags)
+
 
 PLAIN: Final = Runtime(ADDED, PATCHES)
 INTERLEAVING: Final = Runtime(ADDED | INTERLEAVING_ADDED, PATCHES + INTERLEAVING_PATCHES, INTERLEAVING_FLAGS)
@@ -224,6 +229,49 @@ INSPECTING: Final = Runtime(
     ),
     HOSTING.flags,
 )
+
+PIE_FLAG: Final = "-buildmode=pie"
+
+POSITION_INDEPENDENT: Final = Runtime(
+    {"runtime/upheld_position_independent.go": "position_independent.go"},
+    (
+        Patch("runtime/alg.go", "func typehash(", "func upheldPlainHash("),
+        # A map type that reflect creates keeps the plain hash, which must agree with the compiler's.
+        Patch("runtime/alg.go", "return typehash(t, p, h)", "return upheldPlainHash(t, p, h)"),
+        Patch("runtime/alg.go", "typehash(a.Elem,", "upheldPlainHash(a.Elem,"),
+        Patch("runtime/alg.go", "typehash(f.Typ,", "upheldPlainHash(f.Typ,"),
+    ),
+    (PIE_FLAG,),
+)
+
+MACOS: Final = Runtime(
+    {"syscall/upheld_macos.go": "macos.go"},
+    (
+        # macOS has its own ways to wait for a signal, which would start a thread, and to get random bytes.
+        Patch("runtime/sigqueue.go", "sigNoteSleep(&sig.note)", "block()"),
+        Patch("crypto/internal/sysrand/rand_arc4random.go", '"internal/syscall/unix"', '"syscall"'),
+        Patch("crypto/internal/sysrand/rand_arc4random.go", "unix.ARC4Random(", "syscall.UpheldRandom("),
+        # The driver is patched, because moving these calls to a file for each system could change schedules on Linux.
+        Patch(
+            "upheld/sim/driver.go",
+            "RawSyscall6(syscall.SYS_CLONE, uintptr(syscall.SIGCHLD), 0, 0, 0, 0, 0)",
+            "UpheldFork()",
+        ),
+        Patch(
+            "upheld/sim/driver.go",
+            "RawSyscall6(syscall.SYS_WAIT4, child, uintptr(unsafe.Pointer(&status)), 0, 0, 0, 0)",
+            "UpheldWait(child, &status)",
+        ),
+        Patch(
+            "upheld/sim/driver.go",
+            "RawSyscall(syscall.SYS_WRITE, 1, uintptr(unsafe.Pointer(&data[0])),",
+            "UpheldWrite(1, unsafe.Pointer(&data[0]),",
+        ),
+    ),
+)
+
+PORTS: Final = {"darwin": MACOS.extend(POSITION_INDEPENDENT)}
+"""The additions to `HOSTING` and `INSPECTING`, by `GOOS`. On arm64, macOS runs only position-independent programs."""
 
 
 def write_overlay(goroot: Path, folder: Path, runtime: Runtime, files: Mapping[Path, str | None]) -> Path:

@@ -1,6 +1,6 @@
 """Runs `go vet` on the Go code that needs no download. These tests belong to `tox -e vet`.
 
-Most of that code compiles only with the patched standard library, so the tests use the overlay that has every added file.
+Most of that code compiles only with the patched standard library, so the tests use the fullest overlay for Linux.
 """
 
 from __future__ import annotations
