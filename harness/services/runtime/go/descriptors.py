@@ -9,7 +9,10 @@ import fcntl
 import os
 import termios
 from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
 from errno import EAGAIN, EBADF, EINVAL, ENOTTY, ESPIPE
+from functools import partial
 from itertools import count
 from select import POLLIN, POLLOUT
 from stat import S_IFIFO
@@ -52,11 +55,11 @@ class Pollable(OpenFile):
         self.file = FILES[descriptor]
         self.file.is_blocking = False
 
-    def require(self, event: int) -> None:
+    def require(self, event: int, resume: Callable[[], int] | None = None) -> None:
         """Block the goroutine or fail, unless the file is ready for the event."""
         events = event | ALWAYS_REPORTED
         if not self.file.ready & events:
-            raise Blocked(lambda: self.file.ready & events) if self.is_blocking else os_error(EAGAIN)
+            raise Blocked(lambda: self.file.ready & events, resume) if self.is_blocking else os_error(EAGAIN)
 
     def read(self, size: int, offset: int | None = None) -> bytes:
         if offset is not None or self.file.access == os.O_WRONLY:
@@ -68,7 +71,15 @@ class Pollable(OpenFile):
         if offset is not None or self.file.access == os.O_RDONLY:
             raise os_error(EBADF if offset is None else ESPIPE)
         self.require(POLLOUT)
-        return self.file.put(memoryview(data))
+        return self.write_rest(data, self.file.put(memoryview(data)))
+
+    def write_rest(self, data: bytes, written: int) -> int:
+        """In blocking mode, continue a short write until it is whole or fails. Return the total number of bytes."""
+        with suppress(OSError):
+            while self.is_blocking and written < len(data):
+                self.require(POLLOUT, partial(self.write_rest, data, written))
+                written += self.file.put(memoryview(data)[written:])
+        return written
 
 
 class Output(File):

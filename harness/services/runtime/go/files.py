@@ -7,21 +7,22 @@ import os
 import struct
 from collections import deque
 from collections.abc import Callable
-from errno import EINVAL, EOPNOTSUPP, ESPIPE
-from stat import S_ISDIR, S_ISREG
+from errno import EBADF, EINVAL, EOPNOTSUPP, ESPIPE
+from stat import S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
 from ..errors import refuse
-from ..files import CHANGE_FLAGS, file_status_at
+from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
-from ..paths import STREAMS, is_own
+from ..paths import STREAMS, is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
 from .descriptors import OpenFile, add, lookup, open_output
 from .paths import DEVICES, read_path, require_own, system_file
 from .process import PROCESS, Blocked, system_call
+from .system import getpid
 
 FALLOC_FL_KEEP_SIZE: Final = 1
-LOCK_BYTES: Final = struct.calcsize("hhqqi0q")
+LOCK: Final = struct.Struct("hhqqi0q")
 WAITING_LOCKS: Final = {fcntl.F_SETLKW: fcntl.F_SETLK, fcntl.F_OFD_SETLKW: fcntl.F_OFD_SETLK}
 """For each command that waits for a lock, the one that does not."""
 
@@ -48,18 +49,27 @@ class DiskFile(OpenFile):
         else:
             written = os.pwrite(self.descriptor, data, offset)
         if self._is_synchronous and (is_synced := begin_fsync(self.descriptor)):
-            raise Blocked(is_synced, written)
+            raise Blocked(is_synced, lambda: written)
         return written
 
     def control(self, command: int, argument: int) -> int:
         if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), fcntl.F_GETLK, fcntl.F_OFD_GETLK}:
             refuse(f"fcntl command {command} on a file", "turn off the feature that uses it, or use `upheld live`")
-        lock = PROCESS.read(argument, LOCK_BYTES)
+        require_own("locking", path_of(self.descriptor))
+        lock = PROCESS.read(argument, LOCK.size)
         if command in WAITING_LOCKS:
             _wait_for_lock(lambda: fcntl.fcntl(self.descriptor, WAITING_LOCKS[command], lock))
         else:
-            PROCESS.write(argument, fcntl.fcntl(self.descriptor, command, lock))
+            *fields, pid = LOCK.unpack(fcntl.fcntl(self.descriptor, command, lock))
+            PROCESS.pack(LOCK.format, argument, *fields, getpid() if pid > 0 else pid)
         return 0
+
+
+class RandomDevice(DiskFile):
+    """A device that yields the machine's seeded random bytes, at any offset."""
+
+    def read(self, size: int, _: int | None = None) -> bytes:
+        return os.urandom(size)
 
 
 def lookup_file(number: int, error: int = EINVAL) -> DiskFile:
@@ -75,6 +85,8 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
     if name in STREAMS - DEVICES:
         return open_output()
     if (contents := system_file(name)) is not None:
+        if flags & CHANGE_FLAGS:
+            require_own("writing to", name)
         file = DiskFile(os.memfd_create("system"))
         os.pwrite(file.descriptor, contents, 0)
         return add(file)
@@ -82,11 +94,12 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
         raise os_error(EOPNOTSUPP)
     path = read_path(directory, address, follows=not flags & (os.O_NOFOLLOW | os.O_EXCL))
     if path in DEVICES:
-        return add(DiskFile(os.open(path, flags & os.O_ACCMODE)))
+        device = RandomDevice if path in RANDOM_DEVICES else DiskFile
+        return add(device(os.open(path, flags & os.O_ACCMODE)))
     if flags & CHANGE_FLAGS:
         require_own("writing to", path)
     status = None if is_own(path) else file_status_at(path)
-    if status and not (S_ISREG(status.st_mode) or S_ISDIR(status.st_mode) or flags & os.O_NOFOLLOW):
+    if status and not (S_ISREG(status.st_mode) or S_ISDIR(status.st_mode) or S_ISLNK(status.st_mode)):
         require_own("opening the special file", path)
     # The path is resolved, and must not lead anywhere else. Not every file system has direct I/O.
     real_flags = flags & ~(os.O_SYNC | os.O_DIRECT) | os.O_NOFOLLOW
@@ -111,6 +124,10 @@ def _ftruncate(number: int, size: int) -> None:
 def _allocate(number: int, mode: int, offset: int, length: int) -> None:
     """Only set the size, since a hole costs no memory."""
     descriptor = lookup_file(number, ESPIPE).descriptor
+    if offset < 0 or length <= 0:
+        raise os_error(EINVAL)
+    if fcntl.fcntl(descriptor, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY:
+        raise os_error(EBADF)
     if mode not in {0, FALLOC_FL_KEEP_SIZE}:
         raise os_error(EOPNOTSUPP)
     if not mode and os.fstat(descriptor).st_size < offset + length:
@@ -120,12 +137,12 @@ def _allocate(number: int, mode: int, offset: int, length: int) -> None:
 @system_call("fsync", "fdatasync")
 def _fsync(number: int) -> None:
     if is_synced := begin_fsync(lookup_file(number).descriptor):
-        raise Blocked(is_synced, 0)
+        raise Blocked(is_synced, lambda: 0)
 
 
 @system_call("sync", "syncfs")
 def _sync() -> None:
-    raise Blocked(JOURNAL.begin_sync(is_global=True), 0)
+    raise Blocked(JOURNAL.begin_sync(is_global=True), lambda: 0)
 
 
 @system_call("sync_file_range", "fadvise64", "readahead")
@@ -137,6 +154,7 @@ def _advise(number: int) -> None:
 @system_call("flock")
 def _flock(number: int, operation: int) -> None:
     descriptor = lookup_file(number).descriptor
+    require_own("locking", path_of(descriptor))
     if operation & fcntl.LOCK_NB:
         fcntl.flock(descriptor, operation)
     else:

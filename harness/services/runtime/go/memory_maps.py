@@ -118,4 +118,4 @@ def _sync(address: int, size: int, flags: int) -> None:
         end = each.offset + min(address + size - start, each.size)
         is_synced = begin_fsync(each.descriptor, range(first, end + -end % mmap.PAGESIZE))
     if is_synced:  # syncs complete in order
-        raise Blocked(is_synced, 0)
+        raise Blocked(is_synced, lambda: 0)

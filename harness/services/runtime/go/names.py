@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import time
 from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE
 from typing import Final
 
@@ -14,7 +13,7 @@ from ..paths import path_of
 from .files import lookup_file
 from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, require_own, to_real, to_virtual
 from .process import HANDLERS, PROCESS, system_call
-from .system import USER_ID
+from .system import USER_ID, wall_ns
 
 AT_REMOVEDIR: Final = 0x200
 AT_SYMLINK_FOLLOW: Final = 0x400
@@ -45,6 +44,8 @@ def _mkdir(directory: int, address: int, mode: int) -> None:
 
 @system_call("unlinkat")
 def _remove(directory: int, address: int, flags: int) -> None:
+    if flags & AT_REMOVEDIR and os.path.basename(PROCESS.read_text(address).rstrip("/")) == ".":
+        raise os_error(EINVAL)
     remove = os.rmdir if flags & AT_REMOVEDIR else os.unlink
     remove(_read_existing("removing", directory, address))
 
@@ -120,7 +121,7 @@ def _set_times(directory: int, address: int, times: int, flags: int) -> None:
     path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
     seconds, nanoseconds = PROCESS.unpack("16xqq", times) if times else (0, UTIME_NOW)
     if nanoseconds != UTIME_OMIT:
-        time_ns = time.time_ns() if nanoseconds == UTIME_NOW else seconds * 10**9 + nanoseconds
+        time_ns = wall_ns() if nanoseconds == UTIME_NOW else seconds * 10**9 + nanoseconds
         os.utime(path, ns=(time_ns, time_ns), follow_symlinks=False)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from contextlib import suppress
 from errno import ENOENT, ENOTDIR
 from pathlib import Path
 from typing import Final
@@ -16,6 +17,7 @@ from ..link import LINK
 from ..network.declared import NAMES
 from ..network.descriptors import os_error
 from ..network.names import hosts
+from ..originals import lstat
 from ..paths import is_own, own_root, path_of, resolve
 from .descriptors import lookup
 from .process import PROCESS
@@ -73,10 +75,19 @@ def read_path(directory: int, address: int, *, follows: bool = True) -> str:
         if not parent:
             raise os_error(ENOTDIR)
         name = os.path.join(parent, name)
+    _check_folders(name)
     path = resolve(name, follows=follows)
     if not path or (HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path):
         raise os_error(ENOENT)
     return path
+
+
+def _check_folders(name: str) -> None:
+    """Raise the errors that resolving would hide, as for `file/` and `missing/../file`."""
+    with suppress(FileNotFoundError):
+        lstat(name)
+    if up_to_dots := re.match(r".*/\.\.?(/|$)", name):
+        lstat(up_to_dots[0])
 
 
 def require_own(call: str, path: str) -> str:

@@ -47,11 +47,11 @@ class ServerEnded(Exception):
 
 
 class Blocked(Exception):
-    """A system call must wait until `is_ready()`. It then returns `result`, or is repeated if that is None."""
+    """A system call must wait until `is_ready()`. It then continues with `resume`, or is repeated if that is None."""
 
-    def __init__(self, is_ready: Callable[[], object], result: int | None = None) -> None:
+    def __init__(self, is_ready: Callable[[], object], resume: Callable[[], int] | None = None) -> None:
         self.is_ready = is_ready
-        self.result = result
+        self.resume = resume
 
 
 class Process:

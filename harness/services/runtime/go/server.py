@@ -19,7 +19,7 @@ from typing import Final, NoReturn
 from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, File, os_error
-from ..scheduler import wait
+from ..scheduler import SCHEDULER
 from . import memory_maps, names, sockets, status  # noqa: F401  # they register their system calls
 from .confinement import confine, read_trapped_call, write_trapped_result
 from .descriptors import Pollable, add, lookup, open_output
@@ -27,6 +27,7 @@ from .failures import Failures, list_waiting_lines, locate_caller
 from .files import DiskFile
 from .paths import mount
 from .process import BLOCK, HANDLERS, PROCESS, RETURN, Blocked, Handler, Request, ServerEnded
+from .system import wall_ns
 
 STALL_RATES: Final = (0.0, 0.1, 0.5)
 """The share of arrivals after which a server stalls. Each start draws one for each kind of stall."""
@@ -57,7 +58,8 @@ def run_server(here: Path) -> NoReturn:
     try:
         PROCESS.start()
         confine()
-        _Server(failures).run()
+        with SCHEDULER.frozen():  # it would count calls on sockets, and stall the machine as a spinning thread
+            _Server(failures).run()
     except ServerEnded:
         failures.on_end()
 
@@ -71,7 +73,7 @@ class _Server:
         self._server_stall_rate = self._rng.choice(STALL_RATES)
         self._goroutine_stall_rate = self._rng.choice(STALL_RATES)
         self._blocked: dict[int, Blocked] = {}
-        self._results: dict[int, int] = {}
+        self._resumes: dict[int, Callable[[], int] | None] = {}
         self._watches: dict[int, tuple[File, int, Callable[[int], None]]] = {}
         self._wake_ups: dict[tuple[int, int], None] = {}  # an ordered set
         self._step_ns = LINK.now_ns
@@ -92,20 +94,20 @@ class _Server:
             number, goroutine, *arguments = PROCESS.reply(*reply)
             if number == Request.IDLE:
                 reply = self._on_idle(arguments[0])
-            elif goroutine in self._results:
-                reply = RETURN, self._results.pop(goroutine)
             else:
                 try:
-                    reply = RETURN, self._call(number, arguments)
+                    reply = RETURN, self._call(number, arguments, self._resumes.pop(goroutine, None))
                 except Blocked as blocked:
                     self._blocked[goroutine] = blocked
                     reply = (BLOCK,)
 
-    def _call(self, number: int, arguments: Sequence[int]) -> int:
+    def _call(self, number: int, arguments: Sequence[int], resume: Callable[[], int] | None) -> int:
         if number not in self._handlers:
             name = LINK.go_system_calls.get(number, number)
             refuse(f"the system call {name}", "turn off the feature that uses it, or use `upheld live`")
         try:
+            if resume:
+                return resume()
             return self._handlers[number](*arguments[: self._arities[number]]) or 0
         except OSError as error:
             return -(error.errno or EINVAL)
@@ -113,13 +115,13 @@ class _Server:
     def _on_trapped(self, info: int, context: int) -> None:
         """Perform a call for a signal handler. That cannot switch goroutines, so the whole server waits if it blocks."""
         PROCESS.context = context
-        result = None
+        result = resume = None
         while result is None:
             try:
-                result = self._call(*read_trapped_call(info, context))
+                result = self._call(*read_trapped_call(info, context), resume)
             except Blocked as blocked:
-                wait(blocked.is_ready)
-                result = blocked.result
+                SCHEDULER.wait_exclusively(blocked.is_ready)
+                resume = blocked.resume
         write_trapped_result(context, result)
         PROCESS.context = 0
 
@@ -160,7 +162,7 @@ class _Server:
         LINK.on_query = tuple  # in any other request, printing the stacks could move the one that has its buffers
 
         self._step_ns = LINK.now_ns
-        reply = [RETURN, LINK.now_ns, LINK.now_ns + LINK.wall_offset_ns, *self._draw_goroutine_stall()]
+        reply = [RETURN, LINK.now_ns, wall_ns(), *self._draw_goroutine_stall()]
         for wake_up in list(self._wake_ups)[:WAKE_UPS_MAX]:
             del self._wake_ups[wake_up]
             reply += wake_up
@@ -171,8 +173,7 @@ class _Server:
             if blocked.is_ready():
                 del self._blocked[goroutine]
                 self._wake_ups[goroutine, CALLER] = None
-                if blocked.result is not None:
-                    self._results[goroutine] = blocked.result
+                self._resumes[goroutine] = blocked.resume
         return bool(self._wake_ups)
 
     def _stall(self) -> None:

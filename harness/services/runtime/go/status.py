@@ -62,7 +62,7 @@ def _stat(directory: int, address: int, buffer: int, flags: int) -> None:
     if (contents := system_file(path)) is not None:
         status = os.stat_result((stat.S_IFREG | 0o444, 0, 0, 1, 0, 0, len(contents), 0, 0, 0))
     else:
-        follows = not flags & AT_SYMLINK_NOFOLLOW
+        follows = not flags & AT_SYMLINK_NOFOLLOW or path.endswith("/")
         path = read_path(directory, address, follows=follows)
         status = os.stat(path, follow_symlinks=follows)
     _write_status(buffer, status, path)

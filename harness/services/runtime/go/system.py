@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 import platform
-import time
 from errno import ENOSYS, ESRCH
 from resource import RLIM_INFINITY, RLIMIT_NOFILE
+from signal import Signals
 from typing import Final
 
 from ..errors import refuse
@@ -21,8 +21,12 @@ DESCRIPTORS_MAX: Final = 1 << 16
 WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and its coarse version
 
 
+def wall_ns() -> int:
+    return LINK.now_ns + LINK.wall_offset_ns
+
+
 @system_call("getpid", "gettid", "getpgrp", "getpgid")
-def _getpid() -> int:
+def getpid() -> int:
     return (1 << 22) + LINK.seed % (1 << 30)  # as `upheldPid` in runtime.go
 
 
@@ -85,12 +89,12 @@ def _getrandom(buffer: int, size: int) -> int:
 
 @system_call("gettimeofday")
 def _gettimeofday(buffer: int) -> None:
-    PROCESS.pack("qq", buffer, *divmod(time.time_ns() // 1000, 10**6))
+    PROCESS.pack("qq", buffer, *divmod(wall_ns() // 1000, 10**6))
 
 
 @system_call("clock_gettime")
 def _clock_gettime(clock: int, buffer: int) -> None:
-    now_ns = time.time_ns() if clock in WALL_CLOCKS else time.monotonic_ns()
+    now_ns = wall_ns() if clock in WALL_CLOCKS else LINK.now_ns
     PROCESS.pack("qq", buffer, *divmod(now_ns, 10**9))
 
 
@@ -103,8 +107,9 @@ def _fail_as_too_new() -> None:
 @system_call("kill")
 def _kill(pid: int, signal: int) -> None:
     if signal:
-        refuse(f"sending signal {signal}", "turn off the feature that sends it, or use `upheld live`")
-    if pid != _getpid():
+        name = next((each.name for each in Signals if each == signal), f"signal {signal}")
+        refuse(f"sending {name}", "turn off the feature that sends it, or use `upheld live`")
+    if pid != getpid():
         raise os_error(ESRCH)
 
 

@@ -15,6 +15,7 @@ from typing import Any, ClassVar, Final, Self, TypeAlias
 from ....commands.addresses import LOOPBACK
 from ..imports import note_machine_dependence
 from ..link import LINK
+from ..paths import is_own
 from .declared import find_declared, find_owner
 from .descriptors import File, os_error
 from .names import ANY, is_group, is_local, own_address, resolve, source_for
@@ -190,4 +191,6 @@ class Endpoint(File):
 
 def _has_file(path: str) -> bool:
     """Return whether a Unix socket appears as a file. Outside the machine's folder, all machines would share it."""
+    if LINK.go_system_calls:  # saved runs of Python programs have no such files in the home and temporary folders
+        return is_own(path)
     return bool(LINK.folder) and path.startswith(f"{LINK.folder}/")
