@@ -1,0 +1,56 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"net/url"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+)
+
+var nowhere *int
+
+// callFromAssembly makes a system call without package syscall.
+func callFromAssembly(number uintptr) int
+
+func deadlock() {
+	var mutex sync.Mutex
+	channel := make(chan bool)
+	mutex.Lock()
+	go func() {
+		mutex.Lock() // line: lock
+		channel <- true
+	}()
+	<-channel // line: receive
+}
+
+func dereference() int {
+	return *nowhere // line: nil
+}
+
+var failureSteps = map[string]any{
+	"nil":      dereference,
+	"deadlock": deadlock,
+	"panic-again": func() {
+		defer func() { panic(fmt.Sprint("failed: ", recover())) }()
+		print(dereference())
+	},
+	"print-nil":    func() string { return fmt.Sprint((*url.URL)(nil)) },
+	"unlock":       func() { new(sync.Mutex).Unlock() }, // line: unlock
+	"fatal":        func() { log.Fatal("giving up") },   // line: fatal
+	"exit":         func() { syscall.Exit(3) },          // line: exit
+	"panic":        func() { check(errors.New("giving up")) },
+	"return":       func() { close(quit); select {} },
+	"subprocess":   func() error { return exec.Command("/bin/true").Run() },                           // line: subprocess
+	"signal":       func() error { return must(os.FindProcess(os.Getpid())).Signal(syscall.SIGTERM) }, // line: signal
+	"inotify":      func() (int, error) { return syscall.InotifyInit1(0) },                            // line: inotify
+	"assembly":     func() int { return callFromAssembly(syscall.SYS_INOTIFY_INIT1) },                 // line: assembly
+	"assembly-pid": func() bool { return callFromAssembly(syscall.SYS_GETPID) == os.Getpid() },
+	"loop": func() {
+		for { // line: loop
+		}
+	},
+}

@@ -1,0 +1,21 @@
+"""Clusters of the scripted servers. The argument of an operation is a list of steps."""
+
+import json
+import socket
+
+from upheld import Service
+
+GO_COMMAND = "ROLE=role-{node} go run . :{port} {folder} {here}/go.mod go.mod config/node"
+PYTHON_COMMAND = "python scripted_server.py {port}"
+
+
+def ask(call, server):
+    with socket.create_connection((server.host, server.port)) as connection, connection.makefile() as replies:
+        connection.sendall(json.dumps(call.argument).encode() + b"\n")
+        return json.loads(replies.readline())
+
+
+GO = Service.from_command(GO_COMMAND, ask, port=7000)
+PYTHON = Service.from_command(PYTHON_COMMAND, ask, port=7000)
+MIXED = Service.from_command({"n1": GO_COMMAND, "n2": PYTHON_COMMAND}, ask, port=7000)
+WITH_FILES = Service.from_command(GO_COMMAND, ask, port=7000, files={"config/node": "{node} {folder} {here}"})
