@@ -26,6 +26,7 @@ jobs:
           - docs
           - etcd-raft
           - go
+          - go-servers
           - isolation
           - libraries
           - live
@@ -56,7 +57,7 @@ jobs:
       - run: apt-get install -y --no-install-recommends default-jdk-headless maven
         if: matrix.environment == 'libraries'
       - uses: actions/setup-go@v6
-        if: contains(fromJSON('["differential", "etcd-raft", "go", "libraries", "mbt"]'), matrix.environment)
+        if: contains(fromJSON('["differential", "etcd-raft", "go", "go-servers", "libraries", "mbt"]'), matrix.environment)
         with:
           go-version: "1.26"
           cache: false

@@ -11,6 +11,10 @@ from typing import NamedTuple
 from ...histories.errors import UsageError
 
 
+class UnsupportedGoRun(UsageError):
+    """The command has a form that only Go itself can run."""
+
+
 class GoProgram(NamedTuple):
     """A main package and its arguments. The first three fields are those of `programs.go.package.GoPackage`."""
 
@@ -32,8 +36,9 @@ def read_go_run(words: Sequence[str], here: Path) -> GoProgram:
     options = {"-C": ".", "-tags": ""}
     while rest and rest[0].startswith("-"):
         name, separator, value = rest.pop(0).partition("=")
+        name = "-" + name.lstrip("-")
         if name not in options:
-            raise UsageError(
+            raise UnsupportedGoRun(
                 f"upheld builds the package of `go run` itself, and takes only -C and -tags; remove {name}"
             )
         options[name] = rest.pop(0) if rest and not separator else value
@@ -49,11 +54,15 @@ def read_go_run(words: Sequence[str], here: Path) -> GoProgram:
     if package.startswith(".") or Path(package).is_absolute():
         return GoProgram(_require_exists(folder / package), (".",), tags, arguments)
     if "@" in package:
-        raise UsageError(f"`go run {package}` names a version; remove it, and pin it with `go get -tool {package}`")
+        raise UnsupportedGoRun(
+            f"`go run {package}` names a version; remove it, and pin it with `go get -tool {package}`"
+        )
     return GoProgram(folder, (package,), tags, arguments)
 
 
 def _require_exists(path: Path) -> Path:
     if not path.exists():
         raise UsageError(f"`go run` names {path}, which does not exist; paths are relative to the service's file")
+    if path.suffix != ".go" and not path.is_dir():
+        raise UsageError(f"`go run` names the file {path}; name the folder of its source instead")
     return path.resolve()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -12,7 +13,7 @@ from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...usercode.loading import load_object
 from ..commands.description import ClusterDescription, CommandLine
-from ..commands.go_run import read_go_run
+from ..commands.go_run import UnsupportedGoRun, read_go_run
 from ..commands.placeholders import with_here
 from ..commands.server import Server
 from ..programs.go.build import build_ordinary
@@ -69,9 +70,10 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     command = cluster.command_line(server)
     words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
     if command.is_go:
-        program = read_go_run(command.words, cluster.here)
-        executable = build_ordinary(GoPackage(program.folder, program.targets, program.tags))
-        words = [str(executable), *cluster.resolve_paths(program.arguments, server)]
+        with suppress(UnsupportedGoRun):  # it runs as it was typed, as with -race
+            program = read_go_run(command.words, cluster.here)
+            executable = build_ordinary(GoPackage(program.folder, program.targets, program.tags))
+            words = [str(executable), *cluster.resolve_paths(program.arguments, server)]
     elif command.is_python:
         words[0] = sys.executable
         environment.setdefault("PYTHONSAFEPATH", "")  # a script imports from its own folder, as in the simulator

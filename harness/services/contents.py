@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 from dataclasses import dataclass, field
-from os import lseek, pread
+from errno import ENXIO
+from os import lseek
 from pathlib import Path
 
 
 def read_range(descriptor: int, start: int, end: int) -> bytes:
     """Return this range of a file without trailing zeros, and without reading a final hole. It moves the descriptor."""
     data_end = start
-    with suppress(OSError):  # no more data follows
+    try:
         while data_end < end:
             hole = lseek(descriptor, lseek(descriptor, data_end, os.SEEK_DATA), os.SEEK_HOLE)
             data_end = hole if hole > data_end else end  # some file systems report no progress
-    return pread(descriptor, min(data_end, end) - start, start).rstrip(b"\0")
+    except OSError as error:
+        if error.errno != ENXIO:  # that one means that no more data follows
+            data_end = end
+    return os.pread(descriptor, min(data_end, end) - start, start).rstrip(b"\0")
 
 
 @dataclass

@@ -56,7 +56,7 @@ class _File:
 
     Attributes:
         data: Its durable contents.
-        is_sqlite: Whether its syncs are reported even if it has the format of a database, as by the sqlite3 module.
+        is_sqlite: Whether the sqlite3 module has opened it.
         truncations: The lengths to which it was cut since, by the number of the machine's syncs that had begun then.
     """
 
@@ -73,10 +73,12 @@ class Folder:
 
     Attributes:
         path: The working directory. Its parent also holds the home and temporary folders.
+        sees_all_syncs: Whether the program has no C code, as a Go server, so that no file has to be kept whole.
     """
 
     def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool) -> None:
         self._has_sectors = has_sectors
+        self.sees_all_syncs = False
         self._syncs_begun = 0
         self._root, self._rng, self.path = root, rng, root / root.name
         self._create()
@@ -121,6 +123,8 @@ class Folder:
         if names is not None:
             self._names = names
         for file, change in writes:
+            if lengths := [length for begun, length in file.truncations.items() if begun < number]:
+                file.data = file.data.prefix(min(lengths))  # the sync may cover only a part of what followed
             file.data.replace(*change)
             file.truncations = {begun: length for begun, length in file.truncations.items() if begun >= number}
 
@@ -132,7 +136,8 @@ class Folder:
         self._syncs.clear()
         tree = scan(str(self._root))
         for path, (_, inode, _) in tree.items():
-            if (tracked := self._files.get(inode)) and not tracked.is_sqlite and _is_database(path):
+            tracked = self._files.get(inode)
+            if tracked and not (tracked.is_sqlite or self.sees_all_syncs) and _is_database(path):
                 del self._files[inode]
         names = self._resolve(tree)
         if self._has_unknown_file(names) or self._has_unknown_file(self._names):
@@ -202,7 +207,7 @@ class Folder:
                 self._files[path.stat().st_ino] = file
 
     def _has_unknown_file(self, names: _Names) -> bool:
-        known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self._has_sectors else {stat.S_IFDIR}  # as in older plans
+        known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self.sees_all_syncs else {stat.S_IFDIR}
         return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
 
 

@@ -78,6 +78,7 @@ class CommandNode(ServiceNode):
         command = run.layout.commands.get(self.name)
         if command is None or not command.is_go:
             return super()._start_process(boot)
+        self.folder.sees_all_syncs = True
         program = read_go_run(command.words, run.cluster.here)
         command = go_command(run.go_layout.commands[self.name], program, run.cluster, self.folder.path)
         return GoMachineProcess(run.server, boot, run.builds.of(program), command)

@@ -20,6 +20,7 @@ NIL = "runtime error: invalid memory address or nil pointer dereference"
     [
         ("nil", "panic", "nil", NIL),
         ("panic-again", "panic", "nil", NIL),
+        ("wait-group", "panic", "wait-group", "sync: negative WaitGroup counter"),
         ("unlock", "fatal error", "unlock", "sync: unlock of unlocked mutex"),
         ("open f a O_RDWR|O_CREAT; mmap f 9 PROT_WRITE MAP_SHARED; poke 0 x", "fatal error", "poke", "fault"),
     ],
@@ -49,7 +50,9 @@ def test_printing_a_nil_pointer_is_no_error(scripted):
     [
         ("fatal", f"ProcessExit at {line_of('fatal')}", "giving up"),
         ("panic", f"panic at {line_of('panic')}", "giving up"),
+        ("log-panic", f"panic at {line_of('log-panic')}", "giving up"),
         ("return", "ProcessExit at the end of main", "status 0"),
+        ("exit", f"ProcessExit at {line_of('exit')}", "status 3"),
     ],
 )
 def test_a_deliberate_exit_is_restarted(scripted, step, site, message):
@@ -78,7 +81,7 @@ def test_a_deadlock_lists_the_blocked_goroutines(scripted):
     assert lock in " ".join(describe_waiting(evidence.history.operations[0], evidence))
 
 
-@pytest.mark.parametrize("script", ["loop", "notify; loop"])
+@pytest.mark.parametrize("script", ["loop", "notify; ignore; loop"])
 def test_an_endless_loop_is_refused_with_its_line(scripted, script, monkeypatch):
     scripted.check("hostname -> n1")  # the fork server needs the usual patience
     monkeypatch.setattr(watchdog, "PATIENCE_S", 2)

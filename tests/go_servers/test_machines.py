@@ -28,7 +28,9 @@ SCRIPTS = {
     "signal handlers": "notify; sleep 10; stop -> 0; ignore -> true; assembly-pid -> true; reset; assembly-pid -> true",
     "stop right after notify": "notify; stop -> 0; notify; assembly-pid -> true; stop -> 0; assembly-pid -> true",
     "clock of system calls": "sleep 5000; clock-lag -> 0s",
-    "separate disks": "save /n1/a x; relay n2:7000 load a -> ENOENT; relay n2:7000 load /n1/a -> ENOENT",
+    "separate disks": "save /n1/a x; relay n2:7000 load a -> ENOENT",
+    "removing the folder": "save a x; remove-all /n1; load a -> ENOENT; save b x",
+    "goroutines that wake each other": "ping-pong",
     "absolute link": "symlink /n1.tmp d; readlink d -> /n1.tmp; chdir d; getwd -> /n1.tmp",
     "link with a slash": "symlink . d; is-folder d -> false; is-folder d/ -> true",
     "socket file in TMPDIR": "socket l AF_UNIX SOCK_STREAM; bind l /n1.tmp/s; chmod /n1.tmp/s; list /n1.tmp -> s",
@@ -79,3 +81,8 @@ def test_the_status_of_files_follows_the_plan(scripted):
 @pytest.mark.parametrize("way", ["atomic", "gosched", "mutex", "select", "clock"])
 def test_a_spinning_goroutine_lets_time_pass(scripted, way):
     scripted.check(f"spin {way}")
+
+
+def test_polling_the_clock_takes_simulated_time(scripted):
+    [operation] = scripted.check("poll-clock").evidence.history.operations
+    assert operation.completed_ns - operation.invoked_ns >= 100_000_000

@@ -55,7 +55,8 @@ def check_across_crashes(scripted, *scripts, power_loss=True, **options):
         for number in range(1, len(scripts))
     )
     run = scripted.check(*scripts, faults=crashes, settings={"power_loss": power_loss}, **options)
-    assert not list(run.evidence.trace.of_kind("approximated"))
+    [(approximation,)] = {note.facts for note in run.evidence.trace.of_kind("approximated")}
+    assert "data races went unnoticed" in approximation  # and no file was kept whole
 
 
 @pytest.mark.parametrize("case", CASES)

@@ -19,6 +19,7 @@ BLOCKING = "pair a b SOCK_STREAM; blocking a"
     ("script", "label", "name"),
     [
         ("subprocess", "subprocess", "the subprocess 'true'"),
+        ("absent", "absent", "the subprocess 'not-installed'"),
         ("inotify", "inotify", "the system call inotify_init1"),
         ("assembly", "assembly", "the system call inotify_init1"),
         ("signal", "signal", "sending SIGTERM"),
@@ -94,6 +95,11 @@ def test_a_change_outside_the_folders_is_refused(scripted, outside, script, call
     here = f"/here/{outside.name}"
     with pytest.raises(UsageError, match=rf"\w+\.go:\d+: {call} '{here}/\w+' cannot be simulated"):
         scripted.run(script.format(real=outside, here=here, up="../" * 30))
+
+
+def test_the_folder_of_another_node_is_refused(scripted):
+    with pytest.raises(UsageError, match="machines share no files"):
+        scripted.run("load /n2/a", nodes=2)
 
 
 def test_maps_and_sockets_change_nothing_outside(scripted, outside):

@@ -175,10 +175,14 @@ SERVER_PATCHES: Final = (
         "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
         "return 0, Exec(argv0, argv, nil)",
     ),
+    # The refusal must not depend on whether the program is installed.
+    _in_servers("os/exec/exec.go", "func (c *Cmd) Start() error {", "return syscall.Exec(c.Path, nil, nil)"),
     # The vDSO gives the real time and real random numbers without a system call.
     _in_servers("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "return"),
     _in_servers("runtime/debug.go", "func NumCPU() int {", "return 4"),
-    _in_servers("runtime/proc.go", "func startTemplateThread() {", "return"),
+    _in_servers("runtime/proc.go", "func LockOSThread() {", "return"),
+    # Sampling would draw random numbers according to the real cycle counter.
+    _in_servers("runtime/mprof.go", "func SetBlockProfileRate(rate int) {", "return"),
     # The machine reports which sockets are ready.
     _in_servers("runtime/netpoll_epoll.go", "func netpollinit() {", "return"),
     _in_servers("runtime/netpoll_epoll.go", "func netpollBreak() {", "return"),
@@ -187,13 +191,14 @@ SERVER_PATCHES: Final = (
     # A program can install signal handlers, but they are never called.
     _in_servers("runtime/sigqueue.go", "func sigsend(s uint32) bool {", "return false"),
     _in_servers("runtime/signal_unix.go", "func sigignore(sig uint32) {", "return"),
+    Patch("runtime/signal_unix.go", "signal_ignored(sig)", "!UpheldServes && signal_ignored(sig)"),
     # Stalls and spinning goroutines.
     _in_servers("runtime/upheld_interleaving.go", "func upheldSwitch(kind int) {", "upheldCountSteps(1)"),
     _in_servers("runtime/proc.go", "func Gosched() {", "upheldCountSteps(1)"),
-    Patch("runtime/proc.go", "\tmcall(park_m)", "\tif UpheldServes { gp.racectx = 0 }; mcall(park_m)"),
     # Failures.
     _in_servers("runtime/panic.go", "func gopanic(e any) {", "upheldOnPanic(e)"),
     _in_servers("runtime/proc.go", "func runExitHooks(code int) {", "upheldOnExit(code)"),
+    _in_servers("runtime/runtime.go", "func syscall_Exit(code int) {", "upheldOnExit(code)"),
 )
 
 HOSTING_FILES: Final = ("hosting.go", "serving.go", "not_serving.go", "real_syscall.go", "real_syscall_go124.go")

@@ -95,6 +95,9 @@ def _showing_progress(package: GoPackage) -> Iterator[None]:
 
 def _build_server(package: GoPackage) -> ServerBuild:
     settings = read_go_variables(package, ("GOROOT", "GOMOD", "GOWORK", "GOMODCACHE", *VARIABLES))
+    system_calls = _read_system_calls(settings)
+    if not package.tags and (given := re.findall(r"-tags=([\w.,]+)", settings["GOFLAGS"])):
+        package = package._replace(tags=(given[-1],))  # our own -tags would override them
     listed = _list_packages(package, WITHOUT_C)
     if [each["Name"] for each in listed if not each.get("DepOnly")] != ["main"]:
         raise UsageError(f"{_name_of(package)} is not a main package; name the one that has `func main`")
@@ -104,7 +107,7 @@ def _build_server(package: GoPackage) -> ServerBuild:
     inputs = (
         [settings[name] for name in VARIABLES],
         package.tags,
-        listed[-1]["ImportPath"],
+        [(each["ImportPath"], _version_of(each)) for each in listed],
         [(name, sources[str(path)]) for name, path in files.items()],
         [path.read_bytes() for path in sorted(Path(__file__).parent.glob("*.*"))],
     )
@@ -115,7 +118,7 @@ def _build_server(package: GoPackage) -> ServerBuild:
         os.utime(executable)
 
     modules = {each["Module"]["Path"] for each in listed if _is_users(each)}
-    return ServerBuild(executable, sources, tuple(sorted(modules)), _read_system_calls(settings))
+    return ServerBuild(executable, sources, tuple(sorted(modules)), system_calls)
 
 
 def _name_of(package: GoPackage) -> str:
@@ -137,11 +140,17 @@ def _find_cgo_packages(package: GoPackage) -> list[str]:
         return []
 
 
+def _version_of(listed: Mapping[str, Any]) -> str:
+    """Return the downloaded module that provides a package, or "" if it is in a local folder."""
+    module = listed.get("Module", {})
+    module = module.get("Replace", module)
+    return f"{module['Path']}@{module['Version']}" if "Version" in module else ""
+
+
 def _is_users(listed: Mapping[str, Any]) -> bool:
-    module = listed.get("Module")
-    if module is None:  # single files, which are recognized by their package
+    if "Module" not in listed:  # single files, which are recognized by their package
         return False
-    return not listed.get("DepOnly") or "Version" not in module.get("Replace", module)
+    return not listed.get("DepOnly") or not _version_of(listed)
 
 
 def _find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, str]) -> Iterator[tuple[str, Path]]:
@@ -194,6 +203,11 @@ def _store(built: Path, executable: Path) -> None:
 
 def _read_system_calls(settings: Mapping[str, str]) -> dict[int, str]:
     """Return the table from the toolchain's copy of x/sys. That of package syscall lacks the newer calls."""
+    if settings["GOARCH"] not in {"amd64", "arm64"}:
+        raise UsageError(f"a simulated Go server needs amd64 or arm64, not {settings['GOARCH']}; use `upheld live`")
     folder = Path(settings["GOROOT"], "src/cmd/vendor/golang.org/x/sys/unix")
-    text = (folder / f"zsysnum_linux_{settings['GOARCH']}.go").read_text(encoding="utf-8")
+    try:
+        text = (folder / f"zsysnum_linux_{settings['GOARCH']}.go").read_text(encoding="utf-8")
+    except OSError as error:
+        raise UsageError(f"cannot read {error.filename}; install a complete Go toolchain, 1.24 or later") from error
     return {int(number): name.lower() for name, number in re.findall(r"SYS_(\w+) *= (\d+)", text)}

@@ -4,7 +4,7 @@
 //
 // A simulated machine acts as the server's operating system (see services/runtime/go). The runtime sends it the number
 // and the arguments of each system call, and the machine reads and writes the buffers in this process's memory.
-// Nothing here allocates, so nothing real can move a garbage collection. The machine is connected to standard input.
+// A call allocates nothing, so nothing real can move a garbage collection. The machine is connected to standard input.
 
 package runtime
 
@@ -20,7 +20,7 @@ const (
 	upheldRequestWatch
 	upheldRequestUnwatch
 	upheldRequestTrapped
-	upheldRequestRuntimeError
+	upheldRequestPanic
 	upheldRequestExit
 	upheldRequestContinue
 )
@@ -34,10 +34,11 @@ const (
 )
 
 const (
-	upheldErrnoMax = 4095
+	upheldErrnoMax   = 4095
+	upheldAheadMaxNs = 1e6
 
-	// A goroutine that takes so many steps without waiting is spinning. From then on, it sleeps after every few steps.
-	upheldBusySteps   = 1_000_000
+	// A server that takes so many steps without waiting is spinning. From then on, it sleeps after every few steps.
+	upheldBusySteps   = 500_000
 	upheldSpinSteps   = 2_000
 	upheldSpinSleepNs = 10e6
 
@@ -58,6 +59,7 @@ var upheldServer struct {
 		kind   uintptr
 		values [31]uintptr
 	}
+	steps        int // since all goroutines last waited
 	stepsToStall int // 0 if no stall is planned
 	stallNs      int64
 }
@@ -112,7 +114,7 @@ func UpheldSyscall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uintpt
 	upheldCountSteps(upheldSystemCallSteps)
 	upheldSwitch(upheldChannel)
 	for {
-		// The stack may have moved since the caller converted its pointers to integers.
+		// The stack may have moved since the caller converted its pointers to integers. No size or offset is as large.
 		for i := range arguments {
 			if before.lo <= arguments[i] && arguments[i] < before.hi {
 				arguments[i] += getg().stack.hi - before.hi
@@ -131,26 +133,39 @@ func UpheldSyscall(number, a1, a2, a3, a4, a5, a6 uintptr) (result, errno uintpt
 	return result, 0
 }
 
-// upheldCountSteps stalls the current goroutine if the machine has planned that, or if it is spinning.
+// upheldCountSteps stalls the current goroutine if the machine has planned that, or to let simulated time pass.
 //
 //go:yeswritebarrierrec
 func upheldCountSteps(steps int) {
-	gp := getg()
-	if gp != gp.m.curg || gp == upheldServer.driver.ptr() || gp.m.p == 0 || !canPreemptM(gp.m) {
+	gp, server := getg(), &upheldServer
+	// The driver needs worldsema to collect garbage, so its holder must not sleep.
+	if gp != gp.m.curg || gp == server.driver.ptr() || gp.m.p == 0 || !canPreemptM(gp.m) || worldsema == 0 {
 		return
 	}
-	// Only the race detector uses this field. Here it counts the steps since gopark last cleared it.
-	gp.racectx += uintptr(steps)
-	if gp.racectx > upheldBusySteps && !isSystemGoroutine(gp, true) {
-		timeSleep(upheldSpinSleepNs)
-		gp.racectx = upheldBusySteps - upheldSpinSteps
+	server.steps += steps
+	if server.steps > upheldBusySteps {
+		upheldStall(upheldSpinSleepNs)
 	}
-	if upheldServer.stepsToStall > 0 {
-		upheldServer.stepsToStall = max(upheldServer.stepsToStall-steps, 0)
-		if upheldServer.stepsToStall == 0 && !isSystemGoroutine(gp, true) {
-			timeSleep(upheldServer.stallNs)
+	// Reading the clock advances it. A loop that waits in this way must have no effect until the simulator has caught up.
+	for faketime-upheld.stepStart > upheldAheadMaxNs && upheldStall(upheldReadingNs) {
+	}
+	if server.stepsToStall > 0 {
+		server.stepsToStall = max(server.stepsToStall-steps, 0)
+		if server.stepsToStall == 0 {
+			upheldStall(server.stallNs)
 		}
 	}
+}
+
+// upheldStall sleeps, unless the goroutine is the runtime's own. That does not count as waiting, so the steps carry over.
+func upheldStall(ns int64) (hasSlept bool) {
+	if isSystemGoroutine(getg(), true) {
+		return false
+	}
+	steps := min(upheldServer.steps, upheldBusySteps-upheldSpinSteps)
+	timeSleep(ns)
+	upheldServer.steps = max(upheldServer.steps, steps)
+	return true
 }
 
 // upheldStartServer runs before any package outside the runtime is initialized.
@@ -167,6 +182,7 @@ func upheldDriveServer() {
 		upheldAsk(upheldRequestIdle, &upheldArguments{uintptr(upheldNextWakeUp())})
 		values := &upheldServer.reply.values
 		upheldSetClocks(int64(values[0]), int64(values[1]))
+		upheldServer.steps = 0
 		upheldServer.stepsToStall = int(values[2])
 		upheldServer.stallNs = int64(values[3])
 		for wakeUps := values[4:]; wakeUps[0] != 0; wakeUps = wakeUps[2:] {
@@ -203,10 +219,15 @@ func upheldOnTrap(info, context unsafe.Pointer) {
 	upheldAsk(upheldRequestTrapped, &upheldArguments{uintptr(info), uintptr(context)})
 }
 
+// upheldOnPanic reports runtime errors and panics with a text. Other values often serve for control flow.
 func upheldOnPanic(value any) {
-	if err, ok := value.(Error); ok && getg() == getg().m.curg {
-		length := copy(upheldInput[:], err.Error())
-		upheldAsk(upheldRequestRuntimeError, &upheldArguments{uintptr(length)})
+	var isRuntimeError uintptr
+	if err, ok := value.(Error); ok {
+		value, isRuntimeError = err.Error(), 1
+	}
+	if text, ok := value.(string); ok && getg() == getg().m.curg {
+		length := copy(upheldInput[:], text)
+		upheldAsk(upheldRequestPanic, &upheldArguments{uintptr(length), isRuntimeError})
 	}
 }
 

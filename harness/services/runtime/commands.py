@@ -23,7 +23,6 @@ from .link import LINK
 from .main_program import run_main
 from .network.declared import declare
 from .network.names import hosts
-from .syncs import JOURNAL
 
 FILES_WRITTEN: Final = ".upheld-files"
 """A file in a node's home folder. It says that the initial files are durable, so that a restart leaves them alone."""
@@ -57,7 +56,8 @@ def with_functions(
 
 def _start(cluster: ClusterDescription, layout: Layout, addresses: object, machine: Machine) -> NoReturn:
     server, command = layout.servers[machine.name], layout.commands[machine.name]
-    JOURNAL.sees_all_calls = command.is_go
+    if command.is_go:
+        os.umask(0o022)
     marker = Path.home() / FILES_WRITTEN
     if cluster.files and not marker.exists():
         placeholders = GoLayout(cluster, addresses, machine.nodes) if command.is_go else layout

@@ -38,12 +38,12 @@ class Journal:
         has_new_names: Whether any name may have changed.
         lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
         unseen: The inodes that can change unnoticed, through a memory map or SQLite.
-        sees_all_calls: Whether no C code writes or syncs, and the position of each write is noted, as for a Go server.
+        sees_all_writes: Whether the position of each write is noted, as for a Go server.
     """
 
     def __init__(self) -> None:
         self.is_active = self.has_new_names = self._has_blocked_others = False
-        self.sees_all_calls = False
+        self.sees_all_writes = False
         self.lengths: dict[int, int] = {}
         self.unseen: set[int] = set()
         self._begun = self._completed = 0
@@ -56,8 +56,6 @@ class Journal:
         self.lengths.pop(inode, None)
         if self.is_active:
             LINK.emit("file", inode, is_created)
-            if is_created and self.sees_all_calls:
-                LINK.emit("database", inode)  # its syncs are reported, whatever its format
 
     def track_database(self, inode: int, *, is_new: bool) -> None:
         """Record that SQLite has opened a file, whose syncs it will report."""
@@ -113,7 +111,7 @@ class Journal:
             start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
             end = size if part is None else min(part.stop, size)
             data = read_range(file.fileno(), start, end)
-        if part is not None or inode in self.unseen or (not self.sees_all_calls and _can_overwrite(inode)):
+        if part is not None or inode in self.unseen or (not self.sees_all_writes and _can_overwrite(inode)):
             self.lengths.pop(inode, None)
         else:
             self.lengths[inode] = size

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"sync"
 	"syscall"
+	"time"
 )
 
 var nowhere *int
@@ -49,6 +50,28 @@ var failureSteps = map[string]any{
 	"inotify":      func() (int, error) { return syscall.InotifyInit1(0) },                            // line: inotify
 	"assembly":     func() int { return callFromAssembly(syscall.SYS_INOTIFY_INIT1) },                 // line: assembly
 	"assembly-pid": func() bool { return callFromAssembly(syscall.SYS_GETPID) == os.Getpid() },
+	"wait-group":   func() { new(sync.WaitGroup).Done() },                       // line: wait-group
+	"log-panic":    func() { log.Panic("giving up") },                           // line: log-panic
+	"absent":       func() error { return exec.Command("not-installed").Run() }, // line: absent
+	"remove-all":   os.RemoveAll,
+	"poll-clock": func() {
+		for start := time.Now(); time.Since(start) < 100*time.Millisecond; {
+		}
+	},
+	"ping-pong": func() {
+		channel, timer := make(chan bool), time.After(time.Second)
+		go func() {
+			for range channel {
+			}
+		}()
+		for {
+			select {
+			case channel <- true:
+			case <-timer:
+				return
+			}
+		}
+	},
 	"loop": func() {
 		for { // line: loop
 		}

@@ -18,11 +18,13 @@ from select import POLLIN, POLLOUT
 from stat import S_IFIFO
 from typing import Final
 
+from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
 from .process import PROCESS, Blocked, system_call
 
 OUTPUT_WRITES_KEPT: Final = 20
+TERMINAL_REQUESTS: Final = frozenset({termios.TCGETS, termios.TIOCGWINSZ, termios.TIOCGPGRP})
 
 
 class OpenFile:
@@ -211,6 +213,8 @@ def _fcntl(number: int, command: int, argument: int) -> int:
 @system_call("ioctl")
 def _ioctl(number: int, request: int, address: int) -> None:
     file = lookup(number)
+    if request in TERMINAL_REQUESTS:
+        raise os_error(ENOTTY)
     if request != termios.FIONREAD or not isinstance(file, Pollable):
-        raise os_error(ENOTTY)  # as for any request that a file does not support
+        refuse(f"ioctl request {request:#x}", "turn off the feature that uses it, or use `upheld live`")
     PROCESS.pack("i", address, file.file.available())

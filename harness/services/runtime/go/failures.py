@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from typing import Final, NoReturn
+from typing import Final, NamedTuple, NoReturn
 
 from ....programs.go.tracebacks import HEADING, Frame, Stack, parse_goroutines, parse_stack
 from ..errors import MESSAGE_MAX, STANDARD_LIBRARY, scrub
@@ -53,24 +53,36 @@ def list_waiting_lines() -> list[str]:
     return [f"{', through '.join(locate(each.stack))} [{each.state}]" for each in goroutines]
 
 
+def _is_misuse(stack: Stack) -> bool:
+    """Return whether the standard library panics in this stack, as for a negative `WaitGroup`, but not as told by `log`."""
+    caller = next((frame for frame in stack if not frame.file.startswith("runtime/")), None)
+    return caller is None or not (_is_users(caller) or "@" in caller.file or caller.file.startswith("log/"))
+
+
+class _Panic(NamedTuple):
+    message: str
+    location: str
+    is_mistake: bool
+
+
 class Failures:
     """Reports the panics and the end of a server."""
 
     def __init__(self) -> None:
         self._printed = self._reported = 0
-        self._runtime_errors: list[tuple[str, str]] = []
+        self._panics: list[_Panic] = []
 
-    def on_runtime_error(self, length: int) -> None:
-        """Remember a panic that the runtime has started. The program may still recover from it."""
+    def on_panic(self, length: int, is_runtime_error: int) -> None:
+        """Remember a panic that has begun. The program may still recover from it."""
         message = PROCESS.read(PROCESS.scratch, length).decode(errors="replace")
         stack = parse_stack(PROCESS.read_stacks(of_all=False))
         if not any(frame.file == "fmt/print.go" for frame in stack):  # it calls `String` on nil pointers, and recovers
-            self._runtime_errors.append((message, locate(stack)[0]))
+            self._panics.append(_Panic(message, locate(stack)[0], bool(is_runtime_error) or _is_misuse(stack)))
 
     def on_idle(self) -> None:
-        for message, location in self._runtime_errors[self._reported :]:
+        for message, location, _ in self._panics[self._reported :]:
             LINK.emit("raised", "panic", _shorten(message), location, "in code that recovered", {"is_handled": True})
-        self._reported = len(self._runtime_errors)
+        self._reported = len(self._panics)
         if LINK.is_traced:
             self._copy_printed()
 
@@ -96,7 +108,7 @@ class Failures:
             problem = "the program computed for too long without waiting; if this loop polls, add a sleep to it"
             LINK.end("refused", f"{', through '.join(lines)}: {problem}")
         # A program that recovers and panics again has another stack, so prefer the place of the error itself.
-        causes = [location for text, location in self._runtime_errors if text in message]
+        causes = [each.location for each in self._panics if each.is_mistake and each.message in message]
         location = causes[-1] if causes else lines[0]
         if causes or kind == "fatal error":
             LINK.emit("raised", kind, _shorten(message), location, "", {"violates": "runtime-check"})

@@ -8,6 +8,7 @@ import struct
 from collections import deque
 from collections.abc import Callable
 from errno import EBADF, EINVAL, EOPNOTSUPP, ESPIPE
+from mmap import PAGESIZE
 from stat import S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
@@ -48,8 +49,10 @@ class DiskFile(OpenFile):
             written = os.write(self.descriptor, data)
         else:
             written = os.pwrite(self.descriptor, data, offset)
-        if self._is_synchronous and (is_synced := begin_fsync(self.descriptor)):
-            raise Blocked(is_synced, lambda: written)
+        if self._is_synchronous:
+            end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
+            if is_synced := begin_fsync(self.descriptor, whole_pages(end - written, end)):
+                raise Blocked(is_synced, lambda: written)
         return written
 
     def control(self, command: int, argument: int) -> int:
@@ -72,6 +75,11 @@ class RandomDevice(DiskFile):
         return os.urandom(size)
 
 
+def whole_pages(start: int, end: int) -> range:
+    """Return the bytes that Linux writes back to sync this part of a file."""
+    return range(start - start % PAGESIZE, end + -end % PAGESIZE)
+
+
 def lookup_file(number: int, error: int = EINVAL) -> DiskFile:
     file = lookup(number)
     if not isinstance(file, DiskFile):
@@ -92,7 +100,9 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
         return add(file)
     if flags & os.O_TMPFILE == os.O_TMPFILE:
         raise os_error(EOPNOTSUPP)
-    path = read_path(directory, address, follows=not flags & (os.O_NOFOLLOW | os.O_EXCL))
+    path = read_path(
+        directory, address, follows=not flags & (os.O_NOFOLLOW | os.O_EXCL), creates=bool(flags & os.O_CREAT)
+    )
     if path in DEVICES:
         device = RandomDevice if path in RANDOM_DEVICES else DiskFile
         return add(device(os.open(path, flags & os.O_ACCMODE)))

@@ -12,7 +12,7 @@ from .. import originals
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
-from .files import lookup_file
+from .files import lookup_file, whole_pages
 from .process import PROCESS, Blocked, system_call
 
 FIRST_ADDRESS: Final = 0x2000_0000_0000
@@ -116,6 +116,6 @@ def _sync(address: int, size: int, flags: int) -> None:
     for start, each in _find_shared(address, size).items():
         first = each.offset + max(address - start, 0)
         end = each.offset + min(address + size - start, each.size)
-        is_synced = begin_fsync(each.descriptor, range(first, end + -end % mmap.PAGESIZE))
+        is_synced = begin_fsync(each.descriptor, whole_pages(first, end))
     if is_synced:  # syncs complete in order
         raise Blocked(is_synced, lambda: 0)

@@ -11,7 +11,7 @@ from ..files import file_status_at
 from ..network.descriptors import os_error
 from ..paths import path_of
 from .files import lookup_file
-from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, require_own, to_real, to_virtual
+from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, is_mount, read_path, require_own, to_real, to_virtual
 from .process import HANDLERS, PROCESS, system_call
 from .system import USER_ID, wall_ns
 
@@ -31,7 +31,7 @@ def _read_existing(call: str, directory: int, address: int, *, follows: bool = F
 
 
 def _read_new(directory: int, address: int) -> str:
-    path = read_path(directory, address, follows=False)
+    path = read_path(directory, address, follows=False, creates=True)
     if file_status_at(path):
         raise os_error(EEXIST)
     return require_own("creating", path)
@@ -47,13 +47,19 @@ def _remove(directory: int, address: int, flags: int) -> None:
     if flags & AT_REMOVEDIR and os.path.basename(PROCESS.read_text(address).rstrip("/")) == ".":
         raise os_error(EINVAL)
     remove = os.rmdir if flags & AT_REMOVEDIR else os.unlink
-    remove(_read_existing("removing", directory, address))
+    path = _read_existing("removing", directory, address)
+    # The machine needs its folders. Removing one leaves it empty, as if the server had created it again.
+    if remove is os.rmdir and is_mount(path) and not os.listdir(path):
+        return
+    remove(path)
 
 
 @system_call("renameat")
 def _rename(directory: int, address: int, target_directory: int, target: int) -> None:
     source = _read_existing("renaming", directory, address)
-    os.rename(source, require_own("renaming a file to", read_path(target_directory, target, follows=False)))
+    os.rename(
+        source, require_own("renaming a file to", read_path(target_directory, target, follows=False, creates=True))
+    )
 
 
 @system_call("renameat2")

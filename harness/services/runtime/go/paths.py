@@ -40,6 +40,10 @@ def mount(here: Path) -> None:
     _mounts[HERE] = str(here)
 
 
+def is_mount(path: str) -> bool:
+    return path in _mounts.values()
+
+
 def to_real(path: str) -> str:
     for virtual, real in _mounts.items():
         if f"{path}/".startswith(f"{virtual}/"):
@@ -64,22 +68,32 @@ def system_file(name: str) -> bytes | None:
     return None
 
 
-def read_path(directory: int, address: int, *, follows: bool = True) -> str:
+def read_path(directory: int, address: int, *, follows: bool = True, creates: bool = False) -> str:
     """Return the real path for the arguments of a call such as `openat`. Only its last part can be a link."""
     name = PROCESS.read_text(address)
-    if not name or (HIDDEN.match(name) and name not in DEVICES and to_virtual(name) == name):
+    if not name:
         raise os_error(ENOENT)
-    name = to_real(name)
-    if not name.startswith("/") and directory != AT_FDCWD:
-        parent = path_of(lookup(directory).descriptor)
+    if not name.startswith("/"):
+        parent = os.getcwd() if directory == AT_FDCWD else path_of(lookup(directory).descriptor)
         if not parent:
             raise os_error(ENOTDIR)
         name = os.path.join(parent, name)
+    name = to_real(name)
+    if name.split("/")[1] in LINK.nodes:
+        refuse(f"access to {name!r}", "machines share no files, so send the data over the network")
+    _require_visible(name, creates=creates)
     _check_folders(name)
     path = resolve(name, follows=follows)
-    if not path or (HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path):
-        raise os_error(ENOENT)
+    _require_visible(path, creates=creates)
     return path
+
+
+def _require_visible(path: str, *, creates: bool) -> None:
+    is_hidden = HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path
+    if is_hidden and creates:
+        require_own("creating", path)
+    if is_hidden or not path:
+        raise os_error(ENOENT)
 
 
 def _check_folders(name: str) -> None:

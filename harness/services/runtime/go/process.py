@@ -27,7 +27,7 @@ class Request(IntEnum):
     WATCH = auto()  # a descriptor, and the address of its poll descriptor
     UNWATCH = auto()  # a descriptor
     TRAPPED = auto()  # the addresses of a `siginfo_t` and a `ucontext_t`
-    RUNTIME_ERROR = auto()  # the length of its text, which is in the scratch buffer
+    PANIC = auto()  # the length of its text, which is in the scratch buffer, and whether it is a runtime error
     EXIT = auto()  # the status
     CONTINUE = auto()  # the results of `EXECUTE` or `STACKS`
 

@@ -8,6 +8,7 @@ may sleep at a random step after that.
 from __future__ import annotations
 
 import os
+import struct
 from collections.abc import Callable, Sequence
 from errno import EINVAL, EPERM
 from functools import partial
@@ -20,6 +21,7 @@ from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, File, os_error
 from ..scheduler import SCHEDULER
+from ..syncs import JOURNAL
 from . import memory_maps, names, sockets, status  # noqa: F401  # they register their system calls
 from .confinement import confine, read_trapped_call, write_trapped_result
 from .descriptors import Pollable, add, lookup, open_output
@@ -43,14 +45,17 @@ LOCAL_STEPS_MAX: Final = 1_000
 WAKE_UPS_MAX: Final = 13
 """The number that fit in one reply."""
 
+RACES_UNNOTICED: Final = "goroutines switched only at synchronization and system calls, so data races went unnoticed"
+
 CALLER, READER, WRITER = 0, ord("r"), ord("w")
 
 
 def run_server(here: Path) -> NoReturn:
     """Serve the Go process that the simulator has started for this machine, until either ends."""
     failures = Failures()
+    JOURNAL.sees_all_writes = True
     LINK.locate_caller = locate_caller
-    os.umask(0o022)
+    LINK.emit("approximated", RACES_UNNOTICED)
     mount(here)
     add(DiskFile(os.open(os.devnull, os.O_RDONLY)))
     open_output()
@@ -83,7 +88,7 @@ class _Server:
             Request.WATCH: self._watch,
             Request.UNWATCH: self._unwatch,
             Request.TRAPPED: self._on_trapped,
-            Request.RUNTIME_ERROR: failures.on_runtime_error,
+            Request.PANIC: failures.on_panic,
             Request.EXIT: failures.on_exit,
         }
         self._arities = {number: _count_parameters(handler) for number, handler in self._handlers.items()}
@@ -111,6 +116,8 @@ class _Server:
             return self._handlers[number](*arguments[: self._arities[number]]) or 0
         except OSError as error:
             return -(error.errno or EINVAL)
+        except (ValueError, OverflowError, struct.error):  # an argument is out of range
+            return -EINVAL
 
     def _on_trapped(self, info: int, context: int) -> None:
         """Perform a call for a signal handler. That cannot switch goroutines, so the whole server waits if it blocks."""

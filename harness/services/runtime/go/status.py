@@ -1,4 +1,4 @@
-"""System calls that report on files and directories. Nothing that they report depends on the real computer."""
+"""System calls that report on files and directories. Times, inodes and sizes do not depend on the real file system."""
 
 from __future__ import annotations
 
