@@ -39,7 +39,7 @@ def own_store(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("bug", ["NO_SYNC", "READ_DURING_SYNC", "TORN_TAIL", "BACKUP_READS"])
 def test_a_planted_bug_is_found(bug):
-    result = run(f"{STORE}:{bug}", "--runs", 100, "--no-shrink")
+    result = run(f"{STORE}:{bug}", "--runs", 100)
     assert result["verdict"] == "refuted"
     assert result["failures"][0]["seed"] < 100
     assert (result["failures"][0]["anomaly"] == "keeps-crashing") == (bug == "TORN_TAIL")
@@ -69,14 +69,14 @@ def test_the_store_is_upheld_in_other_ways(arguments):
 
 
 def test_a_suite_finds_the_stale_reads():
-    done = command("conform", "linearizable-store", f"{STORE}:BACKUP_READS", "-x", "--no-shrink")
+    done = command("conform", "linearizable-store", f"{STORE}:BACKUP_READS", "-x")
     assert done.returncode == 1, done.stdout + done.stderr
     assert "must return" in done.stdout
 
 
 def test_the_fixture_finds_the_lost_write():
     shutil.copytree(EXAMPLES / "store", "store")
-    test = "\ndef test_it(check_service):\n    check_service(NO_SYNC, shrink=False)\n"
+    test = "\ndef test_it(check_service):\n    check_service(NO_SYNC)\n"
     Path("test_store.py").write_text(STORE.read_text() + test)
     done = subprocess.run(
         [sys.executable, "-m", "pytest", "test_store.py"], capture_output=True, text=True, check=False

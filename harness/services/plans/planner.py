@@ -114,7 +114,7 @@ class Planner:
             fault_kinds=partial(fault_kinds, service),
             never_crash=tuple(service.never_crash),
         )
-        budget = Budget(faults=frozenset(SUPPORTED), crashed_max=service.crashed_max)
+        budget = Budget(faults=frozenset(SUPPORTED), torn=True, crashed_max=service.crashed_max)
         self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
         self.tested_system = self.system
 
