@@ -51,3 +51,16 @@ def test_a_dask_worker_receives_the_program_and_its_data(upheld, monkeypatch):
     monkeypatch.setattr(UserCode, "require_unchanged", lambda _: None)
     result = upheld("run", "own.py", "--runs", 2, "--executor", "dask", "--jobs", 1)
     assert result.status == 0, result.out + result.err
+
+
+def test_an_assertion_that_ends_the_main_thread_refutes(upheld):
+    describe("'python late.py {port} {peers} --sync', ask, nodes=2, time_scale=1, faults='calm'")
+    Path("late.py").write_text(
+        "import runpy, threading, time\n"
+        "threading.Thread(target=runpy.run_module, args=('copied_kv', {}, '__main__'), daemon=True).start()\n"
+        "time.sleep(2)\n"
+        "assert False"
+    )
+    result = upheld("run", "own.py", "--runs", 1, "--keep-going", "--no-shrink")
+    assert result.status == 1, result.out + result.err
+    assert "assertion" in result.out

@@ -12,13 +12,22 @@ from upheld.claims.registry import load, open_registry
 from upheld.harness.campaigns.failures import shrink_failure
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import parse_plan, write_plan
+from upheld.harness.services.plans.faults import SUPPORTED
 from upheld.harness.services.plans.probing import Probe
 from upheld.harness.styles import ROTATION, STYLES, draw_plan
 from upheld.harness.styles.calibration import known_calibrations
+from upheld.harness.swarm import kinds_within
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
 FILE = Path(__file__).resolve().parent / "programs" / "small_stores.py"
+
+
+def test_the_budget_of_a_service_allows_every_supported_fault():
+    system = load(f"{FILE}:PROTECTED").system
+    assert (
+        kinds_within(system.budget, system.variants["reference"], ",".join(SUPPORTED), beyond_budget=False) == SUPPORTED
+    )
 
 
 def test_styles_spare_protected_nodes_and_send_requests_only_to_targets():
