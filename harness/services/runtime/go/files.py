@@ -24,6 +24,7 @@ from .system import getpid
 
 FALLOC_FL_KEEP_SIZE: Final = 1
 LOCK: Final = struct.Struct("hhqqi0q")
+LOCK_QUERIES: Final = (fcntl.F_GETLK, fcntl.F_OFD_GETLK)
 WAITING_LOCKS: Final = {fcntl.F_SETLKW: fcntl.F_SETLK, fcntl.F_OFD_SETLKW: fcntl.F_OFD_SETLK}
 """For each command that waits for a lock, the one that does not."""
 
@@ -56,9 +57,10 @@ class DiskFile(OpenFile):
         return written
 
     def control(self, command: int, argument: int) -> int:
-        if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), fcntl.F_GETLK, fcntl.F_OFD_GETLK}:
+        if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), *LOCK_QUERIES}:
             refuse(f"fcntl command {command} on a file", "turn off the feature that uses it, or use `upheld live`")
-        require_own("locking", path_of(self.descriptor))
+        if command not in LOCK_QUERIES:  # etcd asks about /dev/null, to learn whether the kernel has the command
+            require_own("locking", path_of(self.descriptor))
         lock = PROCESS.read(argument, LOCK.size)
         if command in WAITING_LOCKS:
             _wait_for_lock(lambda: fcntl.fcntl(self.descriptor, WAITING_LOCKS[command], lock))
