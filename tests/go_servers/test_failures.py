@@ -51,6 +51,7 @@ def test_printing_a_nil_pointer_is_no_error(scripted):
         ("fatal", f"ProcessExit at {line_of('fatal')}", "giving up"),
         ("panic", f"panic at {line_of('panic')}", "giving up"),
         ("log-panic", f"panic at {line_of('log-panic')}", "giving up"),
+        ("usage", f"ProcessExit at {line_of('usage')}", "after printing: bad flag"),
         ("return", "ProcessExit at the end of main", "status 0"),
         ("exit", f"ProcessExit at {line_of('exit')}", "status 3"),
     ],

@@ -86,3 +86,9 @@ def test_a_spinning_goroutine_lets_time_pass(scripted, way):
 def test_polling_the_clock_takes_simulated_time(scripted):
     [operation] = scripted.check("poll-clock").evidence.history.operations
     assert operation.completed_ns - operation.invoked_ns >= 100_000_000
+
+
+def test_stalls_expose_a_race_between_requests_that_arrive_apart(scripted):
+    runs = (scripted.run("send-increments", "relay n2:7000 count", nodes=2, seed=seed) for seed in range(10))
+    counts = [int(results(run)[1][0]) for run in runs]
+    assert min(counts) < max(counts) == 40

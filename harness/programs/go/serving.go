@@ -8,7 +8,10 @@
 
 package runtime
 
-import "unsafe"
+import (
+	"internal/stringslite"
+	"unsafe"
+)
 
 // UpheldServes enables the patches for servers.
 const UpheldServes = true
@@ -62,6 +65,7 @@ var upheldServer struct {
 	steps        int // since all goroutines last waited
 	stepsToStall int // 0 if no stall is planned
 	stallNs      int64
+	skipsLibrary bool // whether the steps of the standard library do not count toward the stall
 }
 
 // upheldAsk sends a request and returns its result. Before that, the machine may ask for real system calls or stacks.
@@ -149,12 +153,27 @@ func upheldCountSteps(steps int) {
 	// Reading the clock advances it. A loop that waits in this way must have no effect until the simulator has caught up.
 	for faketime-upheld.stepStart > upheldAheadMaxNs && upheldStall(upheldReadingNs) {
 	}
-	if server.stepsToStall > 0 {
+	if server.stepsToStall > 0 && (!server.skipsLibrary || upheldIsProgramStep()) {
 		server.stepsToStall = max(server.stepsToStall-steps, 0)
 		if server.stepsToStall == 0 {
 			upheldStall(server.stallNs)
 		}
 	}
+}
+
+// upheldIsProgramStep reports whether code outside the standard library uses the lock, channel or atomic of this step.
+func upheldIsProgramStep() bool {
+	var callers [8]uintptr
+	count := fpTracebackPCs(unsafe.Add(nil, getfp()), callers[:])
+	for _, pc := range callers[:count] {
+		// The name is cut to its first word, as in "net" or "github".
+		word, _, _ := stringslite.Cut(funcname(findfunc(pc)), ".")
+		word, _, _ = stringslite.Cut(word, "/")
+		if word != "runtime" && word != "sync" && word != "internal" {
+			return word == "main" || stringslite.Index(modinfo, "\t"+word) >= 0 // it lists the program's modules
+		}
+	}
+	return false
 }
 
 // upheldStall sleeps, unless the goroutine is the runtime's own. That does not count as waiting, so the steps carry over.
@@ -185,7 +204,8 @@ func upheldDriveServer() {
 		upheldServer.steps = 0
 		upheldServer.stepsToStall = int(values[2])
 		upheldServer.stallNs = int64(values[3])
-		for wakeUps := values[4:]; wakeUps[0] != 0; wakeUps = wakeUps[2:] {
+		upheldServer.skipsLibrary = values[4] != 0
+		for wakeUps := values[5:]; wakeUps[0] != 0; wakeUps = wakeUps[2:] {
 			upheldWake(*(*unsafe.Pointer)(unsafe.Pointer(&wakeUps[0])), int32(wakeUps[1]))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -32,7 +33,17 @@ func dereference() int {
 	return *nowhere // line: nil
 }
 
+var counter atomic.Int64
+
 var failureSteps = map[string]any{
+	"count":     func() int { return int(counter.Load()) },
+	"increment": func() { counter.Store(counter.Load() + 1) },
+	"send-increments": func() {
+		for range 40 {
+			go relay("n2:7000", "increment")
+			time.Sleep(5 * time.Millisecond)
+		}
+	},
 	"nil":      dereference,
 	"deadlock": deadlock,
 	"panic-again": func() {
@@ -50,9 +61,10 @@ var failureSteps = map[string]any{
 	"inotify":      func() (int, error) { return syscall.InotifyInit1(0) },                            // line: inotify
 	"assembly":     func() int { return callFromAssembly(syscall.SYS_INOTIFY_INIT1) },                 // line: assembly
 	"assembly-pid": func() bool { return callFromAssembly(syscall.SYS_GETPID) == os.Getpid() },
-	"wait-group":   func() { new(sync.WaitGroup).Done() },                       // line: wait-group
-	"log-panic":    func() { log.Panic("giving up") },                           // line: log-panic
-	"absent":       func() error { return exec.Command("not-installed").Run() }, // line: absent
+	"wait-group":   func() { new(sync.WaitGroup).Done() },                                           // line: wait-group
+	"log-panic":    func() { log.Panic("giving up") },                                               // line: log-panic
+	"absent":       func() error { return exec.Command("not-installed").Run() },                     // line: absent
+	"usage":        func() { log.Print("starting"); println("bad flag\nUsage:\n  -a"); os.Exit(2) }, // line: usage
 	"remove-all":   os.RemoveAll,
 	"poll-clock": func() {
 		for start := time.Now(); time.Since(start) < 100*time.Millisecond; {

@@ -23,7 +23,7 @@ from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
 from .process import PROCESS, Blocked, system_call
 
-OUTPUT_WRITES_KEPT: Final = 20
+OUTPUT_WRITES_KEPT: Final = 200
 TERMINAL_REQUESTS: Final = frozenset({termios.TCGETS, termios.TIOCGWINSZ, termios.TIOCGPGRP})
 
 
@@ -91,16 +91,33 @@ class Output(File):
 
     def __init__(self) -> None:
         super().__init__()
-        self.latest: deque[bytes] = deque(maxlen=OUTPUT_WRITES_KEPT)
+        self._latest: deque[bytes] = deque(maxlen=OUTPUT_WRITES_KEPT)
+        self._copied = 0
 
     def events(self) -> int:
         return POLLOUT
 
     def put(self, data: memoryview) -> int:
-        self.latest.append(bytes(data))
+        self.copy_from_runtime()
+        self._record(bytes(data))
+        return len(data)
+
+    def copy_from_runtime(self) -> int:
+        """Add what Go's runtime has printed by itself, as for `println` or a panic. Return its total size."""
+        while data := os.pread(PROCESS.errors, 1 << 16, self._copied):
+            self._copied += len(data)
+            self._record(data)
+        return self._copied
+
+    def last_message(self) -> str:
+        """Return the last line that is neither indented nor a heading, as those of a usage text are, or ""."""
+        lines = b"".join(self._latest).decode(errors="replace").splitlines()
+        return next((line for line in reversed(lines) if line[:1].strip() and not line.endswith(":")), "")
+
+    def _record(self, data: bytes) -> None:
+        self._latest.append(data)
         if LINK.is_traced:
             os.write(1, data)
-        return len(data)
 
 
 OUTPUT: Final = Output()

@@ -69,7 +69,7 @@ class Failures:
     """Reports the panics and the end of a server."""
 
     def __init__(self) -> None:
-        self._printed = self._reported = 0
+        self._reported = 0
         self._panics: list[_Panic] = []
 
     def on_panic(self, length: int, is_runtime_error: int) -> None:
@@ -83,21 +83,22 @@ class Failures:
         for message, location, _ in self._panics[self._reported :]:
             LINK.emit("raised", "panic", _shorten(message), location, "in code that recovered", {"is_handled": True})
         self._reported = len(self._panics)
-        if LINK.is_traced:
-            self._copy_printed()
+        OUTPUT.copy_from_runtime()
 
     def on_exit(self, status: int) -> NoReturn:
         """End the machine after `os.Exit` or the end of `main`. Its line, not its last log, identifies a crash loop."""
-        location = locate_caller()[0].replace(STANDARD_LIBRARY, "the end of main" if not status else STANDARD_LIBRARY)
-        lines = b"".join(OUTPUT.latest).decode(errors="replace").strip().splitlines()
-        message = f"status {status}" + (f", after printing: {lines[-1].strip()}" if lines else "")
+        location = locate_caller()[0]
+        if location == STANDARD_LIBRARY and not status:
+            location = "the end of main"
         self.on_idle()
+        message = f"status {status}"
+        if line := OUTPUT.last_message():
+            message += f", after printing: {line}"
         _crash("ProcessExit", message, location)
 
     def on_end(self) -> NoReturn:
         """End the machine after the runtime has ended the server."""
-        self._copy_printed()
-        start = max(0, self._printed - REPORT_BYTES_MAX)
+        start = max(0, OUTPUT.copy_from_runtime() - REPORT_BYTES_MAX)
         report = os.pread(PROCESS.errors, REPORT_BYTES_MAX, start).decode(errors="replace")
         heading = [None, *HEADING.finditer(report)][-1]
         if heading is None or (heading[0].startswith("fatal") and OUT_OF_MEMORY.search(heading[1])):
@@ -113,11 +114,6 @@ class Failures:
         if causes or kind == "fatal error":
             LINK.emit("raised", kind, _shorten(message), location, "", {"violates": "runtime-check"})
         _crash(kind, message, location)
-
-    def _copy_printed(self) -> None:
-        """Add what the runtime has printed to the machine's output."""
-        while data := os.pread(PROCESS.errors, 1 << 16, self._printed):
-            self._printed += os.write(1, data)
 
 
 def _first_stack(report: str) -> Stack:

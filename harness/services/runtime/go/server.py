@@ -2,7 +2,8 @@
 
 Computing takes no virtual time, so a handler would end before the next request arrives. Two kinds of stall let them
 overlap. The whole server may wait a moment when data arrives, and then handle all that came together. And one goroutine
-may sleep at a random step after that.
+may sleep at a random step after that. Most of these stalls skip the standard library, whose many steps would hide the few
+of a handler.
 """
 
 from __future__ import annotations
@@ -31,18 +32,19 @@ from .paths import mount
 from .process import BLOCK, HANDLERS, PROCESS, RETURN, Blocked, Handler, Request, ServerEnded
 from .system import wall_ns
 
-STALL_RATES: Final = (0.0, 0.1, 0.5)
+STALL_RATES: Final = (0.0, 0.25, 0.75)
 """The share of arrivals after which a server stalls. Each start draws one for each kind of stall."""
 
 SERVER_STALL_NS: Final = 1_000_000
 GOROUTINE_STALLS_NS: Final = (500_000, 2_000_000, 8_000_000, 30_000_000)
 STALL_STEPS_MAX: Final = 1024
+PROGRAM_STEPS_MAX: Final = 64
 
 STEP_MIN_NS: Final = 1_000
 LOCAL_STEPS_MAX: Final = 1_000
 """After so many steps that only the machine's own sockets caused, time passes, in case they never end."""
 
-WAKE_UPS_MAX: Final = 13
+WAKE_UPS_MAX: Final = 12
 """The number that fit in one reply."""
 
 RACES_UNNOTICED: Final = "goroutines switched only at synchronization and system calls, so data races went unnoticed"
@@ -189,12 +191,14 @@ class _Server:
         while LINK.now_ns < end_ns:
             LINK.exchange(end_ns)
 
-    def _draw_goroutine_stall(self) -> tuple[int, int]:
-        """Return after how many steps the running goroutine sleeps, and for how long, or zeros."""
+    def _draw_goroutine_stall(self) -> tuple[int, int, bool]:
+        """Return the steps until a goroutine sleeps or 0, for how long, and whether only the program's steps count."""
         if not self._wake_ups or self._rng.random() >= self._goroutine_stall_rate:
-            return 0, 0
-        steps_max = STALL_STEPS_MAX >> self._rng.randrange(5)  # most handlers are short
-        return self._rng.randint(1, steps_max), self._rng.choice(GOROUTINE_STALLS_NS)
+            return 0, 0, False
+        skips_library = self._rng.randrange(4) > 0
+        steps_max = PROGRAM_STEPS_MAX if skips_library else STALL_STEPS_MAX
+        steps_max >>= self._rng.randrange(5)  # most handlers are short
+        return self._rng.randint(1, steps_max), self._rng.choice(GOROUTINE_STALLS_NS), skips_library
 
 
 def _count_parameters(handler: Handler) -> int:
