@@ -70,7 +70,7 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     command = cluster.command_line(server)
     words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
     if command.is_go:
-        with suppress(UnsupportedGoRun):  # it runs as it was typed, as with -race
+        with suppress(UnsupportedGoRun):  # it runs as it was typed
             program = read_go_run(command.words, cluster.here)
             executable = build_ordinary(GoPackage(program.folder, program.targets, program.tags))
             words = [str(executable), *cluster.resolve_paths(program.arguments, server)]

@@ -10,14 +10,10 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from msgspec.structs import replace
-
-from ...histories.node_error import NodeError
 from ...histories.recorder import SUCCESSOR
 from ...impl.node import MS, Context, Invocation
 from ..commands.description import ClusterDescription
 from ..commands.go_run import read_go_run
-from ..simulator.node_errors import ReportedError
 from .channel import Entry
 from .go_layout import GoLayout
 from .go_process import GoMachineProcess, go_command
@@ -86,12 +82,6 @@ class CommandNode(ServiceNode):
         program = read_go_run(command.words, run.cluster.here)
         command = go_command(run.go_layout.commands[self.name], program, run.cluster, self.folder.path)
         return GoMachineProcess(run.server, boot, run.builds.of(program), command)
-
-    def _reported(self, error: NodeError) -> ReportedError:
-        # A program may serve in its main thread, so an assertion that fails there refutes it like any other.
-        if error.type == AssertionError.__name__:
-            error = replace(error, is_programming_error=False)
-        return super()._reported(error)
 
     def _must_wait(self) -> bool:
         run, nodes = self._current_run(), self.context.peers

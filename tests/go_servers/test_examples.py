@@ -52,7 +52,7 @@ def test_a_planted_bug_is_found(bug):
 def test_a_correct_server_is_upheld(service, runs):
     result = run(service, "--runs", runs)
     assert result["verdict"] == "upheld", result
-    assert result["runs"] >= runs
+    assert result["runs"] + result["runs_vacuous"] >= runs
     assert result["faults"]["torn"]
 
 

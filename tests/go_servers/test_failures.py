@@ -21,6 +21,7 @@ NIL = "runtime error: invalid memory address or nil pointer dereference"
         ("nil", "panic", "nil", NIL),
         ("panic-again", "panic", "nil", NIL),
         ("wait-group", "panic", "wait-group", "sync: negative WaitGroup counter"),
+        ("route", "panic", "route", "http: invalid pattern"),
         ("unlock", "fatal error", "unlock", "sync: unlock of unlocked mutex"),
         ("open f a O_RDWR|O_CREAT; mmap f 9 PROT_WRITE MAP_SHARED; poke 0 x", "fatal error", "poke", "fault"),
     ],
@@ -63,6 +64,11 @@ def test_a_deliberate_exit_is_restarted(scripted, step, site, message):
     assert error.message.endswith(message)
     assert results(run)[1] == ("x",)
     assert find_crash_loop(run.evidence) is None
+
+
+def test_a_panic_that_the_library_passes_on_stays_deliberate(scripted):
+    [error] = scripted.run("once").errors
+    assert (error.location, error.is_failure) == (line_of("once"), False)
 
 
 def test_a_crash_loop_is_recognized_despite_timestamps(scripted):

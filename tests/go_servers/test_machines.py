@@ -29,7 +29,7 @@ SCRIPTS = {
     "stop right after notify": "notify; stop -> 0; notify; assembly-pid -> true; stop -> 0; assembly-pid -> true",
     "clock of system calls": "sleep 5000; clock-lag -> 0s",
     "separate disks": "save /n1/a x; relay n2:7000 load a -> ENOENT",
-    "removing the folder": "save a x; remove-all /n1; load a -> ENOENT; save b x",
+    "removing the folder": "save a x; remove-all /n1; load a -> ENOENT; mkdir /n1; save b x",
     "goroutines that wake each other": "ping-pong",
     "absolute link": "symlink /n1.tmp d; readlink d -> /n1.tmp; chdir d; getwd -> /n1.tmp",
     "link with a slash": "symlink . d; is-folder d -> false; is-folder d/ -> true",

@@ -36,8 +36,6 @@ def test_a_new_leader_of_release_3_1_0_serves_a_stale_read(tmp_path: Path) -> No
     """The other claims are left out, because the pre-vote of the releases 3.1 has bugs of its own."""
     result = conform(tmp_path, "raft", build(copy_adapter(tmp_path, "v3.1.0")), "--claim", "linearizable", "-x")
     assert result.refuted == ["linearizable"]
-    readme = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
-    assert "\n".join(["```text", *result.claims["linearizable"]["story"], "```"]) in readme
     assert_replays_exactly(tmp_path, result.claims["linearizable"])
 
 

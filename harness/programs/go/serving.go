@@ -170,7 +170,17 @@ func upheldIsProgramStep() bool {
 		word, _, _ := stringslite.Cut(funcname(findfunc(pc)), ".")
 		word, _, _ = stringslite.Cut(word, "/")
 		if word != "runtime" && word != "sync" && word != "internal" {
-			return word == "main" || stringslite.Index(modinfo, "\t"+word) >= 0 // it lists the program's modules
+			return word == "main" || upheldBeginsModule(word)
+		}
+	}
+	return false
+}
+
+// upheldBeginsModule reports whether this is the first word of a module in the program's build information.
+func upheldBeginsModule(word string) bool {
+	for _, end := range [...]string{".", "/", "\t"} {
+		if stringslite.Index(modinfo, "\t"+word+end) >= 0 {
+			return true
 		}
 	}
 	return false

@@ -126,11 +126,16 @@ def report_handled() -> None:
         LINK.emit("raised", *describe(error), occasion, {"is_handled": True})
 
 
-def crash(error: BaseException, occasion: str) -> NoReturn:
-    """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash."""
+def crash(error: BaseException, occasion: str, *, is_serving: bool = False) -> NoReturn:
+    """End the process because of an exception. An I/O error or one of the user's own classes is an ordinary crash.
+
+    So is a failed assertion in a thread that `is_serving`, where it refutes the service as in any other thread.
+    """
     if not isinstance(error, SystemExit):
         sys.__excepthook__(type(error), error, error.__traceback__)
     if not report_assertion(error, occasion):
         LINK.on_exception(error)
+    elif is_serving:
+        LINK.end("crashed", *describe(error), occasion)
     is_pythons = isinstance(error, Exception) and is_standard(type(error).__module__)
     LINK.end("crashed", *describe(error), occasion, is_pythons and not isinstance(error, OSError | EOFError))

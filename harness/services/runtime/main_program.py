@@ -28,7 +28,7 @@ def run_main(program: PythonProgram, here: Path) -> NoReturn:
             sys.__excepthook__(type(error), error, error.__traceback__)
             report(error, "in its main thread")
         _shut_down()
-        crash(error, "in its main thread")
+        crash(error, "in its main thread", is_serving=True)
     _shut_down()
     LINK.end("crashed", "ProcessExit", "the program ended", Path(program.target).name)
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
@@ -65,6 +66,8 @@ var failureSteps = map[string]any{
 	"log-panic":    func() { log.Panic("giving up") },                                               // line: log-panic
 	"absent":       func() error { return exec.Command("not-installed").Run() },                     // line: absent
 	"usage":        func() { log.Print("starting"); println("bad flag\nUsage:\n  -a"); os.Exit(2) }, // line: usage
+	"once":         sync.OnceFunc(func() { panic("giving up") }),                                    // line: once
+	"route":        func() { http.Handle("", nil) },                                                 // line: route
 	"remove-all":   os.RemoveAll,
 	"poll-clock": func() {
 		for start := time.Now(); time.Since(start) < 100*time.Millisecond; {

@@ -56,13 +56,13 @@ def list_waiting_lines() -> list[str]:
 def _is_misuse(stack: Stack) -> bool:
     """Return whether the standard library panics in this stack, as for a negative `WaitGroup`, but not as told by `log`."""
     caller = next((frame for frame in stack if not frame.file.startswith("runtime/")), None)
-    return caller is None or not (_is_users(caller) or "@" in caller.file or caller.file.startswith("log/"))
+    return caller is not None and not (_is_users(caller) or "@" in caller.file or caller.file.startswith("log/"))
 
 
 class _Panic(NamedTuple):
     message: str
     location: str
-    is_mistake: bool
+    is_runtime_error: bool
 
 
 class Failures:
@@ -77,11 +77,18 @@ class Failures:
         message = PROCESS.read(PROCESS.scratch, length).decode(errors="replace")
         stack = parse_stack(PROCESS.read_stacks(of_all=False))
         if not any(frame.file == "fmt/print.go" for frame in stack):  # it calls `String` on nil pointers, and recovers
-            self._panics.append(_Panic(message, locate(stack)[0], bool(is_runtime_error) or _is_misuse(stack)))
+            self._panics.append(_Panic(message, locate(stack)[0], bool(is_runtime_error)))
 
     def on_idle(self) -> None:
         for message, location, _ in self._panics[self._reported :]:
-            LINK.emit("raised", "panic", _shorten(message), location, "in code that recovered", {"is_handled": True})
+            LINK.emit(
+                "raised",
+                "panic",
+                _shorten(message),
+                location,
+                "in code that recovered or waited in a deferred call",
+                {"is_handled": True},
+            )
         self._reported = len(self._panics)
         OUTPUT.copy_from_runtime()
 
@@ -104,22 +111,25 @@ class Failures:
         if heading is None or (heading[0].startswith("fatal") and OUT_OF_MEMORY.search(heading[1])):
             LINK.end("refused", "the Go server was ended from outside the simulation; check whether memory ran out")
         kind, _, message = heading[0].partition(": ")
-        lines = locate(_first_stack(report[heading.end() :]))
+        stack = _original_stack(report[heading.end() :])
+        lines = locate(stack)
         if kind == "SIGQUIT":
             problem = "the program computed for too long without waiting; if this loop polls, add a sleep to it"
             LINK.end("refused", f"{', through '.join(lines)}: {problem}")
         # A program that recovers and panics again has another stack, so prefer the place of the error itself.
-        causes = [each.location for each in self._panics if each.is_mistake and each.message in message]
+        causes = [each.location for each in self._panics if each.is_runtime_error and each.message in message]
         location = causes[-1] if causes else lines[0]
-        if causes or kind == "fatal error":
+        if causes or kind == "fatal error" or _is_misuse(stack):
             LINK.emit("raised", kind, _shorten(message), location, "", {"violates": "runtime-check"})
         _crash(kind, message, location)
 
 
-def _first_stack(report: str) -> Stack:
-    """Return the stack of the goroutine that was running, which follows any stack of the runtime itself."""
+def _original_stack(report: str) -> Stack:
+    """Return the stack of the goroutine that was running, as it was at its first panic if it has panicked again."""
     goroutine = re.search(r"^goroutine [1-9].*\n((?:.+\n)+)", report, re.MULTILINE)
-    return parse_stack(goroutine[1]) if goroutine else ()
+    stack = parse_stack(goroutine[1]) if goroutine else ()
+    panics = [index for index, frame in enumerate(stack) if frame.function in {"panic", "runtime.gopanic"}]
+    return stack[panics[-1] + 1 :] if panics else stack
 
 
 def _shorten(message: str) -> str:

@@ -166,6 +166,8 @@ def _advise(number: int) -> None:
 @system_call("flock")
 def _flock(number: int, operation: int) -> None:
     descriptor = lookup_file(number).descriptor
+    if not operation & fcntl.LOCK_EX and not is_own(path_of(descriptor)):
+        return  # no machine can hold a lock that conflicts with it
     require_own("locking", path_of(descriptor))
     if operation & fcntl.LOCK_NB:
         fcntl.flock(descriptor, operation)

@@ -21,6 +21,8 @@ RENAME_NOREPLACE: Final = 1
 UTIME_NOW: Final = (1 << 30) - 1
 UTIME_OMIT: Final = (1 << 30) - 2
 
+_removed_mounts: Final[set[str]] = set()
+
 
 def _read_existing(call: str, directory: int, address: int, *, follows: bool = False) -> str:
     """Return the path of a file to change. A call that would fail anyway is not refused."""
@@ -39,7 +41,11 @@ def _read_new(directory: int, address: int) -> str:
 
 @system_call("mkdirat")
 def _mkdir(directory: int, address: int, mode: int) -> None:
-    os.mkdir(_read_new(directory, address), mode)
+    path = read_path(directory, address, follows=False, creates=True)
+    if path in _removed_mounts:
+        _removed_mounts.remove(path)
+    else:
+        os.mkdir(_read_new(directory, address), mode)
 
 
 @system_call("unlinkat")
@@ -48,8 +54,9 @@ def _remove(directory: int, address: int, flags: int) -> None:
         raise os_error(EINVAL)
     remove = os.rmdir if flags & AT_REMOVEDIR else os.unlink
     path = _read_existing("removing", directory, address)
-    # The machine needs its folders. Removing one leaves it empty, as if the server had created it again.
+    # The machine needs its folders. Removing one leaves it empty, and lets the server create it again.
     if remove is os.rmdir and is_mount(path) and not os.listdir(path):
+        _removed_mounts.add(path)
         return
     remove(path)
 

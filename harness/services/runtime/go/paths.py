@@ -90,7 +90,7 @@ def read_path(directory: int, address: int, *, follows: bool = True, creates: bo
 
 def _require_visible(path: str, *, creates: bool) -> None:
     is_hidden = HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path
-    if is_hidden and creates:
+    if is_hidden and creates and not path.startswith(("/proc/", "/sys/")):  # nothing can be created in those
         require_own("creating", path)
     if is_hidden or not path:
         raise os_error(ENOENT)
