@@ -6,7 +6,7 @@ from http.client import HTTPConnection
 
 from upheld import Call, Server, Service
 
-STORE = "go run ./store -listen {address} -nodes {addresses}"
+STORE = "go run ./store -id {number} -listen {host}:{port} -nodes {addresses}"
 FAULTS = "partition,crash,pause,delay,loss,reset,power-loss,torn,disk-slow"
 
 

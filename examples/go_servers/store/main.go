@@ -1,6 +1,6 @@
 // Store is a key-value store with one primary and synchronous backups. It imports nothing from upheld.
 //
-//	store -listen 127.0.0.1:8001 -nodes 127.0.0.1:8001,127.0.0.1:8002 [-bug NAME]
+//	store -id 1 -listen 127.0.0.1:8001 -nodes 127.0.0.1:8001,127.0.0.1:8002 [-bug NAME]
 package main
 
 import (
@@ -18,7 +18,8 @@ import (
 )
 
 var (
-	listen = flag.String("listen", "127.0.0.1:8001", "the address of this node")
+	id     = flag.Int("id", 1, "the position of this node in -nodes")
+	listen = flag.String("listen", "127.0.0.1:8001", "the address to listen on")
 	nodes  = flag.String("nodes", "127.0.0.1:8001", "the addresses of all nodes, starting with the primary")
 	bug    = flag.String("bug", "", "plant a bug: no-sync, read-during-sync, torn-tail or backup-reads")
 )
@@ -38,7 +39,7 @@ func main() {
 	}
 	s := &server{table: table, backups: addresses[1:], client: http.Client{Timeout: 500 * time.Millisecond}}
 
-	if *listen == addresses[0] {
+	if *id == 1 {
 		http.HandleFunc("GET /keys/{key}", s.get)
 		http.HandleFunc("PUT /keys/{key}", s.put)
 	} else {
