@@ -59,7 +59,8 @@ def test_the_packages_that_upheld_adds_files_to(vet: Vet, tmp_path: Path) -> Non
 
 
 def test_the_runtime_for_servers(vet: Vet, tmp_path: Path) -> None:
-    done = vet(tmp_path, f"-tags={SERVER_TAG}", "runtime")
+    # Go skips this check in its own library, but only if it is given no flag such as -tags.
+    done = vet(tmp_path, f"-tags={SERVER_TAG}", "-unsafeptr=false", "runtime")
     assert done.returncode == 0, done.stderr
 
 
