@@ -15,6 +15,7 @@ from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, l
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
+from ..harness.faults import FAULTS, split_faults
 from ..harness.modules import names_service
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
@@ -143,6 +144,16 @@ class RunAccount:
                 reason="never had an effect",
                 remedy=f"raise --runs, or pass {self.fired_faults_option()}",
             )
+        if skipped := self._list_skipped_faults():
+            name = f"not tested: these faults are unsupported or outside the fault budget: {', '.join(skipped)}"
+            yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
+
+    def _list_skipped_faults(self) -> list[str]:
+        """Return the kinds that `--faults` names, and that no plan can contain. A profile asks only for what applies."""
+        group, by = self.campaign.group, self.claim.by
+        if isinstance(by, Trials) and group.profile == by.faults:
+            return []
+        return [kind for kind in split_faults(group.profile, FAULTS) if kind in group.spared]
 
     def fired_faults_option(self) -> str:
         """Return the option that selects only the fault kinds that had an effect."""

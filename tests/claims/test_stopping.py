@@ -215,6 +215,12 @@ def test_verify_injects_only_the_given_faults() -> None:
         verify(claims, REGISTRY, Options(runs=2, faults="rot"))
 
 
+@pytest.mark.parametrize(("faults", "skipped"), [("kill,rot", ["rot"]), ("kill", []), ("storm", [])])
+def test_a_pass_lists_the_named_faults_that_the_budget_leaves_out(faults, skipped):
+    (row,) = verify(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options(runs=2, faults=faults))
+    assert [each.name.split(": ")[-1] for each in row.coverage if "fault budget" in each.name] == skipped
+
+
 @pytest.mark.parametrize(
     ("accept", "accepted"),
     [
