@@ -19,7 +19,12 @@ def read_range(descriptor: int, start: int, end: int) -> bytes:
     except OSError as error:
         if error.errno != ENXIO:  # that one means that no more data follows
             data_end = end
-    return os.pread(descriptor, min(data_end, end) - start, start).rstrip(b"\0")
+    parts = []
+    # Linux returns at most 2 GiB at a time.
+    while part := os.pread(descriptor, min(data_end, end) - start, start):
+        parts.append(part)
+        start += len(part)
+    return b"".join(parts).rstrip(b"\0")
 
 
 @dataclass
