@@ -17,7 +17,7 @@ from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.source import code_digest
 from ..harness.campaigns.store import Store
-from ..harness.campaigns.toolchain import built_program_of, find_toolchain_changes
+from ..harness.campaigns.toolchain import find_external_program, find_toolchain_changes
 from ..harness.modules import program_of
 from ..harness.plan import Plan, read_plan
 from ..harness.programs.bridge.executable import find_executable
@@ -201,7 +201,7 @@ def _is_same_code(plan: Plan, origin: str) -> bool | None:
     if not plan.expect.source:
         return None
     program = program_of(origin)
-    if find_toolchain_changes(plan.expect.toolchain, built_program_of(origin)):
+    if find_toolchain_changes(plan.expect.toolchain, find_external_program(origin)):
         return None  # The digest is of the executable, and even the same one runs differently on another processor.
     if plan.expect.source != code_digest([origin]):
         return False

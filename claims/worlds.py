@@ -15,8 +15,8 @@ from ..harness.campaigns.determinism import check_program
 from ..harness.campaigns.killed_runs import require_finishes
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
 from ..harness.campaigns.store import Store
-from ..harness.campaigns.toolchain import built_program_of, explain_toolchain_changes, find_toolchain_changes
-from ..harness.modules import ProgramOrigin, origin_of_file, program_of, split_origin, with_saved_suffix
+from ..harness.campaigns.toolchain import explain_toolchain_changes, find_external_program, find_toolchain_changes
+from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.pool import forget_programs
@@ -73,16 +73,18 @@ def _check_modules_are_used(path: Path, names: Sequence[str], registry: Registry
             raise UsageError(f"the plan is for the system {system}, which {name} does not define")
 
 
-def _explain_program_replay(
-    result: ReplayResult, system: System, program: ProgramOrigin, options: ReplayOptions
-) -> None:
+def _explain_program_replay(result: ReplayResult, system: System, origin: str, options: ReplayOptions) -> None:
     """Say whether a program has changed. Raise `NondeterministicRun` if that is why its run differs from the saved one."""
-    command, is_different = shell.join(program.command), result.expected not in {"", result.digest}
-    if is_different:
+    program = program_of(origin)
+    is_different = result.expected not in {"", result.digest}
+    if program and is_different:
         check_program(result.run.plan, system, str(program))
-    if changes := find_toolchain_changes(result.run.plan.expect.toolchain, program):
+    if changes := find_toolchain_changes(result.run.plan.expect.toolchain, find_external_program(origin)):
         options.warn(explain_toolchain_changes(changes, is_different=is_different))
-    elif result.is_same_code is False:
+    if changes or not program:
+        return
+    command = shell.join(program.command)
+    if result.is_same_code is False:
         options.warn(escape(f"`{command}` or upheld has changed since the run was saved"))
     elif is_different and result.is_same_code is None and result.run.plan.expect.source:
         options.warn(
@@ -112,10 +114,7 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
         if plan.python and any(version_changes(plan.python.versions)):
             result = replace(result, is_same_code=False)
         system, origin = registry.system(plan.system), registry.origin_of(plan.system)
-        if program := program_of(origin):
-            _explain_program_replay(result, system, program, options)
-        elif changes := find_toolchain_changes(plan.expect.toolchain, built_program_of(origin)):
-            options.warn(explain_toolchain_changes(changes, is_different=result.expected not in {"", result.digest}))
+        _explain_program_replay(result, system, origin, options)
 
         def prepare_saving(name: str, run: Run, saved: Plan, verdicts: dict[str, Verdict]) -> Callable[[], Path]:
             run = dataclasses.replace(run, plan=saved)

@@ -33,7 +33,7 @@ from ..simulator.run import Run, run_plan
 from ..styles.calibration import CODE_MEASUREMENTS
 from ..system import System
 from .executors.processes import OUT_OF_MEMORY
-from .toolchain import built_program_of
+from .toolchain import find_external_program
 
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
 """A sequence of (virtual time in nanoseconds, description)."""
@@ -262,7 +262,7 @@ def _from_fresh_process(
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
     references = [reference for _, reference in cases]
     # The toolchain of a program may need the real home.
-    has_program = any(built_program_of(each.rpartition(":")[0]) for each in references)
+    has_program = any(find_external_program(each.rpartition(":")[0]) for each in references)
     texts = [write_plan(plan) for plan, _ in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],

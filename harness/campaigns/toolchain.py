@@ -23,7 +23,7 @@ from .source import user_sources
 GO_VARIABLES: Final = ("GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT")
 
 
-def built_program_of(origin: str) -> ProgramOrigin | GoPackage | None:
+def find_external_program(origin: str) -> ProgramOrigin | GoPackage | None:
     """Return the program of an origin that has been loaded, or else the place of the Go code that its service runs."""
     if program := program_of(origin):
         return program

@@ -19,7 +19,7 @@ BACKGROUND_MAX: Final = 4
 """If a run has more logs and binary traffic than a brief account can hold, it shows this many of those entries."""
 
 
-def _is_background(entry: Entry) -> bool:
+def _is_log_or_binary(entry: Entry) -> bool:
     """Return whether an entry is output, or traffic that cannot be read."""
     return entry.kind in {"output", "framing"} or entry.is_setup or bool(entry.binary_size)
 
@@ -63,7 +63,7 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
             continue
         ranked.append((rank, min(abs(index - anchor) for anchor in anchors), -index))
     chosen = [-index for *_, index in sorted(ranked)]
-    background = [index for index in chosen if _is_background(entries[index])]
+    background = [index for index in chosen if _is_log_or_binary(entries[index])]
     omitted = set(background[BACKGROUND_MAX:] if len(background) > ENTRIES_MAX else ())
     chosen = [index for index in chosen if index not in omitted]
     return [entries[index] for index in sorted(chosen[:ENTRIES_MAX])]
@@ -77,7 +77,7 @@ def fold_background(account: Sequence[Entry]) -> Iterator[Entry]:
     exits = {(each.machine, each.time_ns) for each in account if each.is_exit}
 
     def is_foldable(entry: Entry) -> bool:
-        return entry.kind == "folded" or (_is_background(entry) and (entry.machine, entry.time_ns) not in exits)
+        return entry.kind == "folded" or (_is_log_or_binary(entry) and (entry.machine, entry.time_ns) not in exits)
 
     for folds, consecutive in groupby(account, is_foldable):
         entries = list(consecutive)
