@@ -110,6 +110,15 @@ def test_correct_solution_is_upheld(upheld, year, edits):
     assert "not applicable" not in result.out
 
 
+def test_log_is_not_read_when_only_the_snapshot_is_saved(upheld):
+    trim = "rf.log, rf.lastIncludedIndex, rf.snapshot = kept"
+    write_lab(
+        SOURCE, (trim, f"rf.lastIncludedIndex = index; rf.persister.Save(rf.persister.ReadRaftState(), data); {trim}")
+    )
+    result = upheld(*CONFORM, "--seed", 0, "--runs", 3, "--faults", "partition", "--claim", "leader_append_only", "-x")
+    assert result.status == 0, result.out + result.err
+
+
 @pytest.mark.parametrize(
     ("bug", "claims"),
     [

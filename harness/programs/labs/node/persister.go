@@ -23,6 +23,8 @@ type diskField struct {
 	stored  []byte
 }
 
+func isSnapshot(f *diskField) bool { return strings.Contains(strings.ToLower(f.name), "snap") }
+
 func openDisk(persisterType reflect.Type) *disk {
 	d := &disk{persister: reflect.New(persisterType)}
 	for i := range persisterType.NumField() {
@@ -36,11 +38,15 @@ func openDisk(persisterType reflect.Type) *disk {
 	return d
 }
 
-// attach starts to write the changes of the persister, and calls saved after each.
+// attach starts to write the changes of the persister, and calls saved after each change of the Raft state.
+// A solution that saves only its snapshot may be halfway through trimming its log.
 func (d *disk) attach(saved func()) {
 	save := func() {
-		if d.storeChanges() {
+		hasChanged, hasNewState := d.storeChanges()
+		if hasChanged {
 			sim.Sync()
+		}
+		if hasNewState {
 			saved()
 		}
 	}
@@ -48,19 +54,20 @@ func (d *disk) attach(saved func()) {
 	save()
 }
 
-func (d *disk) storeChanges() (hasChanged bool) {
+func (d *disk) storeChanges() (hasChanged, hasNewState bool) {
 	for _, field := range d.fields {
 		if !bytes.Equal(*field.current, field.stored) {
 			field.stored, hasChanged = bytes.Clone(*field.current), true
+			hasNewState = hasNewState || !isSnapshot(field)
 			sim.Store(field.name, field.stored)
 		}
 	}
-	return hasChanged
+	return hasChanged, hasNewState
 }
 
 func (d *disk) snapshot() []byte {
 	for _, field := range d.fields { // ReadSnapshot might wait for the persister's lock
-		if strings.Contains(strings.ToLower(field.name), "snap") {
+		if isSnapshot(field) {
 			return field.stored
 		}
 	}
