@@ -319,4 +319,5 @@ def show_json(value: Any) -> str:
 
 
 def _details(event: str, stderr: list[str]) -> tuple[str, ...]:
-    return f"The event: {event}", *(("The program's standard error:", *stderr) if stderr else ())
+    lines = [line.expandtabs(4) for line in stderr]  # Go and Java indent their stacks with tabs
+    return f"The event: {event}", *(("The program's standard error:", *lines) if lines else ())
