@@ -131,13 +131,16 @@ def explain_missing_steps(run: ReportInput, command: str) -> str:
     """Return why a run lacks some or all of its steps, or "" if it lacks none or cannot have any."""
     if run.steps is not None:
         return run.steps.limitation
-    if run.plan is None or run.is_live or run.plan.python or run.plan.program:
+    if run.plan is None or run.is_live or run.plan.program:
         return ""
+    if run.plan.python and any(note.is_transport for note in run.trace):
+        return ""  # A service has no steps, and a full trace takes their place.
+    missing = "traffic and output" if run.plan.python else "steps"
     following = f"`upheld {command} latest`"
     if any(each.get("is_witness") for each in run.claim_verdicts):  # `latest` may stay at a failure
         following = f"`upheld {command}` on the run that it names"
     commands = f"`{short_replay(Path(run.path).parent)}` and then {following}"
-    return f"This run was saved without its steps; to record them, run {commands}."
+    return f"This run was saved without its {missing}; to record them, run {commands}."
 
 
 def _key_step_rows(record: StepRecord, selection: Selection, lines: int) -> list[Row]:

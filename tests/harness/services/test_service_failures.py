@@ -3,6 +3,7 @@
 import io
 import json
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
+from upheld.histories.trace import TRANSPORT
 from upheld.reports.inputs import load_run
 from upheld.reports.services.terminal import AccountText
 
@@ -72,6 +74,16 @@ def test_show_lists_the_account_in_order(upheld, saved):
     filtered = upheld("show", saved, "--machine", "c1").out
     assert "PUT /y" in filtered
     assert "PUT /x" not in filtered
+
+
+@pytest.mark.slow
+def test_show_says_if_the_traffic_was_not_saved(upheld, saved, tmp_path):
+    assert "saved without" not in upheld("show", saved).out
+    copy = shutil.copytree(saved, tmp_path / "copy")
+    trace = copy / "trace.jsonl"
+    lines = trace.read_text().splitlines(keepends=True)
+    trace.write_text("".join(line for line in lines if json.loads(line).get("kind") not in TRANSPORT))
+    assert "saved without its traffic and output" in upheld("show", copy).out
 
 
 @pytest.mark.slow
