@@ -62,9 +62,10 @@ class Service:
     at once. This finds pools that reuse a connection with an unread reply.
 
     The key of a call is None for a single object, such as a counter or a lock. `cas` and `acquire` return whether they
-    succeeded. `txn` gets the steps of a transaction, and returns them with the values that it read. Errors that suggest a
-    garbled reply, such as `ValueError`, are listed first below the verdict. Those lines also name exceptions in nodes
-    and threads, nodes that served no final read, and runs in which no write succeeded after the faults.
+    succeeded. If `delete` returns a boolean, that says whether the key existed. `txn` gets the steps of a transaction, and
+    returns them with the values that it read. Errors that suggest a garbled reply, such as `ValueError`, are listed first
+    below the verdict. Those lines also name exceptions in nodes and threads, nodes that served no final read, and runs in
+    which no write succeeded after the faults.
 
     Attributes:
         start: Starts a node, also after a crash. It may block, or return and leave threads or tasks running.
