@@ -21,6 +21,7 @@ NIL = "runtime error: invalid memory address or nil pointer dereference"
         ("nil", "panic", "nil", NIL),
         ("panic-again", "panic", "nil", NIL),
         ("wait-group", "panic", "wait-group", "sync: negative WaitGroup counter"),
+        ("wait-group-again", "panic", "recovered-misuse", "sync: negative WaitGroup counter"),
         ("route", "panic", "route", "http: invalid pattern"),
         ("unlock", "fatal error", "unlock", "sync: unlock of unlocked mutex"),
         ("open f a O_RDWR|O_CREAT; mmap f 9 PROT_WRITE MAP_SHARED; poke 0 x", "fatal error", "poke", "fault"),
@@ -53,6 +54,7 @@ def test_printing_a_nil_pointer_is_no_error(scripted):
         ("panic", f"panic at {line_of('panic')}", "giving up"),
         ("log-panic", f"panic at {line_of('log-panic')}", "giving up"),
         ("usage", f"ProcessExit at {line_of('usage')}", "after printing: bad flag"),
+        ("bad-config", f"ProcessExit at {line_of('bad-config')}", "bad config:"),
         ("return", "ProcessExit at the end of main", "status 0"),
         ("exit", f"ProcessExit at {line_of('exit')}", "status 3"),
     ],
@@ -69,6 +71,8 @@ def test_a_deliberate_exit_is_restarted(scripted, step, site, message):
 def test_a_panic_that_the_library_passes_on_stays_deliberate(scripted):
     [error] = scripted.run("once").errors
     assert (error.location, error.is_failure) == (line_of("once"), False)
+    [error] = scripted.run("once-again").errors
+    assert not error.is_failure
 
 
 def test_a_crash_loop_is_recognized_despite_timestamps(scripted):

@@ -51,6 +51,15 @@ var failureSteps = map[string]any{
 		defer func() { panic(fmt.Sprint("failed: ", recover())) }()
 		print(dereference())
 	},
+	"wait-group-again": func() {
+		panic(recovered(func() { new(sync.WaitGroup).Done() })) // line: recovered-misuse
+	},
+	"once-again": func() {
+		once := sync.OnceFunc(func() { panic("giving up") })
+		recovered(once)
+		once()
+	},
+	"bad-config":   func() { log.Print("starting"); log.Fatal("bad config:\n  no id") }, // line: bad-config
 	"print-nil":    func() string { return fmt.Sprint((*url.URL)(nil)) },
 	"unlock":       func() { new(sync.Mutex).Unlock() }, // line: unlock
 	"fatal":        func() { log.Fatal("giving up") },   // line: fatal
@@ -91,4 +100,10 @@ var failureSteps = map[string]any{
 		for { // line: loop
 		}
 	},
+}
+
+func recovered(action func()) (value any) {
+	defer func() { value = recover() }()
+	action()
+	return nil
 }

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import termios
 from collections import deque
 from collections.abc import Callable
@@ -23,6 +24,7 @@ from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
 from .process import PROCESS, Blocked, system_call
 
+USAGE_HEADING: Final = re.compile(r"(usage.*|[a-z ]*(flags|options|commands)):", re.IGNORECASE)
 OUTPUT_WRITES_KEPT: Final = 200
 TERMINAL_REQUESTS: Final = frozenset({termios.TCGETS, termios.TIOCGWINSZ, termios.TIOCGPGRP})
 
@@ -110,9 +112,9 @@ class Output(File):
         return self._copied
 
     def last_message(self) -> str:
-        """Return the last line that is neither indented nor a heading, as those of a usage text are, or ""."""
+        """Return the last line that is neither indented nor the heading of a usage text, or ""."""
         lines = b"".join(self._latest).decode(errors="replace").splitlines()
-        return next((line for line in reversed(lines) if line[:1].strip() and not line.endswith(":")), "")
+        return next((line for line in reversed(lines) if line[:1].strip() and not USAGE_HEADING.fullmatch(line)), "")
 
     def _record(self, data: bytes) -> None:
         self._latest.append(data)

@@ -53,7 +53,7 @@ def list_waiting_lines() -> list[str]:
     return [f"{', through '.join(locate(each.stack))} [{each.state}]" for each in goroutines]
 
 
-def _is_misuse(stack: Stack) -> bool:
+def _is_from_library(stack: Stack) -> bool:
     """Return whether the standard library panics in this stack, as for a negative `WaitGroup`, but not as told by `log`."""
     caller = next((frame for frame in stack if not frame.file.startswith("runtime/")), None)
     return caller is not None and not (_is_users(caller) or "@" in caller.file or caller.file.startswith("log/"))
@@ -62,7 +62,7 @@ def _is_misuse(stack: Stack) -> bool:
 class _Panic(NamedTuple):
     message: str
     location: str
-    is_runtime_error: bool
+    is_deliberate: bool
 
 
 class Failures:
@@ -71,13 +71,22 @@ class Failures:
     def __init__(self) -> None:
         self._reported = 0
         self._panics: list[_Panic] = []
+        self._deliberate_messages: set[str] = set()
 
     def on_panic(self, length: int, is_runtime_error: int) -> None:
         """Remember a panic that has begun. The program may still recover from it."""
         message = PROCESS.read(PROCESS.scratch, length).decode(errors="replace")
         stack = parse_stack(PROCESS.read_stacks(of_all=False))
-        if not any(frame.file == "fmt/print.go" for frame in stack):  # it calls `String` on nil pointers, and recovers
-            self._panics.append(_Panic(message, locate(stack)[0], bool(is_runtime_error)))
+        if any(frame.file == "fmt/print.go" for frame in stack):  # it calls `String` on nil pointers, and recovers
+            return
+        is_deliberate = not is_runtime_error and not self._is_misuse(message, stack)
+        if is_deliberate:
+            self._deliberate_messages.add(message)
+        self._panics.append(_Panic(message, locate(stack)[0], is_deliberate))
+
+    def _is_misuse(self, message: str, stack: Stack) -> bool:
+        """Return whether a panic is the standard library's own. `sync.OnceFunc` and `iter.Pull` repeat the program's."""
+        return _is_from_library(stack) and message not in self._deliberate_messages
 
     def on_idle(self) -> None:
         for message, location, _ in self._panics[self._reported :]:
@@ -117,9 +126,9 @@ class Failures:
             problem = "the program computed for too long without waiting; if this loop polls, add a sleep to it"
             LINK.end("refused", f"{', through '.join(lines)}: {problem}")
         # A program that recovers and panics again has another stack, so prefer the place of the error itself.
-        causes = [each.location for each in self._panics if each.is_runtime_error and each.message in message]
+        causes = [each.location for each in self._panics if not each.is_deliberate and each.message in message]
         location = causes[-1] if causes else lines[0]
-        if causes or kind == "fatal error" or _is_misuse(stack):
+        if causes or kind == "fatal error" or self._is_misuse(message, stack):
             LINK.emit("raised", kind, _shorten(message), location, "", {"violates": "runtime-check"})
         _crash(kind, message, location)
 
