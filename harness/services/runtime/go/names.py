@@ -42,7 +42,7 @@ def _read_new(directory: int, address: int) -> str:
 @system_call("mkdirat")
 def _mkdir(directory: int, address: int, mode: int) -> None:
     path = read_path(directory, address, follows=False, creates=True)
-    if path in _removed_mounts:
+    if path in _removed_mounts and not os.listdir(path):
         _removed_mounts.remove(path)
     else:
         os.mkdir(_read_new(directory, address), mode)
