@@ -221,8 +221,8 @@ def _select_steps(report_input: ReportInput, view: View, number: int | None, kin
 
     record, option = report_input.steps, "--message" if number is None else "--step"
     if record is None or not record.steps:
-        reason = explain_missing_steps(report_input, "show") or "only runs of simulated nodes have steps"
-        raise UsageError(f"{option}: {reason}")
+        reason = "" if report_input.account else explain_missing_steps(report_input, "show")
+        raise UsageError(f"{option}: {reason or 'only runs of simulated nodes have steps'}")
     if number is None:
         folds = not kinds and view.since_ns is None and view.until_ns is None
         saved = report_input.read_saved_steps() if kinds else None
