@@ -1,6 +1,13 @@
 """The `upheld` command line.
 
 Each command has its own module and imports its heavy dependencies inside its function, so that start-up stays fast.
+
+The commands share these modules:
+
+- `shared_options` declares the options of every command that runs tests.
+- `output.Output.conclude` prints the verdict as JSON, and returns the exit status.
+- `resolving` finds the saved run that an argument names.
+- `signals` treats termination signals like Ctrl-C, so that a command keeps its result and cleans up.
 """
 
 from __future__ import annotations

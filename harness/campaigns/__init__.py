@@ -1,1 +1,23 @@
-"""Campaigns: run one system with many seeds, in one or more processes, check each run and save the failures."""
+"""Campaigns: run one system with many seeds, in one or more processes, check each run and save the failures.
+
+`runner` has the loop of `run`, `verify` and `conform`, and `policy` has the differences between them. These modules
+make the runs and decide when there are enough:
+
+- `run_ids` identifies a run. `schedule` orders the runs of a command, and `batches` turns them into jobs for the
+  `executors`, which can run them in other processes.
+- `saved_plans` tries the saved failures before any seed, and `nearby` searches the plans near one that now passes.
+- `timed_search` shares the time of `--search-for` among campaigns.
+- `run_group.RunGroup.decide` checks a run, and extends it if it is too short for a verdict.
+- `requirements` lists what a claim lacks for a pass. That list decides both when to stop and the verdict.
+
+These modules handle failures:
+
+- `handler_errors` decides whether an exception in a node or service is a programming mistake.
+- `violations` orders the violations in a run, and `distinct` groups the failing runs into distinct failures.
+- `failure_reports` chooses the failures to save and shrink, and `explainer` schedules that work.
+- `hints` blames a failure on an attribute or a setting. `failures.with_hints` adds a hint only if a rerun supports it.
+- `store.Store` writes the saved runs.
+
+The commands `maelstrom`, `live` and `sql` loop over their seeds with `seed_loop` instead, and `worker_group` stops
+their workers. For `stress` and `maelstrom`, `lookahead` runs later seeds in other processes.
+"""

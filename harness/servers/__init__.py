@@ -5,4 +5,7 @@ processes, possibly in one of the `namespaces`, or a `remote` machine. The `netw
 `proxied` or cut by a `firewall`. `generation` draws a plan, and `run` executes it in real time with `clients`, the
 `nemesis` and `final_reads`. `verdicts` checks the history and the `evidence` that the faults took effect. `world` saves
 and replays the runs of `upheld live`.
+
+`triggered` has the faults that last until the cluster has reacted. `probes` reads the latest writes back around a
+fault, before a new write can hide a loss.
 """

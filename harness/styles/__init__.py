@@ -23,6 +23,9 @@ seed in eleven, or three if the workload has independent requests. In that case,
 run with a brief recovery and few final requests. It is run in full only if this trial shows an exception, a failed final
 request or a possible violation.
 
+`calibration.measure_once` caches the measurements of a system, a lab solution or a service, so that they are made once
+for all processes.
+
 See docs/reference/plans.md.
 """
 

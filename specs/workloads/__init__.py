@@ -3,6 +3,9 @@
 A model names its workload in the attribute `workload`: a key of `WORKLOADS`, or a subclass of `Workload`. One that names
 none gets a workload derived from its `call_mix`, or else from its `step`.
 
+`cell_calls` chooses the actions, keys and values of the calls to a register or key-value store, for all worlds. `cells`
+has the edge cases, and `short` has the calls for the short programs of `stress`.
+
 See docs/reference/live.md.
 """
 
