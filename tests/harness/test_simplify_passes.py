@@ -20,6 +20,7 @@ from upheld.harness.shrinking.faults import (
     trigger_earlier,
 )
 from upheld.harness.shrinking.links import message_outcomes, override_deliveries, remove_overrides, round_overrides
+from upheld.harness.shrinking.services import keep_started_faults, use_observed_fault_times
 from upheld.harness.shrinking.shrink import severity, shrink
 from upheld.harness.shrinking.smaller import remove_and_reseed
 from upheld.harness.simulator.run import Run, run_plan
@@ -154,6 +155,17 @@ def test_a_fault_that_waits_begins_at_that_time_instead() -> None:
     both = followed(convert_to_timed_faults, really_failed(plan), always)[0]
     assert both.faults[0] == Fault(fault="crash", at_ns=40 * MS, undo_after_ns=30 * MS, nodes=("n2",))
     assert both.faults[1] == plan.faults[1]
+
+
+def test_each_fault_of_a_service_gets_its_own_observed_time():
+    never, late, early = (
+        Fault(fault="pause", on=Occurrence("n2", "timer", k), undo_after_ns=k * MS) for k in (9_999, 4, 2)
+    )
+    failure = really_failed(toys.plan_of(never, late, early))
+    [started] = followed(keep_started_faults, failure, always)
+    [timed] = followed(use_observed_fault_times, really_failed(started), always)
+    began_ns = failure.run.began_ns
+    assert [(each.at_ns, each.undo_after_ns) for each in timed.faults] == [(began_ns[2], 2 * MS), (began_ns[1], 4 * MS)]
 
 
 def test_the_count_of_an_event_becomes_as_small_as_it_can() -> None:
