@@ -6,9 +6,11 @@ from step_scripts import SECOND, assert_observed, line_of, results
 from upheld import UsageError
 from upheld.claims.services.exceptions import find_violation
 from upheld.claims.services.recovery import find_crash_loop
+from upheld.claims.services.splits import propose_whole_writes
 from upheld.harness.plan import Phases
 from upheld.harness.services import watchdog
 from upheld.harness.services.diagnostics import WAITING, describe_waiting
+from upheld.harness.services.transport import splits_writes
 
 pytestmark = pytest.mark.linux("runs simulated services")
 
@@ -73,6 +75,12 @@ def test_a_panic_that_the_library_passes_on_stays_deliberate(scripted):
     assert (error.location, error.is_failure) == (line_of("once"), False)
     [error] = scripted.run("once-again").errors
     assert not error.is_failure
+
+
+def test_split_writes_are_blamed_only_in_python(scripted):
+    seed = next(filter(splits_writes, range(100)))
+    assert list(propose_whole_writes(scripted.run("hostname", service="PYTHON", seed=seed), None))
+    assert not list(propose_whole_writes(scripted.run("hostname", seed=seed), None))
 
 
 def test_a_crash_loop_is_recognized_despite_timestamps(scripted):
