@@ -1,6 +1,6 @@
 """Compare the faults that `upheld run` and `upheld live` try per minute on three nodes of etcd.
 
-    python benchmarks/go_servers.py [--runs 30] [--jobs 1]
+    python benchmarks/go_servers.py [--runs 100] [--jobs 1]
 
 Both test the description in examples/go_servers with crashes, pauses and partitions, one after the other. `live` makes one
 run of its default length for each job. The times are those of the whole commands, after both builds are cached.
@@ -58,7 +58,7 @@ def report(name: str, faults: int, seconds: float) -> float:
 def main() -> None:
     """Run both commands, and print their rates."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--runs", type=int, default=30, help="simulated runs")
+    parser.add_argument("--runs", type=int, default=100, help="simulated runs")
     parser.add_argument("--jobs", type=int, default=1, help="runs at a time, for both commands")
     options = parser.parse_args()
     build_server(ETCD)
