@@ -15,7 +15,8 @@ from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, l
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
-from ..harness.faults import FAULTS, split_faults
+from ..harness.fault_names import split_faults
+from ..harness.faults import FAULTS
 from ..harness.modules import names_service
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
