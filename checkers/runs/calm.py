@@ -2,10 +2,13 @@
 
 The calm period begins one recovery bound after the heal, the last restart and the last membership change. Most runs end
 too soon to show that something *keeps* going wrong in it. The checker therefore upholds a run whose end shows no symptom,
-and has any other run extended: by an idle period after a late election, or by a lone client after a lapse.
+and has any other run extended: by an idle period after a late election, or by a lone client after a failed
+request.
 
-A *lapse* is a failed request whose predecessor with the same action, key and node succeeded. A follower that refuses
-every request has none, and an election causes at most one. If every node must serve, any failure is a lapse.
+A failure is *unexpected* if the previous request with the same action, key and node succeeded. A follower that refuses
+every request has none, and an election causes at most one. If every node must serve, any failure is unexpected.
+
+An outage causes few unexpected failures, so it is checked separately: every node must fail the lone client in turn.
 """
 
 from __future__ import annotations
@@ -37,14 +40,14 @@ IDLE_PERIODS: Final = 40
 REQUESTS: Final = 30
 """The length of the idle period, and the number of requests that the lone client sends to a node."""
 INCIDENTS_MAX: Final = 3
-"""The number of elections, or of lapses, that still counts as occasional."""
+"""The number of elections, or of unexpected failures, that still counts as occasional."""
 FIRST_VALUE: Final = 1_000_000
 """Larger than the values of the workloads, because nodes may rely on unique values."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Settles(BoundedLiveness):
-    """Checks that elections and lapses are only occasional in the calm period. `period` is the longest timeout.
+    """Checks that elections and failures are only occasional in the calm period. `period` is the longest timeout.
 
     Attributes:
         shortest: The shortest delay that may make a node time out.
@@ -95,7 +98,7 @@ class Settles(BoundedLiveness):
         return not is_excused and self.counts(request, timeline.evidence)
 
     def _expected(self, series: Sequence[Sequence[Operation]]) -> Iterator[Operation]:
-        """Yield the requests whose failure would be a lapse."""
+        """Yield the requests whose failure would be unexpected."""
         for requests in series:
             if self.at_every_node:
                 yield from requests
@@ -103,7 +106,7 @@ class Settles(BoundedLiveness):
                 yield from (request for previous, request in pairwise(requests) if previous.outcome is Kind.OK)
 
     def _find_symptoms(self, requests: Sequence[Operation], calm: Deadline) -> list[Operation]:
-        """Return the uncontended lapses of a series, and its failures after the recovery if it has any success."""
+        """Return the uncontended failures that are unexpected, or follow the recovery in a series with a success."""
         suspects = list(self._expected([requests]))
         if any(each.outcome is Kind.OK for each in requests):
             recovered_ns = calm.since_ns + nanoseconds(self.bound, calm.timeline.evidence)
@@ -135,8 +138,8 @@ class Settles(BoundedLiveness):
         """Return a refutation, a request for a lone client, or None. Each series has one action, key and node."""
         timeline = calm.timeline
         probed = {requests[0].node for requests in series if _is_extension(requests, calm)}
-        lapses = [[each for each in self._expected([requests]) if _fails_alone(each, calm)] for requests in series]
-        proven = max(lapses, key=len, default=[])
+        failures = [[each for each in self._expected([requests]) if _fails_alone(each, calm)] for requests in series]
+        proven = max(failures, key=len, default=[])
         if len(proven) <= INCIDENTS_MAX:
             symptoms = max((self._find_symptoms(requests, calm) for requests in series), key=len, default=[])
             return _ask_for_lone_client(symptoms[:1], calm) if symptoms and not probed else None
@@ -202,15 +205,15 @@ def _rivals(request: Operation, timeline: Timeline, rest_ns: int = 0) -> list[Op
     return [each for each in operations if each.invocation != request.invocation and is_during(each, [time])]
 
 
-def _fails_alone(lapse: Operation, calm: Deadline) -> bool:
+def _fails_alone(request: Operation, calm: Deadline) -> bool:
     """Return whether a request failed although it ran alone in the calm period, and had enough time."""
-    if lapse.outcome is Kind.OK or lapse.completion is None:
+    if request.outcome is Kind.OK or request.completion is None:
         return False
-    if (lapse.invoked_ns or 0) < calm.at_ns or is_cut_off(lapse, calm.bound_ns, calm.timeline):
+    if (request.invoked_ns or 0) < calm.at_ns or is_cut_off(request, calm.bound_ns, calm.timeline):
         return False
     # A node may refuse a request while it finishes the previous one, for example by releasing locks.
-    rest_ns = 0 if lapse.error == "timeout" else calm.period_ns
-    return not _rivals(lapse, calm.timeline, rest_ns)
+    rest_ns = 0 if request.error == "timeout" else calm.period_ns
+    return not _rivals(request, calm.timeline, rest_ns)
 
 
 def _ask_for_lone_client(requests: Sequence[Operation], calm: Deadline, *, alternates: bool = False) -> Undecided:

@@ -48,6 +48,13 @@ def test_5_3_a_leader_appends_a_command_before_it_replicates_it() -> None:
     assert out.sent(AppendEntries) == [("n2", AppendEntries(1, 1, 1, (Entry(1, put("x", 7)),), 1, 0))]
 
 
+def test_a_retry_behind_a_full_window_is_not_appended_again() -> None:
+    leader = elected(window=1, batch_max=1)
+    first, second = Write(1, "put", "x", 1), Write(2, "put", "x", 2)
+    told(leader, "c0", first, first, first, second)
+    assert leader.log.last_index == 3  # the no-op and the two requests
+
+
 def test_5_3_what_comes_while_a_message_is_under_way_goes_in_one_batch() -> None:
     leader = elected()
     assert told(leader, "c0", Write(1, "put", "x", 1), Write(2, "put", "x", 2)).sent(AppendEntries) == []
