@@ -80,8 +80,8 @@ class HandledLocally:
                     _explain_not_local("taken-elsewhere", operation, node, f"{operation.node} responded instead"),
                     **details,
                 )
-        if all(operation.is_pending for operation, _ in requests):
-            return Undecided("no operation sent to a specific node completed", is_vacuous=True, **details)
+        if not any(operation.outcome is Kind.OK for operation, _ in requests):
+            return Undecided("no operation sent to a specific node succeeded", is_vacuous=True, **details)
         return Upheld(**details)
 
 

@@ -12,6 +12,7 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import ForbiddenExceptions, RunGroup
 from ..harness.campaigns.source import user_sources
+from ..harness.faults import PROFILES
 from ..harness.modules import names_service
 from ..harness.plan import Plan, read_plan
 from ..harness.platform_support import Feature, require_platform
@@ -73,6 +74,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         load=loader,
         variant=options.variant,
         mutants=tuple(options.mutants),
+        has_named_faults=bool(options.faults) and options.faults not in PROFILES,
         beyond_budget=options.beyond_budget,
         fences=options.fences,
         first_seed=options.seed,
@@ -124,7 +126,7 @@ def _property(claim: Claim, system: str, mutants: Sequence[str]) -> Property:
         vagueness=vagueness(claim, system, mutants),
         notes=needed_notes(claim),
         needs_requests=needs_requests(claim),
-        is_opportunistic=isinstance(claim, SuiteClaim) and bool(claim.without_runs),
+        needs_only_one_run=isinstance(claim, SuiteClaim) and bool(claim.without_runs),
         is_required=claim.required,
         is_composite=claim.is_composite,
     )

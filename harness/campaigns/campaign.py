@@ -226,7 +226,7 @@ class Campaign(CampaignState):
 
         Workers finish the seeds that they hold when the campaign ends, so a last round that is too large wastes runs.
         """
-        claims = [claim for claim in self._deciding_claims() if not self.properties[claim].is_opportunistic]
+        claims = [claim for claim in self._deciding_claims() if not self.properties[claim].needs_only_one_run]
         runs = min((self.totals.tallies[claim].runs for claim in claims), default=0)
         if not runs or any(self.properties[claim].is_sometimes for claim in claims):
             return self._submitted

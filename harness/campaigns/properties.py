@@ -28,7 +28,7 @@ class Property:
         vagueness: The reporting order if several claims fail. The lowest value is the most specific and comes first.
         notes: What the nodes must record in some run for the claim to apply.
         needs_requests: Whether a run is vacuous unless the workload's minimum of requests succeeded under faults.
-        is_opportunistic: Whether one conclusive run among the campaign's seeds is enough.
+        needs_only_one_run: Whether one conclusive run among the campaign's seeds is enough.
         is_required: Whether a refutation affects the exit status.
         is_composite: Whether the checker is a conjunction of the checks of other claims.
         hints: Proposes changes that may remove a failure. Each is shown only if its rerun upholds the claim.
@@ -45,7 +45,7 @@ class Property:
     vagueness: int = 0
     notes: NeededNotes = ()
     needs_requests: bool = True
-    is_opportunistic: bool = False
+    needs_only_one_run: bool = False
     is_required: bool = True
     is_composite: bool = False
     hints: ProposeHints | None = None

@@ -192,7 +192,7 @@ def _find_unresolved_runs(prop: Property, state: CampaignState) -> Iterator[Shor
 def _find_missing_runs(prop: Property, state: CampaignState, ending: Ending) -> Iterator[Shortfall]:
     tally = state.totals.tallies[prop.claim]
     required = count_required_runs(state, ending)
-    if prop.is_opportunistic:
+    if prop.needs_only_one_run:
         lacks_seeds = state.totals.taken < required
         if lacks_seeds or not tally.runs:
             yield Shortfall("runs", needs_more_seeds=lacks_seeds and state.has_seeds_left)
@@ -232,7 +232,7 @@ def _waits_for_coverage(state: CampaignState) -> bool:
 def _find_unfired_faults(state: CampaignState, *, is_waiting: bool) -> Iterator[Shortfall]:
     for kind in list_unfired(state.totals, state.quota):
         # Perhaps only the clients use the services.
-        is_optional = kind == SERVICE_PARTITION and state.group.profile == "storm"
+        is_optional = kind == SERVICE_PARTITION and not state.group.has_named_faults
         if state.policy.requires_faults and not is_optional:
             yield Shortfall("fault", kind, needs_more_seeds=is_waiting, is_accepted=state.policy.accepts(kind))
         else:

@@ -10,21 +10,25 @@ from naive_available import GOSSIP, Replica, SilentAfterRestart
 from naive_shards import HANDOVER
 from naive_stores import CAS_PAXOS, DYNAMO, PAIR, PairNode
 from naive_transactions import TWO_PHASE
+from paper_raft import PAPER
 from suite_checks import claims_of
 
 from upheld import Budget, Error, Refuted
+from upheld.checkers.verdict import is_vacuous
+from upheld.claims.clients import HandledLocally
 from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.conformance.stores.common import BUDGET, is_read
 from upheld.claims.verification import check_fault_budget
 from upheld.conformance import MS, Get, Result
 from upheld.harness.campaigns.options import Options
-from upheld.harness.plan import Fault
+from upheld.harness.plan import Fault, PlannedOperation
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.styles import ROTATION, STORE_STYLES, draw_plan
 from upheld.harness.styles.calibration import Calibration
 from upheld.harness.swarm import generate_plan, kinds_within
 from upheld.histories.errors import UsageError
+from upheld.histories.event import Kind
 
 CUT = "service-partition"
 STORES = {
@@ -95,6 +99,16 @@ def test_an_available_store_may_refuse_only_without_its_services(cut_off):
     assert isinstance(verdict, Refuted) == (len(cut_off) < 2)
 
 
+def test_a_run_with_only_excused_refusals_does_not_count():
+    system = build("available-store", nodes=RefusesEarlyGets, mutants=(), services=PAIR.services)
+    plan = generate_plan(system, workload="key-value", profile="calm", seed=0, nodes=2)
+    get = PlannedOperation(0, 100 * MS, "get", "x", node="n1")
+    run = run_plan(structs.replace(plan, faults=(Fault(fault=CUT, at_ns=0),), operations=(get,)), system)
+    assert [each.outcome for each in run.evidence.history.operations] == [Kind.FAIL]
+    assert is_vacuous(HandledLocally(actions=("get",)).check(run.evidence.history))
+
+
+RAFT_WITH_UNUSED_SERVICE = replace(PAPER, mutants=(), services=PAIR.services)
 WITH_UNUSED_SERVICE = replace(GOSSIP, mutants=(), services=PAIR.services, settings={**PAIR.settings, **GOSSIP.settings})
 
 
@@ -103,6 +117,15 @@ def test_a_service_that_no_node_uses_does_not_prevent_a_pass(upheld):
     options = ("--runs", "4", "--claim", "valid_reads")
     result = upheld("conform", "available-store", f"{__file__}:WITH_UNUSED_SERVICE", *options)
     assert result.status == 0
+    assert CUT in result.out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("faults", "is_required"), [((), False), (("--faults", f"crash,{CUT}"), True)])
+def test_an_unused_service_of_raft_matters_only_if_the_user_names_the_fault(upheld, faults, is_required):
+    options = ("--runs", "4", "--claim", "linearizable", *faults)
+    result = upheld("conform", "raft", f"{__file__}:RAFT_WITH_UNUSED_SERVICE", *options)
+    assert result.status == (3 if is_required else 0)
     assert CUT in result.out
 
 
