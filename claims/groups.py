@@ -65,6 +65,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     check_definition(system, options.variant)
     records_lines = options.records_lines and system.variant(options.variant).records_lines
     module = load(origin)
+    user_chose_faults = bool(options.faults) or not module.traits.follows_budget
     return RunGroup(
         system=system,
         properties=properties,
@@ -74,7 +75,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         load=loader,
         variant=options.variant,
         mutants=tuple(options.mutants),
-        has_named_faults=bool(options.faults) and options.faults not in PROFILES,
+        has_named_faults=user_chose_faults and setup["profile"] not in PROFILES,
         beyond_budget=options.beyond_budget,
         fences=options.fences,
         first_seed=options.seed,

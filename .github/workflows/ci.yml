@@ -25,7 +25,8 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.15"]
+        # The saved runs of services in tests/promises replay exactly only on the release that recorded them.
+        python: ["3.11.7", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     env:

@@ -19,6 +19,7 @@ The fault phase of a short run lasts 10 to 20 times the system's timeout. The st
   the workload never sends an action to some node during the fault phase, these clients do not either.
 
 In a store, the `STORE_STYLES` take some turns of the other short styles, from the second rotation on.
+`long-isolation` gets one seed in eleven, and `last-restart` two.
 
 The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`): from seed 22 on, one
 seed in eleven, or three if the workload has independent requests. In that case, to save time, each such plan is first

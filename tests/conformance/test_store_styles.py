@@ -129,6 +129,28 @@ def test_an_unused_service_of_raft_matters_only_if_the_user_names_the_fault(uphe
     assert CUT in result.out
 
 
+OWN_CLAIM = """
+from dataclasses import replace
+from naive_available import GOSSIP
+from naive_stores import PAIR
+from upheld import Claim
+from upheld.claims.conformance.catalog import suite_named
+
+SYSTEM, claims = suite_named("available-store").build("own", replace(GOSSIP, mutants=(), services=PAIR.services))
+trials = next(each.by for each in claims if each.id.endswith("valid_reads"))
+trials = replace(trials, faults="service-partition")
+CLAIMS = [Claim(id="own.valid_reads", kind="always", statement="Reads are valid.", source="test", by=trials)]
+"""
+
+
+@pytest.mark.slow
+def test_a_claim_that_names_the_fault_is_undecided_if_it_has_no_effect(upheld, tmp_path):
+    (tmp_path / "own.py").write_text(OWN_CLAIM)
+    result = upheld("run", "own.py", "--keep-going", "--runs", "4")
+    assert result.status == 3
+    assert CUT in result.out
+
+
 @pytest.mark.parametrize("suite", STORES)
 def test_only_reads_reach_the_isolated_node(suite):
     for plan in plans(build(suite), "long-isolation"):

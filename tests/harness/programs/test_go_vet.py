@@ -1,6 +1,6 @@
 """Runs `go vet` on the Go code that needs no download. These tests belong to `tox -e vet`.
 
-Most of that code compiles only with the patched standard library, so the tests use the fullest overlay for Linux.
+Most of that code compiles only with the patched standard library, so the tests use the fullest overlay.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from upheld.harness.programs.go.build import _link_with_host
-from upheld.harness.programs.go.overlay import INSPECTING, SERVER_TAG, write_overlay
+from upheld.harness.programs.go.overlay import INSPECTING, PORTS, SERVER_TAG, write_overlay
 
 pytestmark = [
     pytest.mark.long,  # the first run compiles the standard library
@@ -43,11 +43,16 @@ def vet(tmp_path_factory: pytest.TempPathFactory) -> Vet:
     _link_with_host(goroot, Path(subprocess.check_output(["go", "env", "GOROOT"], text=True).strip()))
     environment = os.environ | {"GOROOT": str(goroot), "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}
 
-    def run(directory: Path, *arguments: str, added: str | None = None) -> subprocess.CompletedProcess[str]:
+    def run(
+        directory: Path, *arguments: str, added: str | None = None, system: str = "linux"
+    ) -> subprocess.CompletedProcess[str]:
         files = {goroot / "src" / "upheld" / "sim" / "added.go": added} if added else {}
-        overlay = write_overlay(goroot, folder, INSPECTING, files)
+        runtime = INSPECTING.extend(PORTS[system]) if system in PORTS else INSPECTING
+        overlay = write_overlay(goroot, folder, runtime, files)
         command = ["go", "vet", "-trimpath", f"-overlay={overlay}", *arguments]
-        return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, check=False)
+        return subprocess.run(
+            command, cwd=directory, env=environment | {"GOOS": system}, capture_output=True, text=True, check=False
+        )
 
     return run
 
@@ -61,6 +66,11 @@ def test_the_packages_that_upheld_adds_files_to(vet: Vet, tmp_path: Path) -> Non
 def test_the_runtime_for_servers(vet: Vet, tmp_path: Path) -> None:
     # Go skips this check in its own library, but only if it is given no flag such as -tags.
     done = vet(tmp_path, f"-tags={SERVER_TAG}", "-unsafeptr=false", "runtime")
+    assert done.returncode == 0, done.stderr
+
+
+def test_the_runtime_for_macos(vet: Vet, tmp_path: Path) -> None:
+    done = vet(tmp_path, "runtime", "syscall", "upheld/sim", system="darwin")
     assert done.returncode == 0, done.stderr
 
 
