@@ -82,12 +82,13 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
     parts += render_remarks(result.claims, has_details=True)
     if result.verdict == "upheld":
         suite = suite_named(result.suite)
-        if not result.is_program:
+        if suite.not_tested_in_program:
+            limit = suite.not_tested_in_program if result.is_program else suite.not_simulated
+            unreached = [f"not tested: {limit}"]
+        elif not result.is_program:
             unreached = unreached_lines(result.code, result.groups, suite.not_simulated)
         elif result.has_goroutines:
             unreached = unreached_in_goroutines(result.groups)
-        elif suite.not_tested_in_program:
-            unreached = [f"not tested: {suite.not_tested_in_program}"]
         else:
             unreached = unreached_in_program(result.groups, suite.not_simulated)
         parts += [Text(escape(line), style="yellow") for line in unreached]

@@ -110,6 +110,15 @@ def test_a_crdt_pass_names_its_own_limit_and_no_clock_skew_that_was_injected(uph
     done = upheld("conform", "crdt-set", "adapters.py:Set", *options, "--faults", "clock-offset", "--beyond-budget")
     assert "not tried: cluster sizes other than 3 (--nodes N)\n" in done.out
     assert "not simulated: mutable state that replicas or updates share" in done.out
+    assert "removals of absent elements" in " ".join(done.out.split())
+
+
+@pytest.mark.slow
+def test_the_pass_of_a_ring_names_its_limits(upheld):
+    Path("ring.py").write_text("def place(key, nodes):\n    return nodes[0]\n")
+    done = upheld("conform", "partitioning", "ring.py", "--claim", "valid_owners", "--runs", 1)
+    assert done.status == 0
+    assert "not tested: hash collisions in large rings" in done.out
 
 
 @pytest.mark.slow

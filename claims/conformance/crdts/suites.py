@@ -130,6 +130,13 @@ def _is_adapter(kind: Kind, value: Any) -> bool:
     return isinstance(value, type) and issubclass(value, kind.base) and value is not kind.base
 
 
+def _describe_untested(kind: Kind) -> str:
+    shared_state = "mutable state that replicas or updates share"
+    if kind.removes and not kind.is_sequence:
+        return f"{shared_state}, removals of absent elements"
+    return shared_state
+
+
 SUITES: Final = tuple(
     Suite(
         name=f"crdt-{kind.name}",
@@ -141,7 +148,7 @@ SUITES: Final = tuple(
         takes=f"a subclass of `upheld.conformance.{kind.base.__name__}`",
         is_implementation=partial(_is_adapter, kind),
         from_program=partial(adapter_for_program, kind),
-        not_simulated="mutable state that replicas or updates share",
+        not_simulated=_describe_untested(kind),
     )
     for kind in KINDS
 )

@@ -26,6 +26,7 @@ SETTINGS: Final = {"imbalance": 0.5, "needless_moves": 0.0, "keys": 4_000}
 TOLERANCE_LIMITS: Final = {"imbalance": 4, "needless_moves": 1}
 KEYS: Final = range(1_000, 100_001)
 RUNS: Final = 40
+NOT_TESTED: Final = "hash collisions in large rings, weights, replicas and concurrent calls"
 TAKES: Final = (
     "a function of a key and the nodes, a subclass of `upheld.conformance.Partitioner`, or an `Implementation` of one"
 )
@@ -129,7 +130,7 @@ SUITES: Final = (
         build=build,
         takes=TAKES,
         is_implementation=lambda value: isinstance(value, Implementation) or _is_partitioner(value),
-        not_simulated="weights, replicas and concurrent calls",
-        not_tested_in_program="weights, replicas and concurrent calls; joins and leaves if each request builds a new ring",
+        not_simulated=NOT_TESTED,
+        not_tested_in_program=f"{NOT_TESTED}; joins and leaves if each request builds a new ring",
     ),
 )
