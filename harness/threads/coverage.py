@@ -48,6 +48,7 @@ class Coverage:
         threads: The most threads in one run.
         entered: The actions that reached a switch point.
         by_identity: The actions that returned objects without `__eq__`.
+        with_unchecked_result: The actions that returned a value although the model only acknowledges them.
         has_result: Whether some operation returned a value that could have been wrong.
         has_commit: Whether a transaction that writes committed.
         errors: The first exception of each action.
@@ -78,6 +79,7 @@ class Coverage:
     threads: int = 0
     entered: set[str] = field(default_factory=set)
     by_identity: set[str] = field(default_factory=set)
+    with_unchecked_result: set[str] = field(default_factory=set)
     has_result: bool = False
     has_commit: bool = False
     uses_clock: bool = False
@@ -164,6 +166,8 @@ class Coverage:
         if call.has_returned:
             value = subject.to_value(action, call.value) if subject else call.value
             self.has_result |= value is not None and value is not MISSING
+            if subject and value is MISSING and call.result is not None:
+                self.with_unchecked_result.add(action)
             if subject and self.testbed.template.consistency and isinstance(value, tuple):
                 self.has_commit |= not is_pure(subject.model, Call(action, None, value), None)
 
@@ -267,6 +271,9 @@ class Coverage:
             result = unused.get(action, "objects without __eq__")
             reason = f"returns {result}{', and' if action in unused else ','} whose contents are not compared"
             yield _entry("value", action, "interpreted", reason, WRAPPER_ADVICE * (action in unused))
+        for action in sorted(self.with_unchecked_result):
+            remedy = "omit --model to compare it with sequential runs"
+            yield _entry("value", f"{action}.result", "ignored", "the model does not check it", remedy)
         for name, compared in sorted(self.testbed.runner.classes.fallbacks.items()):
             reason = f"cannot be copied and compared with ==, so only its {compared} is compared"
             yield _entry("value", name, "interpreted", reason, "stress a small class that returns plain data instead")

@@ -185,6 +185,7 @@ def _observations(coverage: Coverage) -> set[object]:
         range(coverage.threads),
         coverage.entered,
         coverage.by_identity,
+        coverage.with_unchecked_result,
         coverage.errors,
         testbed.excused.reasons,
         testbed.excused.preconditions,

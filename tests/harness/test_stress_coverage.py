@@ -221,3 +221,24 @@ def test_a_refused_element_points_to_the_capacity():
             return self.empty() and not self.put(item)
 
     assert model_check.CAPACITY_NOTE in stress(Slot, "queue").verdict.notes
+
+
+class WrongPop:
+    def __init__(self):
+        self.values = {}
+
+    def get(self, key):
+        return self.values.get(key)
+
+    def put(self, key, value):
+        self.values[key] = value
+
+    def pop(self, key):
+        self.values.pop(key, None)
+        return "wrong"
+
+
+def test_a_result_that_the_model_does_not_check_is_named():
+    listed = entries(stress(WrongPop, "kv", runs=10).verdict)
+    assert "the model does not check it" in listed["delete.result"]
+    assert "put.result" not in listed
