@@ -54,6 +54,7 @@ def test_a_history_gets_the_verdict_of_its_folder(path: Path) -> None:
     assert verdict_name(check_linearizability(read_history(path))) == path.parent.name
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("path", OF_LATTICE, ids=name_of)
 def test_models_of_the_lattice_get_the_verdicts_that_a_history_expects(path: Path) -> None:
     history = read_history(path)
@@ -79,6 +80,7 @@ def test_a_history_says_where_it_came_from_and_for_which_model_it_is(path: Path)
     assert header.model == path.parent.parent.name
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("path", PLANS, ids=name_of)
 def test_a_kept_plan_gives_the_same_run_with_the_same_anomaly(path: Path, registry: Registry) -> None:
     replayed = replay(path, registry)

@@ -91,6 +91,7 @@ def statements_on(lines, file):
     return {each.start for function in functions for each in function.statements if not lines.isdisjoint(each)}
 
 
+@pytest.mark.slow
 def test_each_call_records_the_statements_that_a_trace_function_sees(file):
     machine, recorder = runpy.run_path(file)["Machine"](), LineRecorder({file: SOURCE.encode()})
     for number in (1, 2, 3, 1, 9):
@@ -99,18 +100,21 @@ def test_each_call_records_the_statements_that_a_trace_function_sees(file):
         assert statements_on(lines, file) == statements_on(traced_lines(call, file), file) != set()
 
 
+@pytest.mark.slow
 def test_another_trace_function_sees_the_same_statements_during_recording(file):
     call, recorder = partial(runpy.run_path(file)["Machine"]().step, 1), LineRecorder({file: SOURCE.encode()})
     during = traced_lines(partial(recorder.record, call), file)
     assert statements_on(during, file) == statements_on(traced_lines(call, file), file) != set()
 
 
+@pytest.mark.slow
 def test_an_unused_copy_of_a_file_hides_no_lines(file):
     call = partial(runpy.run_path(file)["Machine"]().step, 1)
     (lines,) = LineRecorder({file: SOURCE.encode(), f"{file}.copy": SOURCE.encode()}).record(call)[1].values()
     assert statements_on(lines, file) == statements_on(traced_lines(call, file), file)
 
 
+@pytest.mark.slow
 def test_an_exception_keeps_its_line_and_the_code_is_restored(file):
     machine = runpy.run_path(file)["Machine"]()
     code = machine.step.__code__
@@ -120,6 +124,7 @@ def test_an_exception_keeps_its_line_and_the_code_is_restored(file):
     assert machine.step.__code__ is code
 
 
+@pytest.mark.slow
 def test_a_function_that_was_compiled_from_other_source_is_unchanged_and_not_reported(file):
     machine = runpy.run_path(file)["Machine"]()
     recorder = LineRecorder({file: SOURCE.replace("return COUNTER()", "return 0").encode()})

@@ -28,6 +28,7 @@ def lines_of(**order) -> list[bytes]:
     return b"".join(generate(GenerationOptions(**order))).splitlines(keepends=True)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("model", ["cas-register", "kv", "counter", "queue", "stack", "priority-queue", "semaphore"])
 def test_it_says_what_is_said_of_the_whole_history_where_somebody_got_the_answer_of_another(
     model, tmp_path, size
@@ -91,6 +92,7 @@ def operation_lines(action: str, argument, result, **more) -> bytes:
     return "".join(json.dumps({"process": 0, "f": action, **event}) + "\n" for event in events).encode()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("model", "add", "look", "argument", "last_result"),
     [("log", "append", "read", 0, 0), ("queue", "enqueue", "peek", None, 0), ("stack", "push", "peek", None, 1_999)],
@@ -174,6 +176,7 @@ def test_a_followed_set_gets_the_verdict_of_the_whole_history(reports_changes, s
     assert verdicts == {"upheld", "refuted"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("last", "expected"),
     [

@@ -100,6 +100,7 @@ def test_a_set_that_was_not_empty_names_the_option():
     assert "--initial" in verdict.notes[0]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("model", "operations", "by_key", "expected"),
     [

@@ -46,6 +46,7 @@ def concurrent(text, **header):
     return history.replace(header=msgspec.structs.replace(history.header, **header))
 
 
+@pytest.mark.sampled
 @engines
 @pytest.mark.parametrize(
     ("text", "kind", "weakest", "phrase"),
@@ -89,6 +90,7 @@ def test_anomaly_is_named_and_justified(text, kind, weakest, phrase, engine):
     assert assess(anomaly.history, consistency=weakest, engine=engine).verdict.anomaly.kind == kind
 
 
+@pytest.mark.sampled
 @engines
 @pytest.mark.parametrize(
     ("text", "header", "outside", "expected"),

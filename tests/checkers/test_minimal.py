@@ -30,6 +30,7 @@ def test_exactly_what_is_needed_is_left(values: set[int]) -> None:
     assert written(minimal_history(EIGHT, needs(*values))) == values
 
 
+@pytest.mark.slow
 @given(st.lists(st.sets(st.integers(0, 7), min_size=1), min_size=1, max_size=4))
 def test_no_operation_of_what_is_left_can_be_left_out(reasons: list[set[int]]) -> None:
     def fails(history: History) -> bool:

@@ -24,6 +24,7 @@ def opened(claim: str, variant: str) -> RunGroup:
     return group
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("claim", "is_refuted"),
     [("catalog.single_writer", False), ("catalog.search_matches_get", False), ("catalog.stale_reads", True)],

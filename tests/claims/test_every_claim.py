@@ -33,6 +33,7 @@ def groups_of(variant: str) -> list[RunGroup]:
     return run_groups(claims, REGISTRY, Options(variant=variant))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("group", groups_of("reference"), ids=lambda group: group.name)
 def test_references_keep_what_is_said_about_them(group: RunGroup, size) -> None:
     firm = [asked for asked in group.properties if REGISTRY.claim(asked.claim).kind != "sometimes"]

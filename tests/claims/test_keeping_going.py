@@ -161,6 +161,7 @@ def test_too_small_a_share_of_runs_that_prove_something_leaves_claims_undecided(
     assert rows[0.51].reason == ("only 50.0% of 20 runs completed enough operations during faults; 51% required")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("asked", "says"),
     [

@@ -163,6 +163,7 @@ def test_an_unlogged_step_may_precede_an_event_that_did_not_need_it(call: Call, 
     assert call(command, first=2, member=member).status == 0
 
 
+@pytest.mark.slow
 def test_a_refutation_names_the_line_of_the_saved_trace(call: Call) -> None:
     number = int(call("run", increment=2).out.partition("(trace, line ")[2].partition(")")[0])
     lines = Store(Path("runs")).find("latest") / "trace.jsonl"
@@ -283,6 +284,7 @@ def fail(*_: object) -> None:
     raise TypeError("planted")
 
 
+@pytest.mark.slow
 @in_run_and_exhaust
 @pytest.mark.parametrize("increment", [1, 2], ids=["correct", "wrong"])
 def test_a_bug_in_refines_is_an_internal_error(call: Call, command: str, increment: int, monkeypatch: Any) -> None:
@@ -291,6 +293,7 @@ def test_a_bug_in_refines_is_an_internal_error(call: Call, command: str, increme
     assert (result.status, "TypeError: planted" in result.err) == (70, True), result.err
 
 
+@pytest.mark.slow
 def test_a_note_is_not_blamed_for_an_unrelated_exception(call: Call, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Linearizable, "check", FunctionType(fail.__code__, vars(refines)))
     result = call("run", checker="on_history(Linearizable(Register()))", handler="self.out.note('used')")
@@ -313,6 +316,7 @@ def test_a_field_that_no_run_compared_is_named(call: Call, command: str) -> None
     assert "no run compared the field total" in call(command, expected='{"count": count, "total": count}').out
 
 
+@pytest.mark.slow
 @in_run_and_exhaust
 def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call, command: str) -> None:
     replay = call(command, handler="len(1)").err.partition("To repeat the run: upheld ")[2].split()
@@ -320,22 +324,26 @@ def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call, com
     assert upheld("show", "latest").status == 0
 
 
+@pytest.mark.slow
 @in_run_and_exhaust
 def test_a_subclass_of_assertion_error_is_no_deliberate_crash(call: Call, command: str) -> None:
     result = call(command, handler='raise type("Violated", (AssertionError,), {"__module__": __name__})')
     assert (result.status, "raised Violated" in result.err) == (2, True)
 
 
+@pytest.mark.slow
 def test_no_hint_to_show_a_run_that_was_not_saved(call: Call) -> None:
     result = call("run", "-k", "--no-shrink", increment=2)
     assert (result.status, "show latest" in result.out) == (1, False)
 
 
+@pytest.mark.slow
 def test_a_node_may_use_ordinary_names(call: Call) -> None:
     names = "self.fresh = self._run = self._waiting = self._number = self._spawned = None"
     assert call("run", handler=f"{names}; await self.sleep(1)").status == 0
 
 
+@pytest.mark.slow
 @in_run_and_exhaust
 def test_refines_accepts_what_its_advice_names(call, command):
     expected = '{"cuont": count, "seen": [count]}'

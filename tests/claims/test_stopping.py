@@ -95,6 +95,7 @@ def test_slices_do_not_change_the_result(uninterrupted: ClaimResult, tmp_path: P
     assert (row.digest, row.evidence["replays"]) == (uninterrupted.digest, uninterrupted.evidence["replays"])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_slices")
 @pytest.mark.parametrize(("error", "stopped_by"), [(KeyboardInterrupt, "interrupt"), (TimeUp, "time-limit")])
 def test_a_stop_keeps_the_progress_of_shrinking(
@@ -189,6 +190,7 @@ def test_without_a_control_an_interrupt_is_raised_after_the_failure_is_saved(tmp
     assert (Store(tmp_path).find("latest") / "plan.json").is_file()
 
 
+@pytest.mark.slow
 def test_an_unwritable_store_loses_no_failure(uninterrupted: ClaimResult, tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     control = RunControl()

@@ -43,6 +43,7 @@ BAD: dict[str, tuple[str | bytes, str]] = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("case", BAD)
 def test_a_bad_history_gives_one_message_and_status_2(case: str, upheld: Callable[..., Any], tmp_path: Path) -> None:
     content, complaint = BAD[case]
@@ -106,6 +107,7 @@ MISUSES = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("case", MISUSES)
 def test_misuse_gives_a_message_that_says_what_there_is(case: str, upheld: Callable[..., Any], tmp_path: Path) -> None:
     arguments, complaint = MISUSES[case]

@@ -69,6 +69,7 @@ def test_no_claim_is_upheld_without_the_determinism_check(
     assert ("determinism" in claim["reason"]) == (verdict == "undecided")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arguments", [("run",), ("run", "-k"), ("verify",)], ids=" ".join)
 def test_a_check_that_is_slower_than_the_run_timeout_gets_more_time(upheld, system, monkeypatch, arguments):
     run, factors = Inline._run, []
@@ -98,6 +99,7 @@ def test_a_time_limit_after_the_determinism_check_leaves_a_claim_upheld(upheld, 
     assert (result.status, json.loads(result.out)["stopped_by"]) == (0, "time-limit")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("variant", "status"), [("as-written", 1), ("reference", 2)])
 def test_an_import_outside_the_digest_ends_the_results_file_but_loses_no_failure(
     upheld, system, tmp_path, variant, status
@@ -110,6 +112,7 @@ def test_an_import_outside_the_digest_ends_the_results_file_but_loses_no_failure
     assert len(Path("results.jsonl").read_text().splitlines()) == 1
 
 
+@pytest.mark.slow
 def test_the_report_is_printed_after_an_edit_and_sigterm(upheld, system, monkeypatch):
     path, run = system("pass"), Inline._run
 
@@ -133,6 +136,7 @@ def test_exhaust_upholds_nothing_after_a_panic(upheld, system, name, status):
     assert (result.status, name in result.out) == (status, True), result
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("error", ["MemoryError", "MemoryError('no room')"])
 @pytest.mark.parametrize(("command", "status"), [("run", 3), ("verify", 3), ("exhaust", 2)])
 def test_a_node_that_runs_out_of_memory_is_not_refuted(upheld, system, command, status, error):
@@ -156,6 +160,7 @@ def test_a_stopped_replay_is_not_upheld(upheld, system, monkeypatch, statement, 
     assert (result.status, '"upheld"' in result.out) == (status, False), result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "has_option"), [("run", True), ("exhaust", False)])
 def test_only_a_command_with_the_option_suggests_virtual_determinism(upheld, system, command, has_option):
     result = upheld(command, system("time.time()"))

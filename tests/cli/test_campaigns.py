@@ -105,6 +105,7 @@ def test_the_share_of_runs_that_prove_something_decides_when_it_is_asked_for(
     assert upheld(*command, "--require-share", "0.8").status == 3
 
 
+@pytest.mark.slow
 def test_results_of_another_campaign_are_left_alone(upheld: Callable[..., Any], tmp_path: Path) -> None:
     path = tmp_path / "results.jsonl"
     upheld(*FORGETFUL, "--runs", "5", "--results", path, *INLINE)

@@ -64,6 +64,7 @@ def test_a_slow_check_is_repeated_even_if_killed_runs_are_accepted(upheld, syste
     assert (result.status, "its runs differ" in result.err) == (2, True), result
 
 
+@pytest.mark.slow
 def test_a_replay_does_not_suggest_an_option_that_it_lacks(upheld, system):
     assert upheld("run", system, "--variant", "as-written", "--runs", 3).status == 1
     Path("clock").touch()

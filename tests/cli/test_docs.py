@@ -123,6 +123,7 @@ def anchors(page: Path) -> set[str]:
 LINKED_PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "benchmarks" / "README.md"])
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("page", LINKED_PAGES, ids=lambda page: page.relative_to(ROOT).as_posix())
 def test_every_link_works_without_the_generated_pages(page: Path) -> None:
     for path, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", page.read_text()):
@@ -134,6 +135,7 @@ def test_every_link_works_without_the_generated_pages(page: Path) -> None:
 HELP_POINTER = re.compile(r"""(?:\bhelp\([\\"']*|\bpydoc )(upheld\.[\w.]*\w)""")
 
 
+@pytest.mark.slow
 def test_no_page_or_message_refers_to_the_help_of_a_module_or_an_internal_name() -> None:
     """Rules for users belong in docs/reference/. Only a public class or function has its own help."""
     public = set(re.findall(r"^([\w.]+)(?:\(| has )", (ROOT / "tests/promises/names.txt").read_text(), re.MULTILINE))

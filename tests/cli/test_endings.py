@@ -34,6 +34,7 @@ def said(err: bytes) -> list[str]:
     return [line for line in err.decode().splitlines() if not re.search(r" \.\.\. \d+ s$", line)]
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not FULL.exists(), reason="needs /dev/full")
 @pytest.mark.parametrize(
     "command",
@@ -57,6 +58,7 @@ def test_a_verdict_needs_no_output(stale: Path) -> None:
     assert (done.returncode, said(done.stderr)) == (1, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["SIGTERM", "SIGHUP"])
 @pytest.mark.posix("sends a signal that the process handles")
 def test_a_signal_leaves_no_half_of_a_file(start: Callable[..., Any], tmp_path: Path, name: str) -> None:

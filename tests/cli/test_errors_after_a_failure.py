@@ -53,6 +53,7 @@ def test_an_error_in_the_search_for_the_other_claims(upheld, monkeypatch):
     assert json.loads(result.out)["verdict"] == "refuted"
 
 
+@pytest.mark.slow
 def test_a_handler_error_in_a_later_seed(upheld, monkeypatch):
     result_of, refuted = RunGroup.result, []
 

@@ -81,6 +81,7 @@ def changed_plan(**fields):
     return "plan.json"
 
 
+@pytest.mark.slow
 def test_a_schedule_no_longer_fails_once_the_system_is_mended(upheld, cell):
     assert upheld("exhaust", cell, "--mutant", "forgetful-cell").status == 1
     result = upheld("replay", changed_plan(mutants=[], expect={"anomaly": {"cell.linearizable": ""}}), cell)

@@ -49,6 +49,7 @@ def test_who_decides_a_model_and_at_which_cost_is_told_by_explain_and_list(uphel
     assert {"linearizability", "isolation.decision"} <= {row["decided by"] for row in listed}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "place"),
     [

@@ -42,6 +42,7 @@ def test_behind_virtual_fences_the_same_system_is_put_to_the_test(upheld: Callab
     assert [row["verdict"] for row in json.loads(result.out)["claims"]] == ["upheld", "refuted"]
 
 
+@pytest.mark.slow
 def test_a_plan_found_behind_virtual_fences_says_so_and_is_replayed_behind_them(
     upheld: Callable[..., Any], clocked: Path
 ) -> None:

@@ -22,6 +22,7 @@ def test_it_waits_for_the_end_of_a_line_and_stops_at_the_violation(start, tmp_pa
     assert b"read() must return 7; it returned 77" in out
 
 
+@pytest.mark.slow
 def test_the_end_of_a_pipe_is_the_end_of_the_history(start) -> None:
     with start("check", "--follow", "-", stdin=subprocess.PIPE) as process:
         process.communicate(f"{WRITE}1 invoke read\n1 ok read 7\n".encode(), timeout=100)

@@ -176,6 +176,7 @@ def test_completion_is_installed_once(shell, first, upheld, tmp_path, monkeypatc
     assert "_UPHELD_COMPLETE" in Path(script).read_text() in upheld("--show-completion").out
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("shell", "told"), [("zsh", "compadd -- verify"), ("fish", "verify\n"), ("pwsh", "verify::: \n")]
 )

@@ -92,6 +92,7 @@ def names(value: Any) -> Iterator[str]:
                 yield from names(inner)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", COMMANDS)
 @pytest.mark.sampled
 def test_a_command_prints_one_object_with_the_promised_fields(name: str, told: Callable[[str], dict[str, Any]]) -> None:
@@ -123,6 +124,7 @@ def test_a_row_has_the_promised_fields(name: str, told: Callable[[str], dict[str
     assert all(f"`{field}`" in PROMISED for field in ROW | FAILURE)
 
 
+@pytest.mark.slow
 def test_the_runs_of_a_group_have_the_promised_fields(told: Callable[[str], dict[str, Any]]) -> None:
     assert [set(group) for group in told("run")["groups"]] == [GROUP]
     assert all(f"`{field}`" in PROMISED for field in GROUP)

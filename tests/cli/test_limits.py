@@ -87,6 +87,7 @@ def test_the_page_gives_the_constants_of_the_code() -> None:
     assert [phrase for phrase in phrases if phrase not in PAGE] == []
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("command", [("check",), ("check", "--lenient"), ("show",), ("report",), ("convert",)], ids=str)
 @pytest.mark.parametrize("name", ["bytes", "line", "events"])
 def test_a_limit_is_named_by_its_option(upheld: Upheld, command: tuple[str, ...], name: str) -> None:

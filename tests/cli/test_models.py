@@ -33,6 +33,7 @@ def test_a_history_is_judged_and_drawn_by_it(upheld) -> None:
     assert "must return true" in Path("report.html").read_text()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("command", ["check", "show", "report"])
 @pytest.mark.parametrize(
     ("right", "wrong", "said"),

@@ -46,6 +46,7 @@ CSV = "process,type,f,value\n" + "".join(f"0,{kind},{action},7\n" for kind, acti
 COMMANDS = ("verify", "run", "replay", "check", "show", "list", "runs", "convert")
 
 
+@pytest.mark.slow
 def test_help_imports_nothing_heavy() -> None:
     code = "import sys; sys.argv = ['upheld', '--help']\nfrom upheld.cli import main\ntry: main()\nexcept SystemExit: pass\n"
     code += f"print([name for name in {HEAVY!r} if name in sys.modules], file=sys.stderr)"

@@ -105,6 +105,7 @@ def test_a_run_without_history_or_verdicts_is_listed_and_cannot_be_shown(upheld)
     assert (shown.status, "has no history.jsonl" in shown.err) == (2, True)
 
 
+@pytest.mark.sampled
 @pytest.mark.usefixtures("old_runs")
 @pytest.mark.parametrize(
     ("command", "status"),

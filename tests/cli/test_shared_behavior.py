@@ -116,6 +116,7 @@ def test_every_command_is_in_the_table():
     assert {name for name in names if name.split()[-1] not in others} == {each.name for each in COMMANDS}
 
 
+@pytest.mark.sampled
 @for_each()
 def test_a_shared_option_is_accepted_or_refused_with_a_reason(command):
     refused = []
@@ -141,6 +142,7 @@ def test_a_pass_agrees_with_its_exit_status(run, command):
     assert (result.status, report["verdict"], report["stopped_by"]) == (0, "upheld", None)
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @for_each()
 def test_a_failure_agrees_with_its_exit_status_and_is_the_latest_run(run, upheld, command):
@@ -156,6 +158,7 @@ def test_a_failure_agrees_with_its_exit_status_and_is_the_latest_run(run, upheld
         assert again.status == STATUSES[json.loads(again.out)["verdict"]]
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @for_each()
 def test_a_failure_is_reported_if_the_store_cannot_be_written(run, command):

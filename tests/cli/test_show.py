@@ -99,6 +99,7 @@ LISTS = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("what", LISTS)
 def test_a_list_is_printed_from_the_registry(what: str, upheld: Callable[..., Any]) -> None:
     field, expected = LISTS[what]

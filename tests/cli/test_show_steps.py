@@ -118,6 +118,7 @@ def debug(upheld, commands: str, *options: str):
     return result
 
 
+@pytest.mark.slow
 def test_views_of_a_failure(upheld, copy_step) -> None:
     summary = upheld("show", "latest").out
     assert summary.startswith("✗ refuted")
@@ -152,6 +153,7 @@ def test_views_open_at_the_same_suspected_line(upheld, copy_step) -> None:
     assert f"relay.py({FAULTY_LINE})handle()" in stopped
 
 
+@pytest.mark.slow
 def test_run_without_a_verdict_opens_at_its_exception(upheld) -> None:
     Path("typo.py").write_text(RELAY.replace("FAULTS", "frozenset(['delay'])"))
     assert upheld("verify", "typo.py", "--jobs", "1", "--runs", "5").status == 2
@@ -222,6 +224,7 @@ def test_values_and_source_stay_text(upheld, copy_step, monkeypatch) -> None:
     assert "[bold]\\x1b[0m" in out
 
 
+@pytest.mark.slow
 def test_invalid_requests_and_a_run_without_steps(upheld, copy_step) -> None:
     for arguments, message in (
         ("show latest --step 9999", "the run has no step 9999; use a number from 1 to"),
@@ -250,6 +253,7 @@ def test_damaged_steps_leave_the_run_readable(upheld, copy_step) -> None:
         assert "replay the run to record them again" in " ".join(text.split())
 
 
+@pytest.mark.slow
 def test_debugger(upheld, copy_step) -> None:
     stopped = debug(upheld, "p type(message).__name__\nimport time; time.time()\ncontinue\n", "--debug")
     assert (stopped.status, "'CopyValue'" in stopped.err, "(Pdb)" in stopped.out) == (1, True, False)

@@ -42,6 +42,7 @@ def unshrunk(upheld, monkeypatch):
     return Path(folder)
 
 
+@pytest.mark.slow
 def test_an_interrupted_failure_is_shrunk_into_a_new_run(upheld, unshrunk):
     before = contents(unshrunk)
     result = upheld("shrink", unshrunk, "--json")
@@ -53,6 +54,7 @@ def test_an_interrupted_failure_is_shrunk_into_a_new_run(upheld, unshrunk):
     assert json.loads(upheld("replay", "latest", "--json").out)["expected"] == shrunk.plan().expect.digest
 
 
+@pytest.mark.slow
 def test_the_original_seed_is_kept(upheld, unshrunk):
     plan = json.loads((unshrunk / "plan.json").read_text())
     plan["expect"]["original_seed"] = 77
@@ -79,6 +81,7 @@ def test_an_interrupt_saves_the_smallest_failure_so_far(upheld, unshrunk, monkey
     assert [SavedRun.open(Path(suggested(result.err)[1])).plan().size] == smaller
 
 
+@pytest.mark.slow
 def test_the_time_limit_and_the_budget_name_the_command(upheld, unshrunk, monkeypatch):
     result = upheld("shrink", unshrunk, "--max-time", "1ms", "--json")
     assert (result.status, json.loads(result.out)["stopped_by"]) == (1, "time-limit")
@@ -87,6 +90,7 @@ def test_the_time_limit_and_the_budget_name_the_command(upheld, unshrunk, monkey
     assert suggested(upheld("run", SUBJECTS, "--runs", 5).err)[0] == "shrink"
 
 
+@pytest.mark.slow
 def test_it_goes_on_where_the_budget_of_work_ended(upheld, monkeypatch):
     monkeypatch.setenv("SUBJECT", "broken")
     monkeypatch.setattr("upheld.harness.campaigns.reproduction.WORK_MAX", 1)
@@ -96,6 +100,7 @@ def test_it_goes_on_where_the_budget_of_work_ended(upheld, monkeypatch):
     assert "stopped early" not in result.err
 
 
+@pytest.mark.slow
 def test_a_failure_is_reported_if_the_result_cannot_be_saved(upheld, unshrunk):
     Path("file").touch()
     result = upheld("shrink", unshrunk, "--store", "file/runs", "--json")

@@ -66,6 +66,7 @@ def test_what_holds_in_all_states_is_upheld(upheld: Callable[..., Any]) -> None:
     assert "managers=4, liveness property 'decided'  model checking, by searching" in result.out
 
 
+@pytest.mark.slow
 def test_a_broken_variant_is_refuted_by_a_run_that_fits_a_terminal(
     upheld: Callable[..., Any], golden: Callable[[str, str], None], monkeypatch: pytest.MonkeyPatch
 ) -> None:

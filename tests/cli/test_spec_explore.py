@@ -46,6 +46,7 @@ def write(members: str) -> str:
     return name
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("members", "options", "status", "text"),
     [

@@ -119,6 +119,7 @@ def project(tmp_path: Path) -> Iterator[None]:
     forget_modules()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("driver", DRIVERS)
 @pytest.mark.parametrize("source", SOURCES)
 def test_a_bug_is_found_and_replayed_until_it_is_fixed(source: str, driver: str, upheld: Upheld) -> None:
@@ -153,6 +154,7 @@ def test_the_other_commands_open_a_saved_failure(upheld: Upheld) -> None:
     assert [field for field in found if f"`{field}`" not in promised] == []
 
 
+@pytest.mark.slow
 def test_a_failure_replays_after_the_project_has_moved_and_lost_its_specification(
     upheld: Upheld, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -255,6 +257,7 @@ class Driver:
     assert upheld("show", "latest").status == 0
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("members", "kind", "sign"),
     [

@@ -47,6 +47,7 @@ def client(tmp_path):
         yield client
 
 
+@pytest.mark.slow
 def test_sqlite_needs_no_setup_and_other_commands_take_the_run(upheld):
     result = upheld("sql", "sqlite://", "--isolation", "REPEATABLE READ", *SHORT)
     assert result.status == 0, result
@@ -61,6 +62,7 @@ def test_sqlite_needs_no_setup_and_other_commands_take_the_run(upheld):
     assert upheld("runs").out.count("sql/sqlite-") == 2
 
 
+@pytest.mark.slow
 def test_an_existing_database_keeps_its_tables_and_journal_mode(upheld):
     query("my.db", "CREATE TABLE mine AS SELECT 7")
     report = json.loads(upheld("sql", "sqlite:///my.db", "-w", "rw-register", "--json", *SHORT).out)

@@ -15,6 +15,7 @@ from upheld.platforms import shell
 OBJECTS = Path(__file__).resolve().parents[1] / "harness" / "shared_objects.py"
 
 
+@pytest.mark.slow
 def test_a_lost_addition_is_told_with_who_ran_when(upheld: Callable[..., Any]) -> None:
     result = upheld("stress", f"{OBJECTS}:Counter", "--model", "counter")
     assert result.status == 1

@@ -174,6 +174,7 @@ def test_a_run_has_the_same_name_in_any_folder():
     assert len(names) == 1
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("model", ["", "counter"])
 @pytest.mark.parametrize(
     ("operations", "message"),

@@ -70,6 +70,7 @@ VARIANTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", VARIANTS)
 @pytest.mark.sampled
 def test_the_exit_status_of_verify_is_about_references(case: str, upheld: Callable[..., Any]) -> None:
@@ -88,6 +89,7 @@ def test_a_mutant_of_the_reference_is_refuted_by_run_and_replay_and_named(upheld
         assert "with mutant forgetful-cell" in result.out
 
 
+@pytest.mark.slow
 def test_what_holds_is_upheld_by_run(upheld: Callable[..., Any]) -> None:
     assert upheld("run", CELL, "--runs", "5", *INLINE).status == 0
 

@@ -25,6 +25,7 @@ def test_a_correct_store_is_not_refuted(target):
     assert_upheld(SUITE, target, range(2))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "mutant", "claim"),
     [

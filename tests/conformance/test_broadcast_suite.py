@@ -36,6 +36,7 @@ CORRECT = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_chat_is_upheld(name: str) -> None:
     assert_upheld(SUITE, CORRECT[name], range(3), drops_notes=True)
@@ -52,6 +53,7 @@ def test_a_correct_chat_is_upheld_at_every_size(name: str, nodes: int) -> None:
     assert_upheld(SUITE, CORRECT[name], range(1000, 1060), nodes=nodes)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "mutant", "claim", "seed"),
     [

@@ -9,6 +9,7 @@ from upheld.harness.maelstrom.world import MaelstromWorld
 from upheld.histories.errors import UsageError
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("suite", all_suites().values(), ids=all_suites())
 def test_a_suite_with_crashes_has_delivery_after_restart(suite):
     faults = suite_module(suite_origin(suite, suite.reference)).SYSTEM.budget.faults

@@ -137,6 +137,7 @@ class Cell:
         out.send(sender, Result(message.msg_id, self.data.get(message.key)))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("flaw", "expected"),
     [("", set()), ("conflict", set()), ("code", set()), ("busy", {"keeps-failing"}), ("silence", {"keeps-failing"})],

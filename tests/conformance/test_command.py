@@ -140,6 +140,7 @@ def test_the_first_failure_can_be_replayed_while_the_suite_goes_on(upheld, monke
     assert upheld(*replay_words(notes[1])[1:]).status == 1
 
 
+@pytest.mark.slow
 def test_an_exception_is_explained_before_the_failures_that_it_causes(upheld):
     result = upheld("conform", "raft", "variants.py:Raising", *QUICK)
     assert result.status == 1
@@ -154,6 +155,7 @@ def test_run_takes_an_implementation_with_its_suite(upheld):
     assert "not applicable: " in result.err
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("command", "message"),
     [

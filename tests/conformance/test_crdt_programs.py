@@ -44,6 +44,7 @@ def counter(name: str, **hello: Any) -> Any:
     return suite
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "source", "mutants"),
     [
@@ -66,6 +67,7 @@ def test_a_program_makes_the_same_runs_as_its_adapter_in_python(kind: str, sourc
         assert run.digest == run_plan(plan, system).digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "error"),
     [
@@ -93,6 +95,7 @@ def test_only_values_must_be_equal_in_two_runs() -> None:
         counter("CounterWithRandomStart")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "hello", "message"),
     [

@@ -56,6 +56,7 @@ def verdicts(adapter: type[Any], seeds: int, *mutants: str) -> Iterator[tuple[st
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [3, pytest.param(300, marks=pytest.mark.long)])
 @pytest.mark.parametrize("adapter", CORRECT, ids=lambda adapter: adapter.__name__)
 @pytest.mark.sampled
@@ -63,6 +64,7 @@ def test_a_correct_library_is_never_refuted(adapter: type[Any], seeds: int) -> N
     assert [each for _, each in verdicts(adapter, seeds) if not isinstance(each, Upheld) and not is_vacuous(each)] == []
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", NAMES)
 def test_the_skeleton_is_correct(name: str) -> None:
     assert not any(isinstance(verdict, Refuted) for _, verdict in verdicts(getattr(SKELETON, name), 1))
@@ -221,6 +223,7 @@ def test_a_claim_that_is_switched_off_is_not_applicable(upheld) -> None:
     assert "set `no_interleaving = True`" in result.out
 
 
+@pytest.mark.slow
 def test_a_native_library_without_save_runs_without_restarts() -> None:
     inherited = {"save": TextAdapter.save, "load": TextAdapter.load, "restarts": False}
     results = list(verdicts(type("Unsaved", (LIBRARIES.NativeText,), inherited), 3))
@@ -237,6 +240,7 @@ def raising(error: Exception) -> Any:
 IDS = itertools.count()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("changes", "message"),
     [

@@ -86,6 +86,7 @@ def test_each_failure_has_a_saved_run_and_the_first_is_the_latest(conform, uphel
         assert [(row["id"], row["verdict"]) for row in replayed["claims"]] == [(each["claim"], "refuted")]
 
 
+@pytest.mark.slow
 def test_a_failure_of_the_first_seed_needs_no_calibration(conform, monkeypatch):
     monkeypatch.setattr(calibration, "_run", lambda *_, **__: pytest.fail("it calibrates"))
     result = conform("-x", "--known", "later:*", on_put="assert False")
@@ -111,6 +112,7 @@ def test_a_time_limit_before_a_failing_calibration_is_repeated_is_no_pass(confor
     assert (result["verdict"], "during the calibration" in result["claims"][0]["reason"]) == ("undecided", True)
 
 
+@pytest.mark.slow
 def test_an_unchanged_saved_failure_is_reported_without_seeds_or_shrinking(conform):
     (first,) = conform("-x", sync="pass")["failures"]
     result = conform("-x", sync="pass")

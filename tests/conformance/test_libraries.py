@@ -127,6 +127,7 @@ def test_deliveries_after_restart_without_restarts_are_refused(upheld):
     assert (refused.status, "--faults crash,delivery-after-restart" in refused.err) == (2, True)
 
 
+@pytest.mark.slow
 def test_ordered_links_do_not_wait_for_the_faults_that_they_rule_out(upheld):
     command = described("ordered_links=True")
     assert upheld(*command, "--faults", "delay,duplication,reordering").status == 0
@@ -164,6 +165,7 @@ def test_the_local_executor_can_be_abandoned_in_the_middle_of_a_seed():
         executor.cancel()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pinned", ["7", None])
 def test_only_a_pinned_hash_seed_reaches_the_fresh_process(upheld, monkeypatch, pinned):
     used, original = [], determinism._from_fresh_process
@@ -174,6 +176,7 @@ def test_only_a_pinned_hash_seed_reaches_the_fresh_process(upheld, monkeypatch, 
     assert used == [pinned or "1"]
 
 
+@pytest.mark.slow
 def test_notes_do_not_call_the_implementation_reference(upheld):
     result = upheld("conform", "linearizable-store", "store.py", "--claim", "linearizable", "--nodes", "3")
     assert "store.linearizable was refuted" in result.err

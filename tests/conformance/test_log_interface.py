@@ -64,6 +64,7 @@ CORRECT = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("core", CORRECT)
 def test_a_correct_core_is_upheld_on_what_it_reports(core):
     verdicts = check(core, 3)
@@ -94,6 +95,7 @@ def test_no_kind_of_plan_refutes_a_correct_core(core):
         assert not having(Refuted, check(core, seed, nodes=None)), seed
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("core", "seed", "claim", "kind"),
     [

@@ -176,6 +176,7 @@ def test_a_verdict_that_rests_on_notes_says_so(upheld, tmp_path) -> None:
     assert "docs/suites/consensus.md" in text
 
 
+@pytest.mark.slow
 def test_a_list_in_a_reply_is_refused_before_the_campaign(upheld, tmp_path) -> None:
     (tmp_path / "listing.py").write_text(NODES)
     result = upheld("conform", "causal-broadcast", "listing.py:LiveList", *QUICK)

@@ -42,6 +42,7 @@ CORRECT = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CORRECT)
 @pytest.mark.sampled
 def test_a_correct_implementation_is_upheld(name: str) -> None:

@@ -115,6 +115,7 @@ def test_an_error_that_upheld_raises_is_located_in_the_program(mistake: str) -> 
     assert [error.location for error in run(mistake).errors] == ["faulty_program"]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("mistake", "problem"),
     [
@@ -137,6 +138,7 @@ def test_a_violation_of_the_protocol_is_a_usage_error(mistake: str, problem: str
     assert logged == "  handling a put"
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("mistake", "cause"), [("random", "iteration over a hash map"), ("global-state", "the earlier runs of the same")]
 )

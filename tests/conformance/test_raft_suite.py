@@ -136,6 +136,7 @@ def assert_no_alarm(implementation: Implementation, seeds: Iterable[int], nodes:
             assert is_fine, (claim.id, evidence.history.header.seed, each)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CORRECT)
 @pytest.mark.sampled
 def test_a_correct_raft_is_not_refuted(name: str) -> None:
@@ -149,6 +150,7 @@ def test_a_correct_raft_is_not_refuted_at_any_size(name: str) -> None:
         assert_no_alarm(CORRECT[name], range(100 * nodes, 100 * nodes + 30), nodes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 60), marks=pytest.mark.long)], ids=str)
 @pytest.mark.parametrize("implementation", [paper_raft.PAPER, REFERENCE], ids=["paper", "reference"])
 def test_a_missing_kind_of_note_refutes_nothing(implementation: Implementation, seeds: range) -> None:
@@ -205,6 +207,7 @@ def test_every_planted_bug_is_found_without_notes() -> None:
     assert black_box == {kebab(bug.__name__) for bug in paper_raft.BUGS}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("implementation", "mutants", "claim", "seed"),
     [
@@ -249,6 +252,7 @@ def test_notes_refuse_a_log_that_starts_at_zero() -> None:
         notes.restored(1, None, [0, 1])
 
 
+@pytest.mark.slow
 def test_the_skeleton_works_as_a_single_node() -> None:
     assert_no_alarm(load_object(f"{ROOT}/examples/suites/raft.py:IMPLEMENTATION"), range(3), nodes=1)
 

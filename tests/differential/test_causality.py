@@ -50,6 +50,7 @@ def pasts(draw: st.DrawFn) -> Past:
     return Past(chain.astype(np.int64), place, edges, reads, writes)
 
 
+@pytest.mark.slow
 @given(
     st.integers(1, 12).flatmap(
         lambda rows: st.tuples(st.just(rows), st.lists(st.tuples(*[st.integers(0, rows - 1)] * 2)))

@@ -135,6 +135,7 @@ def read(operation: Operation) -> list[Any]:
     return [] if is_write(operation.action) else [operation.result]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("model", "asked", "lies"), MODELS, ids=lambda each: getattr(each, "name", ""))
 def test_a_counter_example_is_refuted_by_itself_and_holds_who_wrote_what_was_read(
     model: Any, asked: Asked, lies: Sequence[Any], size

@@ -148,6 +148,7 @@ def kinds(acts: ActsAs | None) -> Iterator[str]:
         acts = acts.otherwise
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", OBJECTS)
 def test_monitor_agrees_with_brute_force(name: str, size) -> None:
     model, seen = OBJECTS[name].model, Counter[tuple[type, bool]]()
@@ -160,6 +161,7 @@ def test_monitor_agrees_with_brute_force(name: str, size) -> None:
     assert min(seen[kind, False] for kind in (Upheld, Refuted)) > size(HISTORIES) / 20, seen
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", OBJECTS)
 def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.MonkeyPatch, size) -> None:
     monkeypatch.setattr(import_module("upheld.checkers.linearizability.monitors.run"), "SEARCH_WHOLE_OPERATIONS_MAX", 0)
@@ -170,6 +172,7 @@ def test_counterexample_is_refuted_by_itself(name: str, monkeypatch: pytest.Monk
             assert not is_linearizable(verdict.anomaly.history, model), render(history)
 
 
+@pytest.mark.sampled
 @pytest.mark.skipif(native.core is None, reason="there is one engine")
 @pytest.mark.parametrize("name", OBJECTS)
 def test_both_engines_find_the_same_orders_and_cores(name: str, size) -> None:

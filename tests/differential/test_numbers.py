@@ -79,6 +79,7 @@ def test_floats_change_no_verdict_of_a_checker_that_is_called_directly(name):
     pytest.fail(f"the histories must be both valid and invalid, but gave only {seen}")
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("name", "initial"),
     [

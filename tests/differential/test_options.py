@@ -7,6 +7,7 @@ import pytest
 options = import_module("definitions.options")
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("option", options.OPTIONS)
 def test_every_option_is_judged_as_brute_force_judges_it(option: str, size) -> None:
     found = options.tally(option, "a slice", size(60))

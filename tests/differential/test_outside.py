@@ -84,6 +84,7 @@ def is_written(value: Any, operations: Iterable[Operation]) -> bool:
     return False
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("model", "asked", "values"),
     [(CasRegister(), REGISTER, (None, 1, 2, 3, 7, "?")), (KeyValue(), MAP, (None, 1, *STRINGS, "?"))],

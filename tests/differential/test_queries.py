@@ -97,6 +97,7 @@ KNOWN = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", KNOWN)
 def test_known_verdicts(history, name):
     transactions, upheld, kind = KNOWN[name]

@@ -35,6 +35,7 @@ def writes(line: bytes, *values: bytes) -> bytes:
     return b"".join(line % (kind, value) for value in values for kind in (b"invoke", b"ok"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [codec.NAME for codec in CODECS])
 @pytest.mark.sampled
 def test_a_damaged_file_is_read_the_same_with_the_native_core_and_without(name) -> None:

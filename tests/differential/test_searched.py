@@ -16,6 +16,7 @@ def test_the_search_agrees_with_brute_force(size) -> None:
     assert {outcome for _, outcome, _ in results} == {"upheld", "refuted"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["map", "whole-map", "siblings", "set", "counter"])
 @pytest.mark.sampled
 def test_a_correct_store_is_upheld(kind: str) -> None:

@@ -63,6 +63,7 @@ def history_of(name, model, rng):
     return execution.history(rng.choice(lies) if lies and rng.random() < 0.6 else None)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", [*NAMES.split(), *STARTS])
 def test_a_search_that_takes_the_shortcuts_at_once_says_the_same_and_proves_it(name, monkeypatch, size) -> None:
     kind = name.split()[0]
@@ -151,6 +152,7 @@ def generated(folder, **order):
     return read_history(path)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", [*REPAIRED, "set that tells"])
 def test_an_order_is_one_by_the_model_and_a_proof_is_of_a_history_that_the_search_refutes(name, size) -> None:
     kind, met = name.split()[0], Tally()
@@ -309,6 +311,7 @@ def beam_cache(history, model, steps_max):
     return result.order is not None
 
 
+@pytest.mark.sampled
 @needs_core
 @pytest.mark.parametrize("capacity", [1, 2])
 def test_the_beam_finds_the_order_of_a_small_cache_that_has_one_and_no_other(capacity) -> None:

@@ -59,6 +59,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
     forget()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("source", "edited", "matters"),
     [
@@ -130,6 +131,7 @@ def test_bytecode_from_before_an_edit_of_the_same_size_and_time_is_not_used(star
     assert import_code(main).NUMBER == 2
 
 
+@pytest.mark.slow
 def test_an_edit_during_a_campaign_does_not_reach_a_worker(start: Start) -> None:
     main = start(
         {"checks/tested.py": "def number(seed):\n  import beside\n  return beside.NUMBER\ndef idle(seed): ..."}

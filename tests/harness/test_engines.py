@@ -187,6 +187,7 @@ def test_a_cluster_that_stumbles_over_an_unstarted_worker_at_its_end_costs_no_re
     assert results == {("squares", 3): 9}
 
 
+@pytest.mark.slow
 @needs_dask
 def test_a_cluster_that_stumbles_over_anything_else_is_not_hushed_up() -> None:
     class Stumbling:

@@ -47,6 +47,7 @@ HARMLESS = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", HARMLESS)
 def test_a_correct_store_is_upheld_whatever_its_writes_return(name):
     verdict = run(store(HARMLESS[name], HARMLESS[name]))
@@ -54,6 +55,7 @@ def test_a_correct_store_is_upheld_whatever_its_writes_return(name):
     assert {"put.result", "delete.result"} <= {entry.name for entry in verdict.coverage}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wrong", [lambda old, size: old is None, lambda old, size: int(old is None)])
 def test_wrong_results_of_deletes_are_recorded_and_refuted(wrong, tmp_path):
     assert isinstance(run(store(delete=wrong), path=tmp_path / "run.jsonl"), Refuted)

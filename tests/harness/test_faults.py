@@ -99,6 +99,7 @@ def test_with_and_without_a_fault_the_traces_differ_and_it_has_fired(kind: str) 
     assert kind not in without.fired or kind == "crash"
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("kind", FAULTS)
 def test_a_fault_is_undone_in_its_time_and_the_history_tells_both(kind: str) -> None:
     fault = EXAMPLES[kind]

@@ -153,6 +153,7 @@ def test_a_timer_takes_no_notice_of_the_wall_clock() -> None:
     assert [time for time, _, _ in readings(run(*jumps))] == [time for time, _, _ in readings(run())]
 
 
+@pytest.mark.slow
 def test_the_monotonic_clock_never_goes_back_whatever_acts_on_the_clocks() -> None:
     went_back = 0
     for seed in range(30):

@@ -145,6 +145,7 @@ def test_without_a_partition_everybody_hears_everybody_and_no_promise_is_kept(si
     assert not any(promise(pairs, names) for name, promise in PROMISES.items() if size >= BY_NAME[name].nodes_min)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("name", "size"), CASES)
 def test_under_a_shape_those_can_talk_whom_it_lets_talk_and_no_others(name: str, size: int) -> None:
     for seed in range(6):
@@ -295,6 +296,7 @@ def test_a_client_may_be_on_either_side_and_reaches_the_nodes_there() -> None:
     assert reached == {("n1", "c0"), ("n2", "n3", "c0")}
 
 
+@pytest.mark.slow
 def test_a_client_of_a_bridge_or_a_ring_stands_where_some_node_stands() -> None:
     """Both it and the nodes that it cannot reach, or that cannot reach it, are cut from each other as that node is."""
     for shape, seed in [(BY_NAME[name], seed) for name in ("bridge", "majorities ring") for seed in range(10)]:

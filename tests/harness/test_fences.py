@@ -409,6 +409,7 @@ ROLLS = [
 ]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("source", ROLLS)
 def test_virtual_dice_fall_the_same_in_every_run_and_differently_for_each_node_and_seed(source: str) -> None:
     system = doing(source)
@@ -419,6 +420,7 @@ def test_virtual_dice_fall_the_same_in_every_run_and_differently_for_each_node_a
     assert not set(first) & set(others)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("source", "own"),
     [

@@ -75,6 +75,7 @@ def flood(tmp_path):
     return plan_of(tmp_path, "broadcast", FLOOD)
 
 
+@pytest.mark.slow
 def test_the_printed_figures_equal_those_worked_out_by_hand(upheld, flood, tmp_path):
     (tmp_path / "plan.json").write_bytes(write_plan(flood))
     out = upheld("replay", str(tmp_path / "plan.json")).out
@@ -110,6 +111,7 @@ def test_sends_that_no_final_poll_returns_are_counted_and_do_not_refute(tmp_path
     assert "the final polls missed 2 of 3 acknowledged sends" in verdict.notes[-1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", [0, 3, 100])
 @pytest.mark.sampled
 def test_the_report_has_the_first_messages_and_the_escaped_logs(upheld, flood, tmp_path, monkeypatch, limit):

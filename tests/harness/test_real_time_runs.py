@@ -66,6 +66,7 @@ def never_commits(monkeypatch):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("definite", ["errs.py:Busy", "errs:Busy"])
 def test_a_class_is_the_same_by_file_and_by_module(live, definite):
     result = live("busy", "--definite", definite)
@@ -73,6 +74,7 @@ def test_a_class_is_the_same_by_file_and_by_module(live, definite):
     assert (result.status, puts["ok"], puts["info"]) == (1, 0, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("client", "options", "expected"),
     [
@@ -90,11 +92,13 @@ def test_an_interrupted_run_is_checked_and_saved(live, client, options, expected
     assert (saved["verdict"], saved["reason"]) == (expected, report["reason"])
 
 
+@pytest.mark.slow
 def test_a_lack_of_memory_in_the_client_does_not_refute(live):
     result = live("out_of_memory", "--definite", "builtins:Exception")
     assert (result.status, result.out) == (2, "")
 
 
+@pytest.mark.slow
 def test_crash_and_kill_are_the_same_fault():
     with cluster(PROBE, nodes=1, grace="500ms") as servers:
         assert (servers.can("crash"), servers.can("kill")) == ("", "")

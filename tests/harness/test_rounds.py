@@ -339,6 +339,7 @@ def test_a_safety_violation_in_the_short_ending_is_reported() -> None:
     assert parse_plan(plan.encode()).claims == ("early",)
 
 
+@pytest.mark.slow
 def test_the_short_ending_refutes_no_claim_that_needs_a_whole_recovery() -> None:
     assert try_early_requests(needs_heal=True, must_be_last=False) == ()
     assert try_early_requests(needs_heal=False, must_be_last=True) == ()

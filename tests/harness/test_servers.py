@@ -24,6 +24,7 @@ def temporary_folders(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
 
 
+@pytest.mark.slow
 def test_the_story_of_a_lost_write_names_the_fault():
     written = threading.Event()
 
@@ -122,6 +123,7 @@ def test_placeholders_are_filled_in_and_other_braces_left_alone():
         assert n1.fill("{port:raft}") == n2.fill("{n1.port:raft}") != str(n1.port)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("command", "how", "told"),
     [

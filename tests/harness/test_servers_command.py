@@ -106,6 +106,7 @@ def test_several_runs_with_a_custom_fault_are_summarized_replayed_and_reported(u
     assert set(re.findall(r"(\d+) operations", page)) == {str(last["operations"])}
 
 
+@pytest.mark.slow
 def test_help_works_on_every_public_name():
     for name in package.__all__:
         value = getattr(package, name)

@@ -110,6 +110,7 @@ def test_a_reset_ends_the_connections_of_one_server(cluster):
     assert say(n1, "echo", N2, "hello") == "hello"
 
 
+@pytest.mark.slow
 def test_a_client_that_was_sent_to_the_proxy_is_cut_from_nobody(cluster):
     n1 = cluster.servers[0]
     with (

@@ -71,6 +71,7 @@ def test_servers_are_started_paused_killed_and_removed():
     assert not folder.exists()
 
 
+@pytest.mark.slow
 def test_firewall_of_this_machine_is_never_changed():
     hosts = [host.replace(".9:", f".{number}:") for number, host in enumerate(free_hosts(2), 9)]
     with cluster([*REPLICA, "-"], hosts=hosts, via="env") as servers:

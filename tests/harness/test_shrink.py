@@ -168,6 +168,7 @@ def test_a_failure_that_needs_certain_operations_and_faults_shrinks_to_exactly_t
     assert shrink(failure, when(fails, at_ns=20 * S), replays_max=2_000).plan == found.plan
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(), unique=True, max_size=30), st.data())
 def test_ddmin_finds_exactly_what_is_needed(items: list[int], data: st.DataObject) -> None:
     needed = set(data.draw(st.lists(st.sampled_from(items), max_size=5))) if items else set()

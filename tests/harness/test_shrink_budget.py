@@ -114,6 +114,7 @@ def test_the_budget_ends_each_search_at_the_same_replay() -> None:
     assert (second.result.replays, second.result.run.digest) == (first.result.replays, first.result.run.digest)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("small_budget")
 def test_built_in_systems_and_resumed_searches_have_no_limit_on_work() -> None:
     assert minimize("upheld.claims.consensus").result.replays == 40 + 2

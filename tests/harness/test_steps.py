@@ -123,12 +123,14 @@ def check_messages(record: StepRecord, run: Run) -> None:
         assert all(run.evidence.history[event].time == step.time for event in step.events)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 10))])
 def test_rebuilt_state_equals_real_state_under_random_faults(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     plan = generate_plan(COUNTERS, variant="reference", workload="adding", profile="storm", seed=seed, nodes=2)
     check_against_simulator(plan, COUNTERS, monkeypatch)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     "name",
     [
@@ -148,6 +150,7 @@ def on(event: str) -> dict[str, Any]:
     return {"on": Occurrence("n1", event), "undo_after_ns": 50 * MS}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("fault", "kind", "fate", "reason", "deliveries"),
     [
@@ -510,6 +513,7 @@ def test_saved_steps_are_read_back_and_do_not_outlive_their_run(tmp_path: Path) 
     assert SavedRun.open(Store(tmp_path).save("run", run, [])).steps() is None
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("old", "new", "problem"),
     [

@@ -93,6 +93,7 @@ def test_nothing_is_wrong_with_what_is_right(factory: Callable[[], Any], model: 
     assert verdict.notes == ()
 
 
+@pytest.mark.slow
 def test_a_thread_that_waits_for_what_nobody_sees_holds_up_no_other_and_is_told() -> None:
     verdict = stress(objects.Token, "counter", runs=10, seed=1).verdict
     assert isinstance(verdict, Upheld)
@@ -175,6 +176,7 @@ class Shop:
         return self._prices.get(call.key)
 
 
+@pytest.mark.slow
 def test_whoever_can_perform_one_operation_gets_a_history_and_a_verdict(tmp_path: Path) -> None:
     path = tmp_path / "history.jsonl"
     options: dict[str, Any] = {"actions": ("get", "put"), "definite": (Refused,)}

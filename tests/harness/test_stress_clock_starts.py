@@ -40,6 +40,7 @@ def lease():
     return lambda: granted <= time.time() < granted + 3_600
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("make_entry", "start"),
     [
@@ -57,6 +58,7 @@ def test_a_race_behind_a_live_entry_is_found_and_replays(make_entry, start, monk
     assert isinstance(rerun(result.plan, counter(make_entry()), runs=0).result.verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_a_model_is_checked_at_the_real_time():
     is_live = expiring(time.monotonic, 3_600)
 
@@ -74,6 +76,7 @@ def test_a_model_is_checked_at_the_real_time():
     assert result.plan.clock_start == "now"
 
 
+@pytest.mark.slow
 def test_a_race_that_needs_a_clock_going_backward_is_not_reported():
     imported = time.monotonic()
     result = stress(counter(lambda: time.monotonic() < imported), runs=20, threads=2, operations=1)

@@ -53,6 +53,7 @@ def results_of(factory):
     return [run.calls[0].result for run in run_twice(factory)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "statement",
     [
@@ -69,6 +70,7 @@ def test_module_imported_in_a_method_is_restored(package, statement):
     assert results_of(user) == [1, 1]  # now the module is loaded beforehand
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["Lock", "RLock"])
 def test_lock_held_during_an_import_is_free_in_the_next_run(package, kind):
     user = f"""import threading
@@ -85,6 +87,7 @@ class User:
     assert results_of(load_object("late.user:User")) == [1, 1]
 
 
+@pytest.mark.slow
 def test_state_of_a_metaclass_is_restored():
     class Counting(type):
         calls = []  # noqa: RUF012
@@ -114,6 +117,7 @@ def test_race_in_a_nested_container_is_found(container):
     assert isinstance(stress(Election, threads=2, operations=1).verdict, Refuted)
 
 
+@pytest.mark.slow
 def test_container_used_by_the_standard_library_has_no_switch_points():
     class User:
         def take(self):

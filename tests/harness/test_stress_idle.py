@@ -132,6 +132,7 @@ def test_an_assertion_in_the_final_jump_is_named() -> None:
     assert "run late, after the last call, raises AssertionError" in repr(stress(Audited, runs=4).verdict.coverage)
 
 
+@pytest.mark.slow
 def test_a_saved_sleep_without_wakeups_is_a_jump() -> None:
     sleep, use = ThreadOperation(0, "time.sleep", None, 1000, first=True), ThreadOperation(0, "use")
 

@@ -15,6 +15,7 @@ def uptime():
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("uptime_min", "expected"), [(-1, Undecided), (float("-inf"), Upheld)])
 def test_a_module_that_a_run_imports_is_not_refuted_at_the_real_time(
     tmp_path, monkeypatch, request, uptime_min, expected

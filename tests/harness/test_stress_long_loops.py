@@ -104,6 +104,7 @@ def test_every_visit_is_a_switch_point_in_one_phase() -> None:
     assert all(sum(map(next, phases)) == PERIOD for _ in range(LENGTH))
 
 
+@pytest.mark.slow
 def test_a_plan_without_a_phase_has_all_switch_points() -> None:
     plan, late = plan_of("change", "is_clean"), (Switch(0, 2 * LENGTH, 1),)
     with prepare_replay(plan, Correct) as testbed:

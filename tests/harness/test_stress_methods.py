@@ -254,6 +254,7 @@ def test_methods_are_announced_before_they_run():
     assert events[:2] == [["add"], "add"]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("annotation", "kinds"),
     [
@@ -319,6 +320,7 @@ def test_a_result_is_passed_once():
     assert {type(each.error) for each in outcomes(Pool)["release"]} == {type(None), NotCalled}
 
 
+@pytest.mark.slow
 def test_given_arguments_collide_and_follow_the_seed():
     arguments = {"amount": strategies.integers(10), "Shop.capacity": [9]}
     first, again, other = (draw(discover(Shop, probe, arguments=arguments, seed=seed)[1]) for seed in (1, 1, 2))
@@ -361,6 +363,7 @@ def load(loader: Callable[[], Awaitable[str]]):
     return loader()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "factory",
     [asyncio.Queue, asyncio.Barrier, Session, make_shop, load, lambda: asyncio.get_running_loop() and Shop(1)],

@@ -228,6 +228,7 @@ def test_suggested_precondition_is_accepted_and_named():
     assert "pop raises AssertionError: pop needs an item" in excused(stress(Stack, preconditions=statement, runs=20))
 
 
+@pytest.mark.slow
 def test_precondition_matches_a_message_of_one_word_and_is_named_if_unused():
     class Closed:
         def read(self) -> int:
@@ -316,12 +317,14 @@ def test_assertion_in_a_long_sequence_counts(preconditions, expected):
     assert isinstance(stress(Small, invariant=bool, preconditions=preconditions, runs=20).verdict, expected)
 
 
+@pytest.mark.slow
 def test_sequential_failure_lists_its_calls_once():
     text = story(stress(Seats, invariant=is_not_overbooked, threads=1))
     assert "confirm()" in text
     assert "Interleaving" not in text
 
 
+@pytest.mark.slow
 def test_precondition_does_not_match_the_functions_of_the_harness():
     assert "needs an item" in story(stress(Stack, preconditions=["call", "perform", "run"], threads=1))
 
@@ -363,6 +366,7 @@ def test_lossy_model_excuses_only_exceptions_of_sequential_runs():
     assert "KeyError: 'busy'" in story(stress(BusyCache, "lossy-map", cancel=False))
 
 
+@pytest.mark.slow
 def test_async_invariant_with_a_model():
     async def is_small(counter):
         assert await counter.read() < 2
@@ -371,6 +375,7 @@ def test_async_invariant_with_a_model():
     assert "is_small raises AssertionError" in story(result)
 
 
+@pytest.mark.slow
 def test_invariant_does_not_see_a_call_in_progress():
     def is_unlocked(seats):
         return not seats._lock.locked()
@@ -385,6 +390,7 @@ def test_replay_does_not_pass_without_an_unsaved_invariant(tmp_path):
         replay(result.folder / "stress.json")
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("factory", "options", "message"),
     [
@@ -405,6 +411,7 @@ def test_invalid_input(factory, options, message):
         stress(factory, **options)
 
 
+@pytest.mark.slow
 def test_call_that_must_finish_is_shrunk_and_replayed(tmp_path):
     result = stress(Gate, must_finish="enter", store=tmp_path)
     assert "await self._permits.acquire()" in story(result)
@@ -412,6 +419,7 @@ def test_call_that_must_finish_is_shrunk_and_replayed(tmp_path):
     assert replay(result.folder / "stress.json").verdict.anomaly.kind == "unfinished-call"
 
 
+@pytest.mark.slow
 def test_long_wait_finishes():
     assert excused(stress(ReleasingGate, must_finish=True, runs=8)) == ""
 

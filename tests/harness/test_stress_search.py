@@ -127,6 +127,7 @@ def test_every_strategy_finds_a_short_race(monkeypatch):
         assert {name for name, script in scripts if testbed.run(plan, script).verdict is not None} == set(STRATEGIES)
 
 
+@pytest.mark.slow
 def test_long_work_fits_between_two_steps_of_another_thread():
     with prepared(Lease, "use", "renew") as (testbed, plan):
         scripts = islice(Exploration(1, lambda *_: True, 10_000), 20)

@@ -256,6 +256,7 @@ def test_an_option_of_the_other_mode_is_rejected(model, options):
         stress(queue.Queue, model, **options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("meanwhile", "expected"), [(0.0, Upheld), (0.5, Refuted)])
 def test_whole_float_equals_the_integer(meanwhile, expected):
     class Gauge:

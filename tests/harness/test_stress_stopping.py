@@ -36,6 +36,7 @@ class Endless:
             sum(range(100_000))
 
 
+@pytest.mark.slow
 def test_an_interrupt_saves_the_smallest_failure_and_propagates(tmp_path, monkeypatch):
     def interrupt(*_):
         raise KeyboardInterrupt
@@ -55,6 +56,7 @@ def test_the_time_limit_ends_a_call_that_hangs():
     assert (verdict.reason, control.stopped_by) == ("the time limit was reached", "time-limit")
 
 
+@pytest.mark.slow
 def test_a_failure_that_cannot_be_saved_is_returned(tmp_path):
     (tmp_path / "stress").touch()
     result = stress(Serial, store=tmp_path)
@@ -63,12 +65,14 @@ def test_a_failure_that_cannot_be_saved_is_returned(tmp_path):
     assert result.verdict.notes[-1].startswith("cannot save the run")
 
 
+@pytest.mark.slow
 def test_a_lack_of_memory_does_not_refute():
     verdict = stress(Hungry).verdict
     assert isinstance(verdict, Undecided)
     assert "ran out of memory" in verdict.reason
 
 
+@pytest.mark.slow
 def test_the_latest_failure_can_be_replayed_by_name(upheld, tmp_path):
     stress(Serial, store=tmp_path / "runs")
     assert upheld("stress", "--replay", "latest").status == 1
@@ -84,5 +88,6 @@ class Pool:
         self._used = int(self._used) + 1
 
 
+@pytest.mark.slow
 def test_a_memory_error_of_the_objects_own_does_not_hide_a_race():
     assert isinstance(stress(Pool).verdict, Refuted)

@@ -51,6 +51,7 @@ def test_two_that_should_be_the_only_one_are_found() -> None:
     assert isinstance(stress(lasting.AskingHastily, "counter").verdict, Refuted)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("module", [property(lambda _: "elsewhere"), None], ids=["property", "none"])
 def test_state_is_restored_in_a_class_whose_module_is_no_string(module):
     cell = type("Cell", (), {"__module__": module})()

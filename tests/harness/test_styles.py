@@ -156,6 +156,7 @@ def test_the_largest_minority_usually_stays_down_if_the_budget_allows_it() -> No
     assert not any(plan.forsaken for plan in plans("dense"))
 
 
+@pytest.mark.slow
 def test_a_rare_setting_is_drawn_more_often() -> None:
     system = system_of(ranges={"extreme": lambda rng: not rng.below(8)})
     usual, short = (sum(plan.settings["extreme"] for plan in plans(style, system, 60)) for style in ("", "dense"))

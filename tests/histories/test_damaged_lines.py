@@ -52,6 +52,7 @@ def test_a_damaged_line_is_refused_unless_reading_is_lenient(tmp_path, intact, l
     assert len(read_history(path, lenient=True)) == len(read_history(write(tmp_path, intact, "")))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("intact", "line"),
     [

@@ -153,6 +153,7 @@ def read(*lines, **options):
     return ReadingOptions(**options).read_stream(BytesIO("\n".join([*lines, ""]).encode()), "app.log")
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 6), marks=pytest.mark.slow)], ids=["few", "many"])
 @pytest.mark.parametrize(("syntax", "style"), LAYOUTS)
 def test_the_verdict_is_that_of_the_clean_history(syntax, style, seeds):
@@ -173,6 +174,7 @@ def test_rows_are_paired_across_batches(style):
         assert read(text) == whole
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("syntax", NAMED)
 def test_named_columns_do_not_turn_noise_into_rows(syntax):
     for rng in map(Random, range(3)):
@@ -344,6 +346,7 @@ def test_a_damaged_write_may_explain_a_read_in_another_file(tmp_path):
     assert isinstance(check_linearizability(read_history([tmp_path / "a.log", tmp_path / "b.log"])), Undecided)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("syntax", "style"), [("logfmt", "starts"), ("json", "bare ends"), ("json", "events")])
 @pytest.mark.parametrize("is_valid", [True, False])
 def test_a_growing_log_has_the_same_verdict(syntax, style, is_valid):
@@ -391,6 +394,7 @@ def test_an_unused_duration_does_not_end_a_start_row():
     assert isinstance(check_linearizability(read(start, *WRITES, READ % 1)), Refuted)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("syntax", NAMED)
 @pytest.mark.parametrize(
     ("fields", "expected"),
@@ -486,6 +490,7 @@ def test_a_short_line_about_a_write_prevents_a_refutation(field):
 COARSE = "client={} op={} key=x value={} duration_ms=5 end=2026-03-01T10:00:0{}Z".format
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("seconds", "result", "expected", "if_exact"),
     [

@@ -43,6 +43,7 @@ FAILED = {"status": "fail", "ttl": 5}
 TIMEOUT = {"type": "err", "error": "timeout"}
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("rows", "expected"),
     [
@@ -249,6 +250,7 @@ EVENTS = [
 ]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("records", [ROWS, EVENTS], ids=["rows", "events"])
 @pytest.mark.parametrize("is_before", [True, False], ids=["before the list", "after the list"])
 @pytest.mark.parametrize(

@@ -107,6 +107,7 @@ def _as_utf16(content: bytes) -> bytes:
     return content.decode("latin-1").encode("utf-16")
 
 
+@pytest.mark.slow
 @given(
     content=st.binary(max_size=60) | nearly(),
     packed=st.sampled_from([bytes, gzip.compress, bz2.compress, lzma.compress, _as_utf16]),

@@ -134,6 +134,7 @@ def test_conversion_invents_no_real_time(tmp_path: Path, monkeypatch: pytest.Mon
     assert not read_history(converted).header.has_real_time
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("kinds", "fields", "expected"),
     [

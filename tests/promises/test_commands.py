@@ -60,7 +60,7 @@ VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step"}
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> None:
     """What a user of that time had on their disk."""
     # Copying takes longer than most commands, so leave out the stores that this one does not name.
-    unused = shutil.ignore_patterns(*(store for store in COMMIT_STORES if store not in request.node.name))
+    unused = shutil.ignore_patterns(*(store for store in (*COMMIT_STORES, "saved") if store not in request.node.name))
     shutil.copytree(HERE / "kept", tmp_path, symlinks=True, ignore=unused, dirs_exist_ok=True)
     (tmp_path / "store").rename(tmp_path / "runs")
     shutil.copytree(HERE / "programs", tmp_path, dirs_exist_ok=True)
@@ -68,6 +68,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.Fixt
     monkeypatch.delenv("PYTHONSAFEPATH", raising=False)  # a program imports its neighbors
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("status", "command"), COMMANDS)
 def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..., Any]) -> None:
     done = upheld(*shlex.split(command))
@@ -107,6 +108,7 @@ def name_of(command: str) -> str:
     return f"{name} {rest[0]}" if name in {"list", "spec"} else name
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     "folder_name",
     [

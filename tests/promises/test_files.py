@@ -26,6 +26,7 @@ def name_of(path: Path) -> str:
     return path.relative_to(KEPT).as_posix()
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("path", HISTORIES, ids=name_of)
 def test_a_history_holds_what_its_lines_say(path: Path) -> None:
     header, *lines = map(json.loads, path.read_text().splitlines())
@@ -69,6 +70,7 @@ def test_a_history_is_the_same_in_every_format(form: str) -> None:
     assert events(form) == events("jsonl")
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("path", PLANS, ids=name_of)
 def test_a_plan_is_run_and_judged(path: Path, upheld: Callable[..., Any]) -> None:
     done = upheld("replay", path, "--json")
@@ -87,6 +89,7 @@ def test_a_saved_run_keeps_its_digest(upheld: Callable[..., Any]) -> None:
     assert json.loads(done.out)["digest"] == json.loads(path.read_text())["expect"]["digest"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("results", RESULTS, ids=name_of)
 def test_results_are_told_as_they_were(results: Path, upheld: Callable[..., Any], tmp_path: Path) -> None:
     def fields_of(path: Path) -> dict[str, Field]:

@@ -155,6 +155,7 @@ def test_what_cannot_be_printed_is_spelt_out(drawn: Callable[..., Any]) -> None:
     assert r'\x1b[2Jwipe("a\nb")' in text
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3), st.sampled_from(["ok", "fail", "info"]), st.booleans()), max_size=30))
 def test_every_event_has_a_line_and_no_two_open_operations_share_a_column(
     drawn: Callable[..., Any], steps: list[tuple[int, str, bool]]

@@ -78,6 +78,7 @@ def random_script(system: str, seed: int, *, stays_in_claims: bool = False) -> S
     return cluster
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("system", GUIDE + OTHERS, ids=lambda name: Path(name).name)
 def test_a_random_script_replays_with_the_same_history_and_notes(system: str, size) -> None:
     for seed in range(size(10)):

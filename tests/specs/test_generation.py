@@ -57,6 +57,7 @@ def test_the_story_is_short_though_many_operations_are_pending(made: Make) -> No
     ]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("model", "anomaly"), PAIRS)
 def test_what_was_planted_is_found_where_it_was_planted(made: Make, model: str, anomaly: str, size) -> None:
     for seed in range(size(3)):

@@ -115,6 +115,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("body", MISTAKES, ids=range(len(MISTAKES)))
 def test_a_mistake_is_a_usage_error(body: str) -> None:
     with pytest.raises(UsageError, match=re.escape(MISTAKES[body])):

@@ -76,6 +76,7 @@ def test_a_broken_variant_fails_after_the_fewest_steps(told: dict[str, Any]) -> 
     assert first_difference(original, mutant, first, steps) == told["action"]
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", PROTOCOL_MODULES)
 def test_the_original_is_counted_where_each_mutant_is_refuted_unless_that_is_marked_as_scripted(name: str) -> None:
     found = specification(name)

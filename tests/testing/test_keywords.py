@@ -95,6 +95,7 @@ def test_an_interrupt_ends_pytest_with_the_result_so_far(tmp_path: Path, monkeyp
         run_campaign(MarkerArguments(system=CELL, variant="as-written"), seed=0, store=tmp_path)
 
 
+@pytest.mark.slow
 def test_an_unwritable_store_fails_the_test_with_the_failure(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(pytest.fail.Exception, match=r"(?s)refuted.*must return.*cannot save the run"):

@@ -227,6 +227,7 @@ def test_only_failures_leave_something_behind(report: str, folder: Path) -> None
     assert not list(folder.glob(".pytest_cache/d/upheld/test_true*"))
 
 
+@pytest.mark.slow
 def test_who_does_not_use_it_does_not_wait_for_it(tmp_path: Path) -> None:
     script = (
         "import sys, pytest; before = set(sys.modules); import upheld.testing.pytest_plugin; "

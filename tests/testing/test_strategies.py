@@ -40,6 +40,7 @@ def cell() -> System:
     return found
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("model", SHIPPED, ids=lambda model: model.name)
 def test_whatever_is_asked_of_a_shipped_model_it_answers_as_it_should(model: Any, size) -> None:
     @settings(max_examples=size(20))
@@ -82,6 +83,7 @@ def test_a_lie_is_one_answer_and_all_else_stays() -> None:
     assert len(found.operations) == 2  # a read at the same time as the write may see either
 
 
+@pytest.mark.slow
 @given(operations(Register()))
 @settings(max_examples=20)
 def test_operations_are_those_of_histories(operation: Any) -> None:

@@ -51,6 +51,7 @@ def verdicts(history: History) -> dict[str, Verdict]:
     return decision.decide(history, MODELS) | views.decide(history, ["causal.memory", "fifo.pram"])
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("engine", ["native", "pure"])
 def test_narrow_clocks_agree_with_exact_ones(engine: str, monkeypatch: pytest.MonkeyPatch, size) -> None:
     if engine == "pure":

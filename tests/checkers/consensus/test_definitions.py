@@ -494,6 +494,7 @@ EACH = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.slow
 @EACH
 @pytest.mark.sampled
 def test_a_checker_agrees_with_its_definition(
@@ -512,6 +513,7 @@ def test_a_checker_agrees_with_its_definition(
     assert min(seen[True], seen[False]) >= sum(seen.values()) // 10, f"one verdict is too rare to compare: {seen}"
 
 
+@pytest.mark.sampled
 @EACH
 def test_a_monitor_speaks_at_the_note_that_completes_the_violation(
     checker: SafetyProperty, definition: Definition, drawn: st.SearchStrategy[Trace], size

@@ -329,6 +329,7 @@ def test_verdicts_are_those_of_the_definitions(history: History) -> None:
     assert verdict_name(Lossless().check(history)) == ("undecided" if restless else "refuted" if lost else "upheld")
 
 
+@pytest.mark.slow
 @given(histories())
 @pytest.mark.parametrize(
     "checker", [Convergent(), Lossless(), PhantomFree(), DuplicateFree()], ids=lambda c: type(c).__name__

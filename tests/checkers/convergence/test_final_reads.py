@@ -178,6 +178,7 @@ CASES = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("parts", "default", "eventual"), CASES.values(), ids=CASES)
 def test_sets(parts: tuple[Any, ...], default: str, eventual: str) -> None:
     history = build(*parts)

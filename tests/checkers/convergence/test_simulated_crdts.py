@@ -200,6 +200,7 @@ def test_correct_replicas_are_upheld(simulate: Any, semantics: Any, runs: int) -
     assert len(others) <= runs // 20, others
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("simulate", "semantics"), BROKEN, ids=[each.__name__ for _, each in BROKEN])
 def test_broken_replicas_are_refuted(simulate: Any, semantics: Any) -> None:
     verdicts = (assess(simulate(semantics, seed), consistency="eventual").verdict for seed in range(40))

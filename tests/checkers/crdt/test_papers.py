@@ -190,6 +190,7 @@ def as_recorded(step):
     return LocalOperation(**{name: getattr(step, name) for name in step.__dataclass_fields__} | {"result": result})
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", SPECIFIED)
 def test_a_checker_says_what_its_paper_says(name, size):
     specification, checker = SPECIFIED[name]
@@ -300,6 +301,7 @@ def some_list(rng):
     return steps
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("may_hold_back", [False, True])
 def test_the_checker_of_lists_says_what_its_paper_says(may_hold_back, size):
     rng, found = Random("lists"), Counter()

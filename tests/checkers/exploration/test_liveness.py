@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from itertools import combinations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -75,6 +76,7 @@ def is_fair(name: str, often: type[all | any], moves: Edges, circle: set[int]) -
     return taken or not often(name in moves[state] for state in circle)
 
 
+@pytest.mark.slow
 @given(edges, st.sets(numbers), st.sets(numbers))
 def test_a_goal_is_missed_when_it_is_by_definition(edges: Edges, begins: set[int], ends: set[int]) -> None:
     walk = Walk(edges, begins, ends)

@@ -31,6 +31,7 @@ def asking(holds: Callable[[Any], bool]) -> Rules:
     return replace(rules_of(specification("two-phase").build()), invariants={"asked": holds})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "variant", "how"),
     [

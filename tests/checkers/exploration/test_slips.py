@@ -174,6 +174,7 @@ CORRECT: dict[str, Callable[[], Rules]] = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("search", SEARCHES)
 @pytest.mark.parametrize("name", CORRECT)
 def test_an_unusual_rule_is_no_slip(name: str, search: str) -> None:

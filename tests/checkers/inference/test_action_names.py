@@ -11,6 +11,7 @@ from upheld.checkers.inference import infer
 from upheld.specs.objects import AppendList
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("model", "name", "text"),
     [

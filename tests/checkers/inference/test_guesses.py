@@ -140,6 +140,7 @@ def test_a_guess_allows_delayed_updates_but_no_lost_ones(text, weak, later):
     assert isinstance(assess(history(text + later)).verdict, Upheld)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

@@ -47,6 +47,7 @@ def to_history(name, operations, rename):
     return History.of_events(events)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", ["register", "cas-register", "kv", "queue", "stack", "deque", "set", "log"])
 def test_renaming_values_does_not_change_the_verdict(name, size):
     for seed in range(size(15)):
@@ -62,6 +63,7 @@ def test_renaming_values_does_not_change_the_verdict(name, size):
         assert verdict_name(verdict) == verdict_name(expected), (seed, [*map(str, renamed.operations)], str(verdict))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("value", ["empty", "null", "ok", 0, False, [1], ["k", 1], {"value": 1}])
 def test_a_value_that_was_never_written_is_refuted_whatever_it_looks_like(value):
     text = f"0 read -> {json.dumps(value)}; 0 write 5 -> null; 0 read -> 5"

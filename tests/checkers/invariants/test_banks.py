@@ -84,6 +84,7 @@ def test_what_shows_no_balances_is_no_bank(shown: str) -> None:
 BALANCES = st.dictionaries(st.sampled_from("ab"), st.integers(-1, 6), max_size=2).map(freeze)
 
 
+@pytest.mark.slow
 @given(small.histories(st.just(("read", None, None)), lambda _: BALANCES))
 def test_a_bank_is_refuted_when_a_read_breaks_its_definition(history: History) -> None:
     shown: list[Any] = [read.result for read in small.ok(history, "read")]

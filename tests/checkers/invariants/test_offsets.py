@@ -66,6 +66,7 @@ def _told(step: str) -> list[Any]:
 SENT = "0 a@0; 0 b@1; 0 c@2;"
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("text", "expected"),
     cases(

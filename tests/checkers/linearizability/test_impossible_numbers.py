@@ -12,6 +12,7 @@ def pending(request: str) -> str:
     return "".join(f"{number} invoke {request.format(number)}\n" for number in range(1, 25))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("number", [1000, 2**61, 2**80, -5])
 @pytest.mark.parametrize(
     ("model", "update", "last"),

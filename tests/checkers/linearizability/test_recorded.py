@@ -20,6 +20,7 @@ EXPECTED = {"linearizable": Upheld, "not-linearizable": Refuted}
 ENGINES: tuple[Engine, ...] = ("native", "pure") if native.ENGINE == "native" else ("pure",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("folder", "count"), [("etcd", 32), ("kv", 4)])
 @pytest.mark.sampled

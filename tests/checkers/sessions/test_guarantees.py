@@ -178,6 +178,7 @@ def test_a_cycle_is_told_in_sentences_that_one_can_check() -> None:
     assert follows in found.anomaly.explanation
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("of", [STALE, FLIP, OPPOSITE, LATE, BEHIND, HEARSAY, CIRCLE])
 @pytest.mark.sampled
 def test_an_anomaly_needs_each_of_its_operations_and_has_a_cycle(of: History) -> None:

@@ -127,6 +127,7 @@ class LoggedWalks(Walks):
     unlogged_steps = None
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("logs", [1, NODES])
 @pytest.mark.parametrize("walks", [Walks, LoggedWalks])
 def test_depth_first_search_agrees_with_brute_force(walks: type[Walks], logs: int) -> None:
@@ -173,6 +174,7 @@ class Seats:
         return {"taken": len(state)}
 
 
+@pytest.mark.slow
 def test_one_valid_choice_of_omitted_arguments_is_enough() -> None:
     with search_limits({"trace-states": 20}):
         assert isinstance(check_logs(Seats(150), {"log": [{}] * 149 + [{"taken": 150}]}), Upheld)

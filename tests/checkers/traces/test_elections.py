@@ -126,6 +126,7 @@ def test_no_log_of_a_right_program_is_rejected() -> None:
         assert isinstance(trace_verdict(validate(Elections(), Cluster(seed).log)), Upheld)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["votes twice", "vote not on disk", "counts old votes"])
 @pytest.mark.sampled
 def test_every_bug_shows_in_some_log(bug: str) -> None:
@@ -151,6 +152,7 @@ def test_the_logs_of_the_nodes_are_put_in_order_by_their_messages(mapping: Elect
         assert isinstance(interleaving_verdict(find_interleaving(mapping, list(logs.values())), logs), Upheld)
 
 
+@pytest.mark.slow
 def test_a_bug_shows_in_logs_that_nobody_has_put_in_order() -> None:
     verdicts = []
     for seed in range(50):

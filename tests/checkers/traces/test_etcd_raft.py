@@ -199,6 +199,7 @@ def test_a_recorded_trace_is_upheld(upheld: Callable[..., Any], name: str, actio
     assert actions <= json.loads(result.out)["evidence"]["steps"].keys()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", RECORDED)
 @pytest.mark.sampled
 def test_a_changed_value_is_refuted_at_its_line(name: str, tmp_path: Path) -> None:

@@ -35,6 +35,7 @@ def verdicts(seeds: Iterable[int], *mutants: str, profile: str = "crash,partitio
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["crash,partition,loss", "crashes", "nodes"])
 @pytest.mark.sampled
 def test_traces_of_the_reference_are_runs_of_the_protocol(profile: str) -> None:

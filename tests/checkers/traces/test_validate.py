@@ -71,6 +71,7 @@ def behaves(walk: Walk, log: list[dict[str, Any]]) -> bool:
     return bool(states)
 
 
+@pytest.mark.slow
 @given(edges, st.sets(numbers.filter(bool), max_size=2), st.lists(events, min_size=1, max_size=6))
 def test_a_log_is_followed_as_the_definition_says(
     edges: Mapping[int, Mapping[str, int]], wrong: set[int], log: list[dict[str, Any]]

@@ -141,6 +141,7 @@ CASES: dict[str, tuple[str, list[Events]]] = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", CASES)
 def test_verdict(name: str) -> None:
     expected, operations = CASES[name]

@@ -127,6 +127,7 @@ CASES: dict[str, tuple[str, tuple[Step, ...]]] = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", CASES)
 def test_verdict(name: str) -> None:
     expected, steps = CASES[name]
@@ -223,6 +224,7 @@ def test_verdict_agrees_with_brute_force(seeds: range) -> None:
         assert isinstance(verdict, Refuted) != has_order(history, VersionedKeyValue()), seed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("watches", [True, False])
 @pytest.mark.parametrize("values", [0, 3])
 @pytest.mark.sampled

@@ -146,6 +146,7 @@ def test_excerpts_follow_an_exhausted_search(text: str, expected: type, monkeypa
     assert isinstance(check(text, CAUSAL), expected)
 
 
+@pytest.mark.slow
 def test_a_counterexample_leaves_out_unrelated_operations() -> None:
     noise = "; ".join(f"{each % 2} put n: {each % 3}; {each % 2} get n: -> {each % 3}" for each in range(30))
     verdict = check(f"{noise}; {RESURRECTED}; {noise}", CAUSAL)
@@ -223,6 +224,7 @@ def test_stronger_models_come_first() -> None:
     assert not any(stronger(name) & {*names[at:]} for at, name in enumerate(names))
 
 
+@pytest.mark.slow
 def test_causal_memory_with_deletes() -> None:
     assert isinstance(check(CROSSED, "causal.memory"), Upheld)
     assert isinstance(check(CROSSED, "pram"), Upheld)

@@ -31,6 +31,7 @@ def test_the_cover_takes_every_transition_that_the_implementation_chooses(seeds,
         assert ("untaken" in {entry.name for entry in verdict.coverage}) == (counts[1] < counts[3])
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("seeds", SEEDS)
 @pytest.mark.parametrize("paths", ["cover", "random"])
 @pytest.mark.parametrize("modulus", [1, 3, 100], ids=["nothing is shown", "a part is shown", "all is shown"])

@@ -36,6 +36,7 @@ def connect(tmp_path: Path) -> Iterator[Connect]:
         driver.close()
 
 
+@pytest.mark.slow
 def test_requests_are_plain_json(connect: Connect) -> None:
     driver = connect("""while read -r line; do echo '{"state": '"$line"', "error": null}'; done""")
     assert driver.start({}) == {"type": "start", "arguments": {}}

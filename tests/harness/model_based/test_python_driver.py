@@ -183,6 +183,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("case", MISTAKES)
 def test_a_mistake_in_the_driver_is_a_usage_error(case: str) -> None:
     driver, message = MISTAKES[case]

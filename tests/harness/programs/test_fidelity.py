@@ -55,6 +55,7 @@ def test_null_is_an_empty_list(maelstrom, script):
     assert {each.result for each in reads} == {()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("line", "kind", "text"),
     [
@@ -76,6 +77,7 @@ def test_what_a_schema_rejects_is_refuted_but_not_in_an_old_plan(line, kind, tex
     assert upheld("replay", result["plan"]).status == 0
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("body", ["{'type': 'hello'}", "{**reply, 'in_reply_to': 10**6}"])
 def test_a_message_that_answers_no_request_is_ignored(body, maelstrom, script):
     assert maelstrom("echo", script(f"print(json.dumps({{**out, 'body': {body}}}))"))["verdict"] == "upheld"
@@ -105,12 +107,14 @@ def test_nodes_start_in_step(maelstrom, program, tmp_path):
     assert (round(topology - init, 1), round(first - init, 1)) == (0.5, 1.0)
 
 
+@pytest.mark.slow
 def test_a_program_that_needs_clocks_in_its_first_input_is_recognized(maelstrom, program, tmp_path):
     (tmp_path / "clocks.py").write_text(NEEDS_CLOCKS)
     result = maelstrom("unique-ids", program(tmp_path / "clocks.py"))
     assert (result["verdict"], result["time"]) == ("upheld", "says")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("options", "names"), [((), "n1 n2 n3 n4 n5"), (("--nodes", "left,right"), "left right")])
 def test_nodes_have_the_names_that_are_asked_for(options, names, upheld, script):
     node = script("print('serving', me, file=sys.stderr, flush=True)")
@@ -218,6 +222,7 @@ def test_listed_offsets_must_not_be_beyond_the_commits(listed, expected, maelstr
     assert (result["verdict"], "no client committed" in str(result)) == (expected, expected == "refuted")
 
 
+@pytest.mark.slow
 def test_final_polls_ask_only_for_written_logs(maelstrom, program, tmp_path):
     (tmp_path / "kafka.py").write_text(KAFKA_WITHOUT_EMPTY_LOGS)
     result = maelstrom("kafka", program(tmp_path / "kafka.py"), "--node-count 1 --rate 100 --time-limit 1")

@@ -22,6 +22,7 @@ def test_a_folder_outlives_a_kill_and_not_a_wipe(maelstrom, program):
     assert maelstrom("unique-ids", command, f"{options} wipe")["verdict"] == "refuted"
 
 
+@pytest.mark.slow
 @pytest.mark.linux("reads /proc")
 def test_a_run_leaves_no_process_and_no_open_file(maelstrom, program):
     def held():

@@ -109,6 +109,7 @@ def test_an_action_that_succeeds_in_no_run_is_undecided(maelstrom, script):
     assert "no cas succeeded" in result["reason"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
@@ -160,6 +161,7 @@ def test_the_calm_period_sends_every_action_to_every_node(size):
         assert len({(each.node, each.action) for each in late}) == 3 * (plan.nodes - len(plan.forsaken))
 
 
+@pytest.mark.slow
 def test_a_cluster_that_serves_again_has_not_stalled(maelstrom, script):
     pauses = STOPS.replace("if", "if 12 >")
     result = maelstrom("unique-ids", script(f"reply['id'] = message['id']\n        {pauses}"))
@@ -167,6 +169,7 @@ def test_a_cluster_that_serves_again_has_not_stalled(maelstrom, script):
     assert read_plan(Path(result["plan"])).phases.quiet_ns == 3 * SECOND
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(("seconds", "status"), [(9.5, 0), (10.5, 2)])
 @pytest.mark.parametrize("options", ["", pytest.param("--faults partition --runs 2", marks=pytest.mark.slow)])
 def test_clients_wait_ten_seconds_for_init(seconds, status, options, upheld, script):

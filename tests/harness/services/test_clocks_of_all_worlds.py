@@ -80,6 +80,7 @@ def real_clocks():
     return dict(vars(time)), dict(vars(datetime)), dict(vars(date)), saved
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("world", "epoch_ns"),
     [(in_simulator, EPOCH_NS), (in_threads, WALL_START_NS), (in_service, EPOCH_NS)],
@@ -167,6 +168,7 @@ EXPIRY_CLOCKS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.sampled
 @pytest.mark.parametrize(("now", "lifetime"), EXPIRY_CLOCKS)
 def test_an_expiry_race_is_found_with_any_clock(now, lifetime):

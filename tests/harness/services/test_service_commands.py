@@ -145,6 +145,7 @@ def test_an_invalid_argument_is_named(name, value):
         Service.from_command(**{"command": "python x.py", "ask": lambda _: None, name: value})
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("command", "arguments", "message"),
     [

@@ -64,6 +64,7 @@ def test_real_processes_do_not_exist():
     assert results(run("other_process", os.getpid()))[0].startswith("ProcessLookupError")
 
 
+@pytest.mark.slow
 def test_the_only_shell_command_is_clearing_the_terminal():
     assert results(run("shell", "clear")) == [0]
     assert refusal("shell", "clear; true").startswith("os.system()")

@@ -33,6 +33,7 @@ def test_output_is_traced_outside_the_digest(capfd):
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.slow
 def test_output_is_bounded():
     found = lines(run("flood"))
     assert (len(found), len(found[0][1])) == (LINES_MAX + 1, LINE_MAX + 1)

@@ -20,6 +20,7 @@ def test_all_clocks_are_virtual():
     assert results(run("clocks", "spin")) == [((100,) * 5, "2020", 2020), 2]
 
 
+@pytest.mark.slow
 def test_every_random_value_depends_on_the_seed():
     (one,), (other,) = (results(run("randomness", seed=seed)) for seed in range(2))
     assert all(a != b for a, b in zip(one, other, strict=True))

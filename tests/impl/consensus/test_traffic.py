@@ -63,6 +63,7 @@ def busiest(run: Run) -> int:
     return max(Counter((note.node, note.time // HEARTBEAT_NS) for note in sent).values())
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("actions", [("get",), ("put",), ("get", "put")], ids="-and-".join)
 def test_answers_that_are_repeated_breed_no_messages(actions: tuple[str, ...]) -> None:
     run = repeated(Raft, actions)
