@@ -142,6 +142,7 @@ class MultiPaxos(Service, Decider):
         self.snapshot = snapshot
         for slot in [slot for slot in sorted(self.accepted) if slot <= snapshot.slot]:
             self.discard_acceptance(slot, out)
+            self.open_slots.pop(slot, None)  # A new leader also proposes slots that it already knows to be decided.
         out.sync()
         for slot in [slot for slot in self.log if slot <= snapshot.slot]:
             del self.log[slot]

@@ -221,6 +221,18 @@ def test_a_snapshot_takes_the_place_of_what_it_stands_for() -> None:
     assert (learner.applied, learner.store.get("x")) == (2, 8)
 
 
+def test_a_reelected_leader_does_not_retransmit_a_compacted_slot() -> None:
+    node = leading(snapshot_every=2)
+    told(node, "c0", write(7, 1), write(8, 2))
+    told(node, "n2", AcceptedAll(MINE, (2,), 0))
+    told(node, "n3", PrepareAll((2, "n3"), 1))
+    timed_out(node, "election")
+    told(node, "n2", PromiseAll(node.current_ballot, (), None))
+    told(node, "n2", AcceptedAll(node.current_ballot, (1,), 0))
+    assert node.snapshot_slot == 2
+    assert [request.entries for _, request in timed_out(node, "heartbeat").sent(AcceptAll)] == [(), ()]
+
+
 def test_an_acceptor_promises_with_its_snapshot_when_it_no_longer_keeps_what_is_asked_for() -> None:
     node = decided(leading(snapshot_every=2), 7, 8)
     ((_, promise),) = told(node, "n3", PrepareAll((2, "n3"), 1)).sent(PromiseAll)
