@@ -240,4 +240,3 @@ class Decider(Candidate, ABC):
         self.next_slot = max(self.next_slot, snapshot.slot + 1)
         self.log.clear()
         self.chosen = {slot: entry for slot, entry in self.chosen.items() if slot > snapshot.slot}
-        self.open_slots = {slot: voters for slot, voters in self.open_slots.items() if slot > snapshot.slot}
