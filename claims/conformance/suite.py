@@ -105,6 +105,7 @@ class Suite:
         features: The description of each optional feature, by name.
         not_simulated: The main thing that the runs cannot show, for the output of a pass.
         not_tested_in_program: What the output of a program's pass names instead, if the suite simulates no cluster.
+            If it is set, the pass of a Python implementation also omits what the runs did not reach.
         notes: The class of typed notes, whose methods a program calls by name.
         from_program: Returns the argument for `build` from a program. If None, the program hosts nodes.
         takes_log: Whether the nodes may be cores on the log interface.

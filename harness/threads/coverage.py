@@ -273,7 +273,8 @@ class Coverage:
             yield _entry("value", action, "interpreted", reason, WRAPPER_ADVICE * (action in unused))
         for action in sorted(self.with_unchecked_result):
             remedy = "omit --model to compare it with sequential runs"
-            yield _entry("value", f"{action}.result", "ignored", "the model does not check it", remedy)
+            reason = "read as an acknowledgement; the model does not check it"
+            yield _entry("value", f"{action}.result", "interpreted", reason, remedy)
         for name, compared in sorted(self.testbed.runner.classes.fallbacks.items()):
             reason = f"cannot be copied and compared with ==, so only its {compared} is compared"
             yield _entry("value", name, "interpreted", reason, "stress a small class that returns plain data instead")
