@@ -324,7 +324,6 @@ def test_the_run_with_a_programming_error_is_saved(call: Call, upheld: Call, com
     assert upheld("show", "latest").status == 0
 
 
-@pytest.mark.slow
 @in_run_and_exhaust
 def test_a_subclass_of_assertion_error_is_no_deliberate_crash(call: Call, command: str) -> None:
     result = call(command, handler='raise type("Violated", (AssertionError,), {"__module__": __name__})')

@@ -15,7 +15,6 @@ CLAIMS = [dataclasses.replace(each, required=False, antecedent=lambda _: {at_ris
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("command", ["run", "verify"])
 @pytest.mark.parametrize(("at_risk", "status"), [(0, 3), (1, 0)])
 def test_a_command_with_only_optional_claims(upheld, monkeypatch, command, at_risk, status):

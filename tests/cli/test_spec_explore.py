@@ -46,7 +46,6 @@ def write(members: str) -> str:
     return name
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("members", "options", "status", "text"),
     [

@@ -72,7 +72,6 @@ VARIANTS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", VARIANTS)
-@pytest.mark.sampled
 def test_the_exit_status_of_verify_is_about_references(case: str, upheld: Callable[..., Any]) -> None:
     options, status = VARIANTS[case]
     assert upheld("verify", CELL, *options, *INLINE).status == status

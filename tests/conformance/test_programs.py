@@ -138,7 +138,6 @@ def test_a_violation_of_the_protocol_is_a_usage_error(mistake: str, problem: str
     assert logged == "  handling a put"
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("mistake", "cause"), [("random", "iteration over a hash map"), ("global-state", "the earlier runs of the same")]
 )

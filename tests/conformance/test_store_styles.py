@@ -120,7 +120,6 @@ def test_a_service_that_no_node_uses_does_not_prevent_a_pass(upheld):
     assert CUT in result.out
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("faults", "is_required"), [((), False), (("--faults", f"crash,{CUT}"), True)])
 def test_an_unused_service_of_raft_matters_only_if_the_user_names_the_fault(upheld, faults, is_required):
     options = ("--runs", "4", "--claim", "linearizable", *faults)
@@ -143,7 +142,6 @@ CLAIMS = [Claim(id="own.valid_reads", kind="always", statement="Reads are valid.
 """
 
 
-@pytest.mark.slow
 def test_a_claim_that_names_the_fault_is_undecided_if_it_has_no_effect(upheld, tmp_path):
     (tmp_path / "own.py").write_text(OWN_CLAIM)
     result = upheld("run", "own.py", "--keep-going", "--runs", "4")

@@ -74,7 +74,6 @@ def test_a_class_is_the_same_by_file_and_by_module(live, definite):
     assert (result.status, puts["ok"], puts["info"]) == (1, 0, 0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("client", "options", "expected"),
     [

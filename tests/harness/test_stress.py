@@ -93,7 +93,6 @@ def test_nothing_is_wrong_with_what_is_right(factory: Callable[[], Any], model: 
     assert verdict.notes == ()
 
 
-@pytest.mark.slow
 def test_a_thread_that_waits_for_what_nobody_sees_holds_up_no_other_and_is_told() -> None:
     verdict = stress(objects.Token, "counter", runs=10, seed=1).verdict
     assert isinstance(verdict, Upheld)

@@ -65,7 +65,6 @@ def test_a_failure_that_cannot_be_saved_is_returned(tmp_path):
     assert result.verdict.notes[-1].startswith("cannot save the run")
 
 
-@pytest.mark.slow
 def test_a_lack_of_memory_does_not_refute():
     verdict = stress(Hungry).verdict
     assert isinstance(verdict, Undecided)

@@ -490,7 +490,6 @@ def test_a_short_line_about_a_write_prevents_a_refutation(field):
 COARSE = "client={} op={} key=x value={} duration_ms=5 end=2026-03-01T10:00:0{}Z".format
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("seconds", "result", "expected", "if_exact"),
     [

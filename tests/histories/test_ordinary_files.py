@@ -43,7 +43,6 @@ FAILED = {"status": "fail", "ttl": 5}
 TIMEOUT = {"type": "err", "error": "timeout"}
 
 
-@pytest.mark.sampled
 @pytest.mark.parametrize(
     ("rows", "expected"),
     [

@@ -109,7 +109,6 @@ def test_an_action_that_succeeds_in_no_run_is_undecided(maelstrom, script):
     assert "no cas succeeded" in result["reason"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
