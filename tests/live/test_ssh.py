@@ -112,7 +112,13 @@ def test_command_line_damages_a_file_and_the_run_is_replayed(hosts, tmp_path):
     options += ["--faults", "truncate", "--files", "pid", "--json"]
     first = json.loads(subprocess.check_output([*upheld, "live", *options], cwd=tmp_path))
     again = json.loads(subprocess.check_output([*upheld, "replay", "live/1", "--json"], cwd=tmp_path))
-    assert first["evidence"]["faults"] == again["evidence"]["faults"] == {"truncate": 1}
+    for evidence in first["evidence"], again["evidence"]:
+        injected = evidence["injected"]
+        assert [each["fault"] for each in injected] == ["truncate n3", "truncate n2", "truncate n1"]
+        # Whether the later faults fit into the run depends on the speed of SSH.
+        assert injected[0]["fired"]
+        assert injected[0]["detail"].startswith("truncated pid on n3")
+        assert evidence["faults"] == {"truncate": sum(each["fired"] for each in injected)}
 
 
 def test_nothing_remains_after_sigkill(hosts, tmp_path):
