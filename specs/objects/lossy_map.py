@@ -29,6 +29,7 @@ class LossyMap(Register):
     name: ClassVar = "lossy-map"
     actions: ClassVar = frozenset({"delete", "get", "set"})
     acknowledgements: ClassVar[Mapping[str, Value]] = {"delete": None, "set": None}
+    is_lossy: ClassVar = True
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("set"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {**READ_ANOMALIES, "read-your-writes": read_misses_own_write}
 

@@ -121,6 +121,7 @@ class Workload:
         actions: The actions that the system supports.
         known_actions: The actions that a standard workload can call.
         is_plannable: Whether the calls can be drawn in advance, because none needs the result of another.
+        has_short_steps: Whether short programs consist of its steps, if it is plannable. If not, see `short_argument`.
         write_actions: The actions whose effects the final reads must cover.
         initial_read: A call that returns the initial value, if the workload needs one and the model has none.
         size: The capacity that the opening tests, or 0 if there is none.
@@ -133,6 +134,7 @@ class Workload:
 
     known_actions: ClassVar[frozenset[str]] = frozenset()
     is_plannable: ClassVar[bool] = False
+    has_short_steps: ClassVar[bool] = True
     write_actions: frozenset[str] = frozenset()
     initial_read: Call | None = None
     size = 0
@@ -175,6 +177,21 @@ class Workload:
         if attempt.call.action not in self.write_actions or attempt.outcome is Kind.FAIL:
             return False
         return not attempt.is_pure(self.model)
+
+    def suits_short_program(self, call: Call) -> bool:  # noqa: ARG002  # for subclasses
+        """Return whether a short program makes this call of the opening."""
+        return True
+
+    def short_argument(self, action: str, number: int) -> Value:  # noqa: ARG002  # for subclasses
+        """Return the argument of the call with this number in a short program, or None for the default."""
+        return None
+
+    def short_reads(self, action: str, key: Value, calls: int) -> list[Call]:
+        """Return the final reads after this many calls: a pure action once, and a removal until nothing can be left."""
+        if action in acknowledgements(self.model):
+            return []
+        read = Call(action, key)
+        return [read] if is_pure(self.model, read, 1) else [read] * calls
 
     def supported(self, *actions: str) -> list[str]:
         """Return those of `actions` that the system supports."""

@@ -104,6 +104,10 @@ class CellWorkload(Workload):
             return []
         return [Call(action, write.key) for action in self.supported(self._read_action)]
 
+    def suits_short_program(self, call: Call) -> bool:
+        """Leave out the filler keys if the model allows a hidden capacity."""
+        return not (getattr(self.model, "is_lossy", False) and call.key in FILLER_KEYS)
+
     def _draw_key(self, client: Client) -> Value:
         return None if self._first_key is None else draw_key(client)
 
@@ -183,6 +187,10 @@ class CacheWorkload(CellWorkload):
         yield Turn(0, partial(self._evict, refresh="get"))
         yield Turn(1, partial(self._evict, refresh="put"))
         yield from super().opening(clients)
+
+    def suits_short_program(self, call: Call) -> bool:
+        """Use only two keys if the model has no size, because it would reject any eviction."""
+        return self.size > 0 or call.key in SHARED_KEYS
 
     def _evict(self, client: Client, refresh: str) -> None:
         """Fill the cache, use its oldest key again, add one more key, and see which one was evicted.

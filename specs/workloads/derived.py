@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import product
 from random import Random
 from threading import Lock
 from typing import Any, Final
@@ -16,6 +17,7 @@ from ...histories.event import Missing
 from ...histories.values import Value, identity, same
 from ..model import Call, Model, acknowledgements, get_validate, model_name, shard_of
 from ..objects.base import CallMix
+from ..objects.registry import MODELS
 from .base import Attempt, Client, Turn, Workload
 from .cells import SHARED_KEYS, draw_key
 
@@ -40,6 +42,11 @@ class DerivedWorkload(Workload):
         self._states: dict[Any, Any] = {}  # estimates, from which a call mix takes the values that it expects
         self._last_number = 0
         self._shapes = {action: self._shape_of(action) for action in sorted(actions)}
+        for action, shape in self._shapes.items():
+            if shape is None and self._mix is None:
+                raise UsageError(
+                    f"cannot generate an argument for {action} of {model_name(model)}; give the model a `call_mix`"
+                )
         self._classify()
 
     def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002
@@ -74,13 +81,6 @@ class DerivedWorkload(Workload):
             if not all(self._drain(client, action, key, additions) for action in self._removals):
                 missed += sum(each.is_ok for each in own)
         return missed
-
-    def argument_for(self, action: str, number: int) -> Value:
-        """Return the argument of the call with this number, or None. A lookup gets that of the call before it."""
-        shape = self._shapes[action]
-        if shape and number > 1 and self._is_lookup(action, number - 1):
-            return _argument(shape, number - 1, 0)
-        return _argument(shape, number, number - 1)
 
     def _drain(self, client: Client, action: str, key: Value, additions: int) -> bool:
         """Repeat the action until it returns what it does initially, and return whether all calls succeeded."""
@@ -174,13 +174,7 @@ class DerivedWorkload(Workload):
         for shape in _SHAPES:
             if any(first := outcomes(shape, 1)) and first != outcomes(shape, 2):
                 return shape
-        if any(outcomes("", 1)):
-            return ""
-        if self._mix is None:
-            raise UsageError(
-                f"cannot generate an argument for {action} of {model_name(self.model)}; give the model a `call_mix`"
-            )
-        return None
+        return "" if any(outcomes("", 1)) else None
 
     def _classify(self) -> None:
         """Find the actions that change the state, and those whose result depends on it."""
@@ -202,6 +196,50 @@ class DerivedWorkload(Workload):
         self.write_actions = frozenset(changing | (self.actions & acknowledgements(self.model).keys()))
         self._reads = sorted(revealing - self.write_actions)
         self._removals = sorted(revealing & changing - acknowledgements(self.model).keys())
+
+
+class DerivedArguments(DerivedWorkload):
+    """The arguments of short programs for actions that no standard workload knows."""
+
+    def __init__(self, model: Model[Any], actions: frozenset[str], without_argument: frozenset[str]) -> None:
+        self._without_argument = without_argument
+        super().__init__(model, actions)
+        is_built_in = MODELS.get(model_name(model)) is type(model)  # their arguments are values or unique IDs
+        self.may_repeat = not is_built_in and self._accepts_repeats()
+
+    def short_argument(self, action: str, number: int) -> Value:
+        """Give a lookup the argument of the call before it. Acknowledged updates and `cas` get the default."""
+        if action == "cas" or action in acknowledgements(self.model):
+            return None
+        shape = self._shapes[action]
+        if shape and number > 1 and self._is_lookup(action, number - 1):
+            return _argument(shape, number - 1, 0)
+        return _argument(shape, number, number - 1)
+
+    def short_reads(self, action: str, key: Value, calls: int) -> list[Call]:
+        if self.short_argument(action, 1) is None:
+            return super().short_reads(action, key, calls)
+        if action in self.write_actions:
+            return []
+        return [Call(action, key, self.short_argument(action, number)) for number in range(2, calls + 2)]
+
+    def _shape_of(self, action: str) -> str:
+        """Pass no argument if none was accepted. The action may only have blocked in the states that were tried."""
+        if action in self._without_argument:
+            return ""
+        return super()._shape_of(action) or ""
+
+    def _accepts_repeats(self) -> bool:
+        """Return whether the model accepts the argument of the first call in any second call that accepts a new one."""
+
+        def outcomes(state: Any, action: str, number: int) -> list[tuple[Any, Value]]:
+            return self._outcomes(state, Call(action, self._first_key, _argument(self._shapes[action], number, 0)))
+
+        for first, second in product(self._shapes, repeat=2):
+            for state, _ in outcomes(self.model.initial(), first, 1):
+                if outcomes(state, second, 2) and not outcomes(state, second, 1):
+                    return False
+        return True
 
 
 def _argument(shape: str | None, number: int, previous: int) -> Value:

@@ -13,6 +13,9 @@ from .base import FILLER_ENTRIES, Client, Turn, Workload
 SHARED_ELEMENTS: Final = (1, 2, 3)
 """The elements for which the clients of a set or multiset contend."""
 
+SHORT_ELEMENTS: Final = (1, 2)
+"""The elements of short programs. There are few, so that removals and queries hit elements that were added."""
+
 
 class CounterWorkload(Workload):
     """Additions of unique positive amounts, so that lost and repeated additions rarely cancel out."""
@@ -91,6 +94,7 @@ class SetWorkload(Workload):
     write_actions = frozenset({"add", "remove"})
     known_actions = write_actions | {"contains", "read"}
     is_plannable = True
+    has_short_steps = False
     _query = "contains"
 
     def opening(self, clients: int) -> Iterator[Turn]:  # noqa: ARG002
@@ -115,6 +119,13 @@ class SetWorkload(Workload):
     def reads_of(self, write: Call) -> Sequence[Call]:
         reads = (Call(self._query, write.key, write.argument), Call("read", write.key))
         return [read for read in reads if read.action in self.actions]
+
+    def short_argument(self, action: str, number: int) -> Value:
+        return None if action == "read" else SHORT_ELEMENTS[number % len(SHORT_ELEMENTS)]
+
+    def short_reads(self, action: str, key: Value, calls: int) -> list[Call]:
+        reads = super().short_reads(action, key, calls)
+        return reads if action == "read" else [Call(action, key, each) for each in SHORT_ELEMENTS for _ in reads]
 
     def _update(self, client: Client, action: str, element: Value, queries: int) -> None:
         write = Call(action, None, element)

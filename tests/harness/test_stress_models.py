@@ -5,15 +5,17 @@ import threading
 from collections import OrderedDict
 from functools import partial
 from queue import Queue
+from random import Random
 
 import pytest
 from msgspec.structs import replace
 
 from upheld import Refuted, Undecided, Upheld, UsageError, stress
+from upheld.harness.randomness import SeededRng
 from upheld.harness.threads import replay
 from upheld.harness.threads.rerun import rerun
 from upheld.specs.objects import model_named
-from upheld.specs.workloads.short import BURST
+from upheld.specs.workloads.short import BURST, ShortPrograms
 
 slow = partial(pytest.param, marks=pytest.mark.slow)
 
@@ -338,3 +340,91 @@ class LockedHighest(RacyHighest):
 @pytest.mark.parametrize(("factory", "expected"), [(RacyHighest, Refuted), (LockedHighest, Upheld)])
 def test_a_users_model_gets_the_arguments_of_its_workload(factory, expected):
     assert isinstance(stress(factory, Highest(), runs=200).verdict, expected)
+
+
+def draw_arguments(model, action):
+    """Return the arguments of the action in each of some programs."""
+    programs = ShortPrograms(model, sorted(model.actions))
+    drawn = [programs.draw(SeededRng(Random(seed)), iter(range(6)))[0] for seed in range(30)]
+    return [[call.argument for _, call in calls if call.action == action] for calls in drawn]
+
+
+class HighestWithWait(Highest):
+    actions = Highest.actions | {"wait"}
+
+    def step(self, state, call):
+        if call.action != "wait" or state >= 3:
+            yield from super().step(state, call)
+
+
+def test_an_action_that_blocks_at_first_does_not_remove_the_arguments_of_others():
+    assert set().union(*draw_arguments(HighestWithWait(), "offer")) == set(range(1, 7))
+    assert set().union(*draw_arguments(HighestWithWait(), "wait")) == {None}
+
+
+class Names:
+    actions = frozenset({"register", "size"})
+
+    def initial(self):
+        return frozenset()
+
+    def step(self, state, call):
+        yield (state | {call.argument}, None) if call.action == "register" else (state, len(state))
+
+
+class UniqueNames(Names):
+    def step(self, state, call):
+        if call.argument not in state:
+            yield from super().step(state, call)
+
+
+@pytest.mark.parametrize(("model", "expected"), [(Names(), True), (UniqueNames(), False)])
+def test_arguments_repeat_unless_the_model_rejects_that(model, expected):
+    assert any(len(set(each)) < len(each) for each in draw_arguments(model, "register")) == expected
+
+
+class RacyNames:
+    def __init__(self):
+        self.lock = threading.Lock()
+        self.names = []
+
+    def register(self, name):
+        if name not in self.names:
+            self.names.append(name)
+
+    def size(self):
+        return len(self.names)
+
+
+class LockedNames(RacyNames):
+    def register(self, name):
+        with self.lock:
+            super().register(name)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("factory", "expected"), [(RacyNames, Refuted), (LockedNames, Upheld)])
+def test_a_race_between_equal_arguments_is_found(factory, expected):
+    assert isinstance(stress(factory, Names(), runs=500).verdict, expected)
+
+
+class Pipe:
+    actions = frozenset({"enqueue", "dequeue"})
+
+    def __init__(self):
+        self.acknowledgements = {"enqueue": None}
+
+    def initial(self):
+        return ()
+
+    def step(self, state, call):
+        if call.action == "enqueue":
+            yield (*state, call.argument), None
+        else:
+            yield state[1:], next(iter(state), None)
+
+
+@pytest.mark.slow
+def test_a_queue_may_be_full_of_an_element_that_was_also_removed():
+    calls = {"enqueue": "put", "dequeue": "get"}
+    assert isinstance(stress(partial(Queue, 1), Pipe(), calls=calls, runs=500).verdict, Upheld)

@@ -85,11 +85,16 @@ def _why_blocking_is_wrong(
 
 
 def _remaining_additions(completed: Sequence[Event], take: str) -> list[Event]:
-    """Return the invocations whose elements may still be in the object. Elements are unique."""
+    """Return the invocations whose elements may still be in the object. Each removal cancels one of them."""
     taken = [event.value for event in completed if event.kind is Kind.OK and event.action == take]
-    return [
-        event for event in completed if event.kind is Kind.INVOKE and event.action != take and event.value not in taken
-    ]
+    additions = [event for event in completed if event.kind is Kind.INVOKE and event.action != take]
+    remaining = []
+    for event in additions:
+        if event.value in taken:
+            taken.remove(event.value)
+        else:
+            remaining.append(event)
+    return remaining
 
 
 def _pending_invocations(events: Sequence[Event]) -> list[Event]:
