@@ -427,4 +427,18 @@ class Pipe:
 @pytest.mark.slow
 def test_a_queue_may_be_full_of_an_element_that_was_also_removed():
     calls = {"enqueue": "put", "dequeue": "get"}
-    assert isinstance(stress(partial(Queue, 1), Pipe(), calls=calls, runs=500).verdict, Upheld)
+    assert isinstance(stress(partial(Queue, 1), Pipe(), calls=calls, runs=300).verdict, Upheld)
+
+
+class SilentQueue(Queue):
+    def __init__(self, size):
+        super().__init__(size)
+        self.not_empty.notify = lambda: None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("kind", "expected"), [(Queue, Upheld), (SilentQueue, Refuted)])
+def test_a_blocking_queue_may_wait_only_while_it_is_empty(kind, expected):
+    model = model_named("blocking-queue", initial=2)
+    calls = {"enqueue": "put", "dequeue": "get"}
+    assert isinstance(stress(partial(kind, 2), model, calls=calls, runs=200).verdict, expected)

@@ -16,7 +16,7 @@ from ....histories.history import Header, History
 from ....histories.values import Value, same
 from ....specs.model import Call, Model, acknowledgements, is_by_process, is_pure, model_name, shard_of
 from ....specs.objects import MODELS, KeyValue, MultiRegister
-from ....specs.objects.bounded_queue import BoundedQueue
+from ....specs.objects.bounded_queue import BlockingQueue, BoundedQueue
 from ....specs.objects.mutex import Mutex
 from ....specs.objects.popping_map import PoppingMap
 from ....specs.objects.semaphore import Semaphore, UnboundedSemaphore
@@ -71,7 +71,8 @@ def _why_blocking_is_wrong(
     take = next((action for action in sorted(model.actions) if _is_removal(model, action)), None)
     if take is None or not waiting:
         return f"no {run.noun} can continue:"
-    is_empty = _could_return(completed, replace(waiting[0], action=take, value=None), None, model)
+    read = "peek" if isinstance(model, BlockingQueue) else take  # its removal never returns null
+    is_empty = _could_return(completed, replace(waiting[0], action=read, value=None), None, model)
     takers = [event for event in waiting if _is_removal(model, event.action)]
     if len(takers) == len(waiting):
         return "" if is_empty else f"{run.noun}s wait for an element although one is available:"
