@@ -59,6 +59,7 @@ class BuiltinModel(AliasedModel):
             `call_mix`.
         anomalies: The anomalies that `upheld generate` can plant, by name.
         is_sized: Whether the initial value is a size, which `upheld generate --size` sets.
+        is_lossy: Whether entries may disappear at any time, so that a hidden capacity is no violation.
         is_guessable: Whether a history's actions suffice to select this model. They do not if other objects have the same
             actions (a set and a counter), or if the model has an order or a capacity that the actions do not reveal.
         synonyms: By action, other names that clients use for it, in lowercase with hyphens.
@@ -71,6 +72,7 @@ class BuiltinModel(AliasedModel):
     workload: ClassVar[str] = ""
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {}
     is_sized: ClassVar[bool] = False
+    is_lossy: ClassVar[bool] = False
     is_guessable: ClassVar[bool] = False
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     takes_raw_history: ClassVar[bool] = False

@@ -442,3 +442,13 @@ def test_a_blocking_queue_may_wait_only_while_it_is_empty(kind, expected):
     model = model_named("blocking-queue", initial=2)
     calls = {"enqueue": "put", "dequeue": "get"}
     assert isinstance(stress(partial(kind, 2), model, calls=calls, runs=200).verdict, expected)
+
+
+def test_a_transaction_method_without_a_parameter_proves_nothing():
+    class Store:
+        def txn(self):
+            return None
+
+    verdict = stress(Store, "rw-register", runs=1).verdict
+    assert isinstance(verdict, Undecided)
+    assert "TypeError" in str(verdict)

@@ -82,7 +82,8 @@ def sequential_programs(subject: Subject) -> Iterator[tuple[ThreadOperation, ...
 
 
 def _programs_of(subject: Subject) -> ShortPrograms:
-    without_argument = subject.without_argument | subject.lock_actions
+    # The final reads are derived from the steps of transactions, even if the method cannot take them.
+    without_argument = (subject.without_argument | subject.lock_actions) - {"txn"}
     return ShortPrograms(subject.model, subject.actions, without_argument, takes_any_call=not subject.bindings)
 
 
