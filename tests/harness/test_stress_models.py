@@ -6,6 +6,7 @@ from collections import OrderedDict
 from functools import partial
 from queue import Queue
 from random import Random
+from types import MappingProxyType
 
 import pytest
 from msgspec.structs import replace
@@ -452,3 +453,30 @@ def test_a_transaction_method_without_a_parameter_proves_nothing():
     verdict = stress(Store, "rw-register", runs=1).verdict
     assert isinstance(verdict, Undecided)
     assert "TypeError" in str(verdict)
+
+
+class WaitsWhileEmpty:
+    actions = frozenset({"enqueue", "dequeue"})
+    acknowledgements = MappingProxyType({"enqueue": None})
+
+    def initial(self):
+        return ()
+
+    def step(self, state, call):
+        if call.action == "enqueue":
+            yield (*state, call.argument), None
+        elif state:
+            yield state[1:], state[0]
+
+
+class NeverWakes(Queue):
+    def put(self, item):
+        with self.mutex:
+            self.queue.append(item)
+
+
+@pytest.mark.parametrize(("factory", "expected"), [slow(Queue, Upheld), slow(NeverWakes, Refuted)])
+def test_a_call_may_block_where_a_users_model_has_no_step(factory, expected):
+    verdict = stress(factory, WaitsWhileEmpty(), calls={"enqueue": "put", "dequeue": "get"}, runs=100).verdict
+    assert isinstance(verdict, expected)
+    assert expected is Upheld or "although one is available" in str(verdict)

@@ -14,7 +14,7 @@ from ....checkers.verdict import Refuted, Undecided, is_vacuous
 from ....histories.event import Event, Kind, Missing
 from ....histories.history import Header, History
 from ....histories.values import Value, same
-from ....specs.model import Call, Model, acknowledgements, is_by_process, is_pure, model_name, shard_of
+from ....specs.model import Call, Model, acknowledgements, is_by_process, is_pure, is_shipped, model_name, shard_of
 from ....specs.objects import MODELS, KeyValue, MultiRegister
 from ....specs.objects.bounded_queue import BlockingQueue, BoundedQueue
 from ....specs.objects.mutex import Mutex
@@ -22,6 +22,7 @@ from ....specs.objects.popping_map import PoppingMap
 from ....specs.objects.semaphore import Semaphore, UnboundedSemaphore
 from ..oracle import refutation, uncontrolled_hang
 from ..recording import StressRun
+from .blocking import BLOCKED, BlockingAsResult
 
 BlocksWhenAlone: TypeAlias = Callable[[Sequence[Event], Sequence[Event]], bool]
 """Given the additions to an object and the blocked invocations, returns whether these also block when run alone."""
@@ -59,7 +60,12 @@ def _why_blocking_is_wrong(
 
     A thread may wait for an element while the object is empty. It may wait for capacity while the object is not empty,
     if it also does so without concurrency. This finds lost wakeups without the user declaring which operations block.
+    A user's model can also declare it, by having no step for the call.
     """
+    if waiting and not is_shipped(model):
+        blocking = BlockingAsResult(model)
+        if all(_could_return(completed, event, BLOCKED, blocking) for event in waiting):
+            return ""
     is_lock = isinstance(model, Mutex | Semaphore | UnboundedSemaphore)
     if is_lock and all(event.action == "acquire" for event in waiting):
         is_held = all(_could_return(completed, event, False, model) for event in waiting)
