@@ -1,6 +1,7 @@
 """The `upheld` command line.
 
 Each command has its own module and imports its heavy dependencies inside its function, so that start-up stays fast.
+The module's docstring ends with the command's JSON fields, which `docs/reference.py` puts into the manual.
 
 The commands share these modules:
 

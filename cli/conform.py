@@ -1,4 +1,9 @@
-"""`upheld conform`: runs a conformance suite against a user's implementation."""
+"""`upheld conform`: runs a conformance suite against a user's implementation.
+
+With `--json`, it prints a `SuiteResult`. Its `claims`, `groups`, `code`, `exceptions`, `failures` and `known_absent`
+are as for `run`, and so is the field `histories` that `--histories` adds. Its `not_applicable` has a `NotApplicable`
+for each claim that could not be tested. In pytest, its fields are attributes of the result.
+"""
 
 from __future__ import annotations
 

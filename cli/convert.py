@@ -1,4 +1,7 @@
-"""`upheld convert`: converts a history to another format."""
+"""`upheld convert`: converts a history to another format.
+
+With `--json`, it prints `path`, `output`, `format`, `events` (their number) and `notes`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""`upheld examples`: copies the documentation's examples out of the installed package."""
+"""`upheld examples`: copies the documentation's examples out of the installed package.
+
+With `--json`, it prints the `folder` and the names of the `files`.
+"""
 
 from __future__ import annotations
 

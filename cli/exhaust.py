@@ -1,4 +1,8 @@
-"""`upheld exhaust`: bounded model checking of a system's implementation."""
+"""`upheld exhaust`: bounded model checking of a system's implementation.
+
+With `--json`, it prints `searches`, which has an `ExhaustResult` for each scope, a named set of bounds. There is one,
+unless `--renew` recomputes upheld's stored results.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""`upheld explain`: describes a consistency model, an anomaly, a term of the guide, or any name that `upheld list` shows."""
+"""`upheld explain`: describes a consistency model, an anomaly, a term of the guide, or any name that `upheld list` shows.
+
+With `--json`, it prints:
+
+- For a model: `consistency`, `promises`, `demands`, `implies`, `is implied by`, `is refuted by`, `decided by`, `cost`,
+  `assumes` and `source`.
+- For an anomaly: `anomaly`, `means`, `shape` and `refutes`.
+- For a claim, system or term of the guide: `claims`, `systems` or `terms`. Each row has `causes`, with their `kind`,
+  `system`, `function`, `summary`, `details`, `fix` and `results` (the refuted claims by variant).
+"""
 
 from __future__ import annotations
 

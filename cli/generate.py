@@ -1,4 +1,7 @@
-"""The `upheld generate` command."""
+"""The `upheld generate` command.
+
+With `--json`, it prints `output`, `model`, `operations` (as requested), `anomaly` (or empty) and `seed`.
+"""
 
 from __future__ import annotations
 

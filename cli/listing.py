@@ -1,4 +1,7 @@
-"""`upheld list`: prints the contents of the registries."""
+"""`upheld list`: prints the contents of the registries.
+
+With `--json`, it prints one field, named after the list, with one object per entry.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,17 @@
-"""`upheld live`: starts real servers or attaches to them, injects faults, and checks the client history."""
+"""`upheld live`: starts real servers or attaches to them, injects faults, and checks the client history.
+
+With `--json`, it prints a verdict object with `plan`. Its `evidence` has `faults` (counts), `nodes_hit` (by kind of
+fault), `left_out` (why a kind was unavailable), `out_of_memory` (nodes), `lost_writes` (a count, if any), and
+`injected`. That lists each `fault` with:
+
+- `begin_ns`, `end_ns`, `fired` (whether it had an effect) and `detail` (such as dropped packets);
+- `follows_write`: whether an acknowledged write triggered it;
+- for a power loss, `was_all_synced` (there was nothing to lose), `lost_files` (whose unsynced data was discarded) and
+  `kept_files` (whose possibly unsynced changes could not be undone).
+
+It also prints the `folder`, `history` and `replay` of the saved run. With `--runs` above 1, or if stopped before any
+verdict, it prints a list of `runs` instead, each with its `seed`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,17 @@
-"""`upheld maelstrom`: tests a program that speaks Maelstrom's protocol, with Maelstrom's options."""
+"""`upheld maelstrom`: tests a program that speaks Maelstrom's protocol, with Maelstrom's options.
+
+With `--json`, it prints a verdict object with `workload`, `runs` and, once a run has a history:
+
+- the nodes' `command`, the `seed`, and the `replay` command;
+- the counts `fired` (faults by kind), `failed_runs`, `undecided_runs`, `plan_operations`, `plan_faults` and
+  `shrink_starts` (processes started while shrinking);
+- `digest` and `expected`, as for `replay`;
+- the paths `plan` and `history`, which are null if the run could not be saved;
+- `time`, the time mode: `says` (cooperative), `preload`, `kernel` or `real`;
+- `repeats`: whether a second run was identical, or null;
+- the figures of the run: `messages`, `server_messages`, `server_messages_per_operation` and `stable_latencies_ms`;
+- `evidence.not_explored`, unless the verdict is refuted: what the runs did not test; see docs/reference/maelstrom.md.
+"""
 
 from __future__ import annotations
 

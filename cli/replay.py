@@ -1,4 +1,23 @@
-"""`upheld replay`: runs a saved plan again in the environment that saved it (see `harness.world`)."""
+"""`upheld replay`: runs a saved plan again in the environment that saved it (see `harness.world`).
+
+With `--json`, it prints:
+
+- `plan`: the path of the plan.
+- `claims`: as for `verify`.
+- `digest`: a hash of this run.
+- `expected`: the saved hash, or empty.
+- `differs_at`: the first event that differs from the saved history, or null. If the run differs although the code is
+  unchanged, `verdict` is never `upheld`.
+- `nearby`: a `NearbyResult` if the plan passed after an edit and similar plans were tried, and otherwise null. That
+  search can make `verdict` refuted or undecided.
+
+Some replays print other fields:
+
+- A run of `maelstrom`, `stress`, `live`, `sql` or `spec test` has those of that command. `maelstrom` adds `nearby`.
+- `--all` prints `store`, and `replays` with `run`, `folder`, `nearby` and `outcome`: a verdict, or `error` or `skipped`
+  with a `reason`. `is_witness` marks a skipped witness. Without failures, `verdict` is null and the status is 0.
+- `--as-test` prints `plan`, and the source of the `test`.
+"""
 
 from __future__ import annotations
 

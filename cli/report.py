@@ -1,4 +1,7 @@
-"""`upheld report`: writes runs and histories to one interactive HTML file."""
+"""`upheld report`: writes runs and histories to one interactive HTML file.
+
+With `--json`, it prints the paths of the `report` and of the `histories`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,22 @@
-"""`upheld run`: simulates one system until a claim fails, or on all seeds, and shrinks the failures."""
+"""`upheld run`: simulates one system until a claim fails, or on all seeds, and shrinks the failures.
+
+With `--json`, it prints:
+
+- `claims`, `exceptions`: as for `verify`.
+- `not_run`: the ids of your claims that only `verify` tests.
+- `groups`: a `GroupResult` for each workload and fault profile.
+- `code`: a `CodeCoverage`, or null for a built-in system or a service. Each file in its `unexecuted` has its `path`,
+  `functions` and `lines`.
+
+These options add fields:
+
+- `--details` or `--guide spec` adds `states`, the coverage of the specification as a `StatesReached`.
+- `--keep-going` adds `known_absent` (the `--known` failures that did not occur) and the distinct `failures`. Each is a
+  `DistinctResult`, which extends `FailureResult`.
+- `--histories` adds `histories`. It has an object for each subfolder, with its `folder`, the `claims` that were tested,
+  the number of histories of each of the `outcomes`, the number of `killed` and `resumed` runs that are `missing`, and
+  `checks`, the `check` command of each claim that has one.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""`upheld runs`: lists the saved runs."""
+"""`upheld runs`: lists the saved runs.
+
+With `--json`, it prints `store`, and `runs`, each a `StoredRun`.
+"""
 
 from __future__ import annotations
 

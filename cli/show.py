@@ -1,4 +1,16 @@
-"""`upheld show`: the steps that lead to a simulated failure, or the timeline of a run or a history."""
+"""`upheld show`: the steps that lead to a simulated failure, or the timeline of a run or a history.
+
+With `--json`, it prints:
+
+- `path`: the path of the input.
+- `events`: as in JSON Lines, each with its `index`.
+- `marked`: the counterexample.
+- `verdicts`: those of the checkers, with any `claim`. A refuted one with `is_sometimes` is a witness.
+- `frontier`: null except for transactions.
+- `interleaving`, for a run of `stress`: as for that command.
+- `steps`, for a run with steps: a `StepRecord` with `steps`, `messages`, `functions` and `selections`.
+- `account`, for a service: all events regardless of filters, each an `Entry`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""`upheld shrink`: continues to shrink a saved failure."""
+"""`upheld shrink`: continues to shrink a saved failure.
+
+With `--json`, it prints the fields of `replay` for the shrunk run, or for the original if it no longer fails.
+"""
 
 from __future__ import annotations
 

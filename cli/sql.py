@@ -1,4 +1,17 @@
-"""`upheld sql`: runs transactions on a SQL database, and reports the isolation level that it gave."""
+"""`upheld sql`: runs transactions on a SQL database, and reports the isolation level that it gave.
+
+With `--json`, it prints `verdicts` (one per level), `frontier`, `url` (without the password), `workload`, `settings`,
+the `table` and whether it was `dropped`, and:
+
+- `database` has `vendor`, `version`, the `isolation` setting, the level that the vendor has `documented` for that
+  setting, and the vendor's statement as `reason`.
+- `transactions` is an `Activity`. Its `errors` are pairs of message and count.
+- `anomalies` is null, or has for each anomaly a `status` (`seen`, `seen-in-updates`, `not-seen` or `not-tested`) and
+  the `operations` of one example. `seen-in-updates` means only in transactions that also wrote or locked.
+
+`folder`, `history`, `replay` and `runs` are as for `live`. With `--isolation all`, the fields are those of the first
+run with the most severe verdict, and `levels` has those of every run.
+"""
 
 from __future__ import annotations
 

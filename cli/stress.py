@@ -1,4 +1,14 @@
-"""`upheld stress`: tests a Python object that threads or asyncio tasks share."""
+"""`upheld stress`: tests a Python object that threads or asyncio tasks share.
+
+With `--json`, it prints a verdict object with `object`, `runs` (up to the first failure), `failed_runs`, `history` (or
+null), `replay` (or empty), `calls` (a description of each method) and `interleaving`. The interleaving has a `Row` per
+line.
+
+If no run failed, `evidence` counts `runs`, thread `switches`, `cancellations` and the runs of each of the scheduling
+`strategies`. Each entry of its `exhaustive` counts the `programs` (sets of concurrent calls) for which upheld tried
+every schedule within the entry's limit of `preemptions`. An exception or blocked call that did not count as a failure
+has a coverage entry whose `code` is `excused`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,35 @@
-"""`upheld verify`: tests claims and reports the verdicts."""
+"""`upheld verify`: tests claims and reports the verdicts.
+
+With `--json`, it prints:
+
+- `claims`: a `ClaimResult` for each claim and variant. Each of its `failures` is a `FailureResult`.
+- `exceptions`: each is an `ExceptionResult`. The exceptions of a CRDT library are in each claim's `coverage` instead,
+  with the code `caught`.
+- `report`: the path of the report, or null.
+
+A claim's `evidence` may have:
+
+- `took_ns`: quantiles of the recovery time.
+- `policies`: the conflict policies of a CRDT set that fit all runs.
+- `stored_kills`: how `mutants_killed` was measured: the most seeds tried per mutant, the command, and whether the code
+  has changed since.
+- `exhaustive`: a stored result of `exhaust`, with `verdict`, `scope`, `bounds`, `states`, `replay` and `command`.
+
+The `kind` of an entry of a claim's `coverage` says what its `name` is:
+
+- `run`: how runs counted: `conclusive`, `vacuous`, `known`, `undecided`, `killed` or `rechecked` (with a higher limit).
+  `corpus-undecided` and `corpus-killed` are for the saved plans of a built-in system. For undecided and killed runs,
+  `remedy` reruns the lowest seed.
+- `fault`, `operation`: a fault that never fired, or an action that never completed `ok`.
+- `feature`: a declared feature. It is `checked` if a run used it. Otherwise it is `unchecked`, or `accepted` with
+  `--accept`, or `ignored` if the claim is refuted.
+- `action`: an action of a specification. It is `checked` if a run took it, and otherwise `ignored`. `count` says how
+  often, but is 0 in `exhaust`.
+- `field`: a field that a trace mapping expected, but no run compared.
+- `exception`, `error`: the type and location of an exception in a node or client (counted in runs), or in the
+  operations of a service (counted in operations).
+- `caveat`: what the runs of a service approximated or left out.
+"""
 
 from __future__ import annotations
 

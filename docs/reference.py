@@ -62,7 +62,19 @@ RESULTS: Final = (
     "reports.services.account.Entry",
     "harness.world.StoredRun",
 )
-"""The classes whose docstrings describe the objects that `json.md` names."""
+"""The classes whose docstrings describe the objects in JSON output."""
+
+JSON_MODULES: Final = {
+    **{name: name for name in app.commands if name not in {"check", "node", "list", "spec"}},
+    "list": "listing",
+    "spec explore": "spec.explore",
+    "spec trace": "spec.trace",
+    "spec test": "spec.test",
+    "spec list and show": "spec.describe",
+}
+"""For each command, the module in `upheld.cli` whose docstring describes its JSON output, from `JSON_START` to the end."""
+
+JSON_START: Final = "With `--json`"
 
 PUBLIC_NAMES: Final = Path(__file__).resolve().parents[1] / "tests" / "promises" / "public.toml"
 """The list of public names. The Python API reference shows its table `documented`."""
@@ -130,8 +142,13 @@ def suites() -> Iterator[str]:
 
 
 def results() -> Iterator[str]:
-    """Yield the docstring of each class that appears in JSON output."""
-    yield "These classes appear in [JSON output](../json.md), which says which fields are sure to remain."
+    """Yield the JSON fields of each command, and then the docstring of each class that they hold."""
+    yield "[JSON output](../json.md) describes `check` and the shared objects, and says which fields are sure to remain."
+    for command, module in sorted(JSON_MODULES.items()):
+        docstring = getdoc(import_module(f"upheld.cli.{module}")) or ""
+        if JSON_START not in docstring:
+            raise PluginError(f"the docstring of upheld.cli.{module} needs a paragraph that starts with {JSON_START!r}")
+        yield f"## upheld {command}\n\n{docstring[docstring.index(JSON_START) :]}"
     for path in RESULTS:
         module, _, name = path.rpartition(".")
         yield f"## {name}\n\n```text\n{getdoc(getattr(import_module(f'upheld.{module}'), name))}\n```"

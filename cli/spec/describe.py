@@ -1,4 +1,15 @@
-"""`upheld spec list` and `upheld spec show`."""
+"""`upheld spec list` and `upheld spec show`.
+
+With `--json`, `spec list` prints the built-in `mappings`, and `protocols` with `protocol`, `bounds`, `variants` and
+`what` (a description). `spec show` prints those four, and:
+
+- `actions`, `invariants`, `goals` (liveness properties, each with its `formula`), `initial_states` (a number) and
+  `final_states` (a description, or null);
+- `fairness`: conditions with `fair` (`weak` or `strong`), `actions` and `per` (the condition holds separately for each
+  value of these parameters);
+- `starts`: for each named starting state, the steps that reach it from the initial state;
+- `refutations`: for each built-in mutant, its `variant` and a `Refutation`.
+"""
 
 from __future__ import annotations
 

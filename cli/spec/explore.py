@@ -1,4 +1,14 @@
-"""`upheld spec explore`: model checking."""
+"""`upheld spec explore`: model checking.
+
+With `--json`, it prints `protocol`, `variant` (the mutant, or empty), `bounds`, any `start` (the name of the starting
+state), and `verdicts`. With `--simulate`, `simulation` has the requested `runs` (null if only time limits them),
+`depth` and `seed`. Each verdict adds `run`, a counterexample in ITF or null, and `about`, which says what was checked:
+`invariants`, `refinement`, the name of a liveness property, or `configuration` for a `.tla` file.
+
+A verdict's `evidence` has `states`, `generated` (transitions), `depth`, `fired` (by action), `initial_states`,
+`cut_off` (steps beyond the bounds), `deadlocks`, `deadlock` (a run to one, or null). TLC gives only the first three. A
+simulation adds `runs`, and counts every visit of a state.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,13 @@
-"""`upheld spec test`: model-based testing."""
+"""`upheld spec test`: model-based testing.
+
+With `--json`, it prints a verdict object with `specification`, `driver`, `plan` (or null) and `replay`. Its
+`counterexample` is null, or steps with `action`, `arguments` and the `expected` states. The anomaly's `kind` is
+`mismatch` if the implementation's state differs from the specification's. Otherwise the implementation `refused` an
+allowed step, `raised` an exception, `exited` or `timed-out`.
+
+Its `evidence` has `paths` (their kind, such as `random`), and the numbers of tested `behaviors`, `steps`, `states` and
+`transitions`; `played` counts the steps by action.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,12 @@
-"""`upheld spec trace`: trace validation."""
+"""`upheld spec trace`: trace validation.
+
+With `--json`, it prints a verdict object with `logs`.
+
+Its `evidence` has `events`, `steps` (by action), `compared` (by field), `states` (the most that were possible at once),
+`initial` (the witness's first state, if there is a choice); with `--mutations`, `noticed` (how many mutations of the
+log were detected) and `missed` (descriptions of the others). `places` says where validation stopped: `file`, `lines`,
+the last `line`, and `is_exact`, which is false if the event may stem from an earlier line.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`--json`: one object on standard output, with the fields that `docs/json.md` promises."""
+"""`--json`: one object on standard output, with the fields that `docs/json.md` and the commands' modules promise."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import os
 import re
 from collections.abc import Callable, Iterator
+from importlib import import_module
 from inspect import getdoc
 from pathlib import Path
 from typing import Any
@@ -86,9 +87,17 @@ def told(upheld: Callable[..., Any]) -> Callable[[str], dict[str, Any]]:
     return run
 
 
+def promised_by(command: str) -> str:
+    """Return the text that describes the output of a command."""
+    if command == "check":
+        return PROMISED
+    module = "listing" if command == "list" else command
+    return getdoc(import_module(f"upheld.cli.{module}")) or ""
+
+
 def documented_fields(result: type) -> set[str]:
-    """Return the attributes in the docstring of a class, to which the page must refer."""
-    assert f"`{result.__name__}`" in PROMISED
+    """Return the attributes in the docstring of a class, to which the description of some command must refer."""
+    assert any(f"`{result.__name__}`" in promised_by(command) for command in COMMANDS)
     entries = re.findall(r"^    (\w[\w, ]*):", getdoc(result) or "", re.MULTILINE)
     return {field for entry in entries for field in entry.split(", ")}
 
@@ -113,7 +122,8 @@ def test_a_command_prints_one_object_with_the_promised_fields(name: str, told: C
     assert set(found) == {*COMMANDS[name][1], "timing"}
     assert list(names(found)).count("timing") == 1
     in_docstring = documented_fields(SuiteResult) if name == "conform" else set()
-    assert all(f"`{field}`" in PROMISED for field in COMMANDS[name][1] - in_docstring if field != "models")
+    for field in COMMANDS[name][1] - in_docstring - {"models"}:
+        assert f"`{field}`" in (PROMISED if field in {"verdict", "stopped_by"} else promised_by(name))
 
 
 def test_a_verdict_has_the_promised_fields(told: Callable[[str], dict[str, Any]]) -> None:

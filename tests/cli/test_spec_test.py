@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from upheld.cli.spec import test as command_module
 from upheld.platforms import shell
 from upheld.testing.model_based import SpecTest
 
@@ -150,7 +151,7 @@ def test_the_other_commands_open_a_saved_failure(upheld: Upheld) -> None:
     assert "total: expected 4, got 3" in upheld("show", "latest").out
     assert upheld("report", "latest").status == 0
     assert "total: expected 4, got 3" in Path("report.html").read_text()
-    promised = (Path(__file__).parents[2] / "docs" / "json.md").read_text()
+    promised = (Path(__file__).parents[2] / "docs" / "json.md").read_text() + str(command_module.__doc__)
     assert [field for field in found if f"`{field}`" not in promised] == []
 
 
