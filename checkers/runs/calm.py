@@ -9,6 +9,9 @@ A failure is *unexpected* if the previous request with the same action, key and 
 every request has none, and an election causes at most one. If every node must serve, any failure is unexpected.
 
 An outage causes few unexpected failures, so it is checked separately: every node must fail the lone client in turn.
+
+The requests of the lone client are two of the longest timeouts apart. It turns to the other nodes if the last four
+fail.
 """
 
 from __future__ import annotations

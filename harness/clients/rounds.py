@@ -3,6 +3,10 @@
 Eight synchronized rounds alternate with one free round. In a synchronized round, each client begins one step at the same
 moment as the others, and in half of these rounds all draw the same actions. In a free round, each makes up to six steps
 at its own pace. Three in four synchronized rounds have stalls, and one in two free rounds.
+
+A step is one call or a few related ones, such as a write and a read of the same key. The clients of a synchronized
+round use one key, except with caches and isolation levels. Before a round, a client waits for the others for
+`WAIT_MAX_S`, or until its next call is due under a rate limit if that is later. The round then begins without them.
 """
 
 from __future__ import annotations

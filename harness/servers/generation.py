@@ -3,6 +3,8 @@
 The simulator makes thousands of runs and enables a few kinds of fault in each. Here there is only one run, so every
 requested fault is injected, with time to recover in between. A run without a given duration ends on coverage: it has a
 timed fault of each kind for each node, and then the `triggered` ones.
+
+A timed fault lasts 50% to 65% of its interval.
 """
 
 from __future__ import annotations

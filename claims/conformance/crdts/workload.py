@@ -3,6 +3,7 @@
 Each run draws its own mix (swarm testing). The edits of a round mostly affect the same key or position. The deliveries
 range from none, which is a partition, over single updates in any order, to a full exchange. A sync ends the run.
 Some runs that merge states have no rounds, but deliver the states of a short conflict late and out of order.
+Some use `MANY` keys, and let one replica make that many edits in a row.
 
 See docs/reference/conform.md.
 """

@@ -1,4 +1,8 @@
-"""The workload of a partitioning function: nodes join and leave, and the same keys are located after each change."""
+"""The workload of a partitioning function: nodes join and leave, and the same keys are located after each change.
+
+Each run draws 1 to 5 nodes, and a family of keys: sequential ids, anagrams, or paths with a shared prefix. After the
+joins and leaves, the remaining nodes are added to a new ring in the opposite order.
+"""
 
 from __future__ import annotations
 

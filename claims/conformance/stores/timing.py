@@ -1,7 +1,8 @@
 """The time scale of a store's runs, which follows from the timeouts in its settings.
 
 Liveness needs partial synchrony: while no fault is active, a message must take much less than a timeout. Plans
-therefore limit the delays of links and disks, and leave longer delays to the faults.
+therefore limit the delays of links and disks, and leave longer delays to the faults. The phase with faults lasts 7 to 13
+times the longest timeout.
 
 See docs/reference/conform.md.
 """
