@@ -16,6 +16,8 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 VERDICTS = {0, 1, 3}
 NEEDS_POSIX = {"live", "maelstrom"}
+NEEDS_LINUX = {"upheld run store.py"}
+"""The commands of the README that simulate a service."""
 
 
 def verdicts_of(machine: Any, command: str) -> tuple[int, list[bytes]]:
@@ -39,6 +41,8 @@ def test_the_readme(linux: Any, windows: Any) -> None:
     steps = runpy.run_path(str(ROOT / "tests/cli/doc_pages.py"))["read_steps"]((ROOT / "README.md").read_text())
     compared = 0
     for step in steps:
+        if step.command in NEEDS_LINUX:
+            continue
         if step.title:
             for machine in (linux, windows):
                 (machine.folder / step.title).write_text(step.content)
