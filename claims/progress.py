@@ -35,7 +35,7 @@ def recovery_claim(
         id=f"{system}.recovers",
         chapter=chapter,
         kind="eventually",
-        statement=f"After the faults heal, requests to the system {system} succeed again.",
+        statement=f"After the faults heal, the {system} system serves requests again.",
         source="expected of any service; not stated in the guide",
         by=trials(Progress(bound=recovery_bound_ns, period=retry_ns, counts=counts)),
         bound="20 retry intervals, one client timeout and the delays of the network, after the heal",
