@@ -2,28 +2,23 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from operator import attrgetter
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
-from ....histories.trace import Note
 from ....impl.node import MS, SECOND, Rng
-from ....specs.model import Model, acknowledgements, model_name
+from ....specs.model import Model, model_name
 from ....specs.workloads import workload_for
 from ....specs.workloads.omitted import omitted_actions
 from ....specs.workloads.planning import PlannedOpening, planned_opening
-from ...commands.addresses import parse_addresses
 from ...faults.nodes import CRASHES
-from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation, write_plan
+from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
-from ...simulator.run import Run, run_plan
-from ...styles.calibration import known_calibrations, measure_once
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
@@ -33,9 +28,9 @@ from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
 from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
+from .measurement import Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import draw_calls, draw_operations, draw_write_probes
-from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
 
 WORKLOAD: Final = "service"
 
@@ -43,17 +38,6 @@ RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5)
 TIMEOUTS_PER_SCALE: Final = 4
 """The time scale of a service in the timeouts by which plan styles measure their faults."""
 BURSTS: Final = 8
-SAMPLE_SEEDS: Final = 8
-SAMPLES_PER_ACTION: Final = 2
-
-
-class _Measurement(NamedTuple):
-    """All that a planner learns from the probe runs, so that one in another process need not repeat them."""
-
-    timing: ServiceTiming
-    packages: frozenset[str]
-    failing_probes: tuple[Plan, ...]
-    ports: Sequence[Note]
 
 
 class Planner:
@@ -61,9 +45,8 @@ class Planner:
 
     Attributes:
         system: The system that runs the service at `reference`.
-        tested_system: The system whose plans it adjusts, with whose calibrations its measurements are kept.
         given_workload: The service's own workload, or None if it uses that of its model.
-        failing_probes: The plans that measured the timing, and showed a mistake in the service.
+        measurer: Makes the probe runs, and keeps their results.
     """
 
     def __init__(
@@ -80,7 +63,6 @@ class Planner:
         self._service, self._model, self._actions = service, model, actions
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
-        self.failing_probes: list[Plan] = []
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         builds = GoBuilds()
         if cluster := cluster_of(service):
@@ -113,7 +95,13 @@ class Planner:
         )
         budget = Budget(faults=frozenset(SUPPORTED), torn=True, crashed_max=service.crashed_max)
         self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
-        self.tested_system = self.system
+        self.measurer: Measurer = Measurer(
+            service,
+            self.system,
+            host,
+            draw_operations=partial(self._draw_operations, clients=1),
+            with_environment=self._with_environment,
+        )
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # `adjust` adds them
         return ()
@@ -121,7 +109,7 @@ class Planner:
     def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """Return the plan with phases, faults and operations that fit the timing of the service."""
         service, rng = self._service, SeededRng(stream(plan.seed, "service"))
-        timing = self._timing(plan)
+        timing = self.measurer.timing(plan)
         begin_ns, latency_ns, scale_ns = timing
         opening = self.opening if has_opening(plan.seed) else None
         if opening:
@@ -229,64 +217,12 @@ class Planner:
         operations.sort(key=attrgetter("at_ns"))
         return [replace(each, node=each.node or rng.choice(stage.nodes)) for each in operations]
 
-    def _timing(self, plan: Plan) -> ServiceTiming:
-        empty = self._empty_plan(plan.nodes, plan.settings, Interpreter(self._service.hash_seed, extended_sharing=True))
-
-        def measure() -> _Measurement:
-            parse_addresses(self._service.addresses, plan.node_ids)  # the run may have fewer nodes than the service
-            crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
-            probe = self._probe(empty)
-            timing = self._measure(probe, crashable)
-            ports = probe.observe_ports(timing)
-            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes), ports)
-
-        measured = measure_once(known_calibrations(self.tested_system), write_plan(empty).decode(), measure)
-        self._host.packages.update(measured.packages)
-        self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
-        self._host.calm_ports[plan.nodes] = measured.ports
-        return measured.timing
-
-    def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
-        return probe.measure(crashable)
-
     def _warm_up(self, python: Interpreter) -> None:
-        self._probe(self._empty_plan(self._service.nodes, self._service.settings, python)).start_up()
-
-    def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
-        phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)
-        plan = Plan(system=self.system.name, nodes=nodes, settings=dict(settings), phases=phases)
-        return self._with_environment(plan, python)
+        self.measurer.warm_up(python)
 
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
         return replace(plan, python=python, disk_revision=1, whole_writes=not self._service.split_writes)
-
-    def _run_probe(self, plan: Plan, **options: Any) -> Run:
-        run = run_plan(plan, self.system, **options)
-        if any(error.is_failure for error in run.errors):
-            self.failing_probes.append(plan)
-        return run
-
-    def _probe(self, plan: Plan) -> Probe:
-        """Return a probe whose samples have writes before reads, because a read may fail or block without data."""
-        counts, updates = Counter[str](), {} if self._model is None else acknowledgements(self._model)
-        samples: dict[tuple[int, bool, str], PlannedOperation] = {}
-        for seed in range(SAMPLE_SEEDS):
-            for each in self._draw_operations(plan, SeededRng(stream(seed, "samples")), clients=1):
-                counts[each.action] += 1
-                if counts[each.action] <= SAMPLES_PER_ACTION:
-                    samples[counts[each.action], each.action not in updates, each.action] = each
-        ordered = [samples[key] for key in sorted(samples)]
-        if self._service.workload is None:
-            ordered = [replace(each, key=ordered[0].key) if each.key and ordered[0].key else each for each in ordered]
-        return Probe(
-            run=self._run_probe,
-            plan=plan,
-            samples=ordered,
-            targets=targets_among(self._service, plan.node_ids),
-            scale_ns=round((self._service.time_scale or 0) * SECOND),
-            advice=COMMAND_ADVICE if cluster_of(self._service) else USUAL_ADVICE,
-        )
 
 
 def fault_settings(profile: str, seed: int) -> dict[str, bool]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
@@ -10,7 +9,6 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ....histories.errors import UsageError
-from ....histories.event import Kind
 from ....impl.node import SECOND, Rng
 from ....specs.model import Model
 from ...plan import Plan, PlannedOperation
@@ -18,20 +16,13 @@ from ...randomness import SeededRng
 from ...system import Stage, Variant
 from ...timing import PlanningWorkload
 from ..definition import Service
+from .measurement import Measurer
 from .planner import Planner, fault_settings
-from .probing import Probe, ServiceTiming
 
 TIME_SCALE: Final = "time_scale_ns"
 """The setting that holds the time scale of the service. A suite treats it as one of the service's timeouts."""
 
 SAMPLE_INTENSITY: Final = 20
-
-
-def _can_append(probe: Probe) -> bool:
-    """Return whether a transaction with an append succeeds, and does not treat it as a write."""
-    sample = replace(probe.samples[0], argument=(("append", 0, 1), ("r", 0, None)))
-    operations = dataclasses.replace(probe, samples=[sample]).start_up().evidence.history.operations
-    return any(each.outcome is Kind.OK and each.result != (("append", 0, 1), ("r", 0, 1)) for each in operations)
 
 
 class SuitePlanner(Planner):
@@ -57,26 +48,12 @@ class SuitePlanner(Planner):
 
     def adapt(self, plan: Plan, workload: PlanningWorkload, kinds: Sequence[str]) -> Plan:
         """Return the plan as the suite's workload adjusts it to the time scale of the service."""
-        timing = self._timing(plan)
+        timing = self.measurer.timing(plan)
         plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
         plan = workload.adjust(plan, kinds)
         profile = ",".join((plan.profile, *self._service.faults))
         plan = replace(plan, settings={**plan.settings, **fault_settings(profile, plan.seed)})
         return self._with_environment(plan, self._interpreter())
-
-    def _measure(self, probe: Probe, crashable: Sequence[str]) -> ServiceTiming:
-        timing = super()._measure(probe, crashable)
-        if ignored := probe.uncontacted_nodes(timing):
-            raise UsageError(
-                f"`perform` sent nothing to {ignored[0]} for a call that named it; the suite chooses the node of each "
-                "operation, so contact `call.node` first"
-            )
-        if probe.samples[0].action == "txn" and not _can_append(probe):
-            raise UsageError(
-                'the suite needs the step ["append", key, element]; make `perform` add the element to the key\'s list, '
-                "and return the whole list for a read"
-            )
-        return timing
 
     def _draw_operations(
         self,
@@ -111,6 +88,11 @@ class SuiteWorkload:
 
     given_workload: Any
     planner: SuitePlanner
+
+    @property
+    def measurer(self) -> Measurer:
+        """Makes the probe runs of the service."""
+        return self.planner.measurer
 
     @property
     def minimum(self) -> Mapping[str, int]:
