@@ -16,6 +16,7 @@ from ..histories.columnar.columns import ABSENT, NO_TIME
 from ..histories.event import PHASES, RETRIES, Event, Missing, Operation
 from ..histories.history import History
 from ..histories.text import escape
+from ..histories.trace import format_cause
 from .abbreviation import abbreviate
 from .fault_pairing import is_fault_event, pair_faults
 from .operation_table import align, format_places
@@ -73,7 +74,9 @@ def _format_fault(event: Event) -> str:
 
 
 def format_selection(event: Event) -> str:
-    """Return a suffix that names the kinds of message that a fault affects, or "" if it affects all."""
+    """Return a suffix that names the cause of a crash or the only kinds of message that a fault affects, or ""."""
+    if cause := format_cause(event.extra):
+        return cause
     kinds = event.extra.get("messages")
     return f", only {' and '.join(map(str, kinds))} messages" if isinstance(kinds, tuple) and kinds else ""
 

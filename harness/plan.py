@@ -24,6 +24,7 @@ __all__ = [
     "LAST",
     "LEADER",
     "ClockSkew",
+    "CrashCause",
     "Delay",
     "Delivery",
     "Disk",
@@ -68,6 +69,9 @@ Fences: TypeAlias = Literal["strict", "virtual"]
 Timing: TypeAlias = Literal["says", "preload", "kernel", "real"]
 """The time mode of a node that is a child process; see `Program.time`."""
 
+CrashCause: TypeAlias = Literal["", "kill", "halt", "power-loss"]
+"""What the crash of a service's node is; see `Fault.cause`."""
+
 
 class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     """An operation for a client to invoke.
@@ -103,6 +107,7 @@ class Occurrence(msgspec.Struct, frozen=True):
     The event is an effect (`send`, `store`, `sync`, `note`, ...), an input (`message`, `timer`), or `resync`: a sync
     that follows another in the same handler. A suffix selects one kind of note (`note:leads`), message (`send:vote`),
     key (`store:log`) or timer (`timer:election`). For `resync`, it is the kind of the input that is being handled.
+    A service also has the effect `reply_during_sync`: it writes to a client while a sync is in flight.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
     "*", occurrences are counted across all nodes.
@@ -137,6 +142,9 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         amount_ns: A duration, depending on the kind.
         count: A number, depending on the kind.
         joins: The name of the new node that the fault adds. It must not be an initial node (n6 in a cluster of five).
+        cause: What the crash of a service's node is. `kill`: the process is killed, and its machine closes its
+            connections and refuses new ones. `halt`: the machine is dead, so peers hear nothing. `power-loss`: it also
+            loses what was not synced. Empty means `power-loss` with the setting `power_loss`, and otherwise `halt`.
     """
 
     fault: str
@@ -154,6 +162,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     amount_ns: int = 0
     count: int = 0
     joins: str = ""
+    cause: CrashCause = ""
 
 
 class Delay(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -385,6 +394,10 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             a node, or as a default. Generated plans set it; plans of earlier releases do not.
         disk_revision: How the files of a service behave. With 1, which generated plans have, a sync blocks only its
             caller, and a torn overwrite ends at a sector boundary. With 0, it blocks the machine, and there are no sectors.
+        machine_revision: How the machines of a service behave. With 1, which generated plans have, a node that exits is
+            like one that is killed, a file has the time of its last change, and a refused connection is definite by
+            default only if the call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time
+            when it is next looked at, and what the call has sent does not matter.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
@@ -418,6 +431,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     fences: Fences = "strict"
     all_clocks: bool = False
     disk_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+    machine_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
     whole_writes: bool = False
     expect: Expectation = Expectation()
     module: str = ""
@@ -470,7 +484,8 @@ def write_plan(plan: Plan) -> bytes:
     fields: dict[str, Any] = msgspec.to_builtins(plan, enc_hook=plain)
     if plan.fences == "strict":
         del fields["fences"]
-    for optional in ("style", "all_clocks", "disk_revision", "whole_writes", "program", "python", "script"):
+    of_services = ("disk_revision", "machine_revision", "whole_writes", "python")
+    for optional in ("style", "all_clocks", "program", "script", *of_services):
         if not fields[optional]:
             del fields[optional]
     lines = []

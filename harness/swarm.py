@@ -19,6 +19,7 @@ from ..histories.errors import UsageError, no_such
 from ..impl.node import MS, SECOND
 from .faults import kinds_of, without_passive
 from .faults.after_restart import with_delivery_after_restart
+from .faults.crash_causes import with_crash_causes
 from .faults.drawing import draw_faults
 from .faults.generator import STOPPING, Bounds, FaultGenerator
 from .faults.service_partitions import SERVICE_PARTITION
@@ -180,7 +181,7 @@ def generate_plan(
     if isinstance(chosen, PlanningWorkload):  # it may derive timeouts from the links, or replace them
         plan = chosen.adjust(with_ordered_links(plan) if implementation.ordered_links else plan, generator.kinds)
     if not outline:  # a style has yet to add its restarts
-        plan = with_delivery_after_restart(plan, kinds)
+        plan = with_crash_causes(with_delivery_after_restart(plan, kinds))
     return with_ordered_links(plan) if implementation.ordered_links else plan
 
 
@@ -204,9 +205,8 @@ def with_other_faults(
     if plan.forsaken and generator.removed:
         permanent_crashes = generator.draw_permanent_crashes()
     operations = _avoid_removed_nodes(generator.removed, plan.operations, plan.phases, pinned=system.clients_pinned)
-    return with_delivery_after_restart(
-        replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations), kinds
-    )
+    plan = replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations)
+    return with_crash_causes(with_delivery_after_restart(plan, kinds))
 
 
 # --- the cluster

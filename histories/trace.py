@@ -10,6 +10,9 @@ import msgspec
 
 from .values import Map, Value, to_json
 
+CRASH_CAUSES: Final = {"kill": "killed process", "halt": "dead machine", "power-loss": "power loss"}
+"""The words for the field `cause`, which the note and the nemesis event of a service's crash have."""
+
 LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
@@ -236,7 +239,7 @@ class Note(msgspec.Struct, frozen=True):
     def describe(self) -> str:
         """Format the kind and the facts, without the node."""
         if self.kind == "crash" and not self.is_own and len(self.facts) == 1:
-            return format_crash(str(self.facts[0]))
+            return format_crash(str(self.facts[0])) + format_cause(self.fields)
         facts = self.describe_facts()
         return self.kind + (f" ({facts})" if facts else "")
 
@@ -247,6 +250,12 @@ class Note(msgspec.Struct, frozen=True):
             f"{name}{name and ' '}{value if isinstance(value, str) else to_json(value)}"
             for name, value in (*(each for each in named if each != ("slot", None)), *self.fields.items())
         )
+
+
+def format_cause(fields: Map) -> str:
+    """Return a suffix that names the cause among the fields of a crash, or "" if they have none."""
+    words = CRASH_CAUSES.get(str(fields.get("cause")))
+    return f" ({words})" if words else ""
 
 
 def format_crash(reason: str) -> str:

@@ -44,7 +44,7 @@ def build_fault(
     if kind == "service-partition" and not variant.services:
         raise UsageError(f"the fault {kind} needs a system with `services`; use a partition to separate nodes")
     reads = FAULTS[kind].reads
-    accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides"}]
+    accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides", "cause"}]
     for name in given:
         if name not in accepted:
             advice = f"it takes {', '.join(accepted)}" if accepted else "it takes only nodes"

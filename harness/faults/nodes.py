@@ -85,9 +85,9 @@ def _draw_slow_node(generator: FaultGenerator) -> list[Fault]:
 KINDS: Final = (
     FaultKind(
         name="crash",
-        does="the nodes lose their memory and all unsynced writes",
+        does="the nodes lose their memory and all unsynced writes; for a service, that depends on `cause`",
         inverse="the nodes restart from their disks",
-        reads=("nodes",),
+        reads=("nodes", "cause"),
         draw=_draw_crash,
         draws_max=16,
         weight=8,
@@ -95,9 +95,9 @@ KINDS: Final = (
     FaultKind(
         name="crash-loop",
         does="the nodes alternate between down and up every `amount_ns`, "
-        "for `count` crashes, or until the fault ends if `count` is 0",
+        "for `count` crashes, or until the fault ends if `count` is 0; `cause` is as for a crash",
         inverse="the nodes restart and stay up",
-        reads=("nodes", "amount_ns", "count"),
+        reads=("nodes", "amount_ns", "count", "cause"),
         draw=_draw_crash_loop,
         problem=needs_amount,
     ),

@@ -99,6 +99,11 @@ def check_live_plan(plan: Plan, targets: FaultTargets) -> None:
             )
     for fault in plan.faults:
         targets.check(fault)
+        if fault.cause and (fault.fault, fault.cause) != ("crash", "kill"):
+            raise UsageError(
+                f"a {fault.fault} on real servers cannot have the cause {fault.cause}; a crash kills the process, so "
+                "remove `cause`, and add a partition for a dead machine or use the fault power-loss"
+            )
         if fault.on == ACKNOWLEDGEMENT and settings.probes:
             if fault.at_ns is not None or (fault.undo_after_ns or 0) <= 0:
                 raise UsageError(f"a triggered {fault.fault} needs an `undo_after_ns` above 0, and no `at_ns`")

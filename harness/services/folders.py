@@ -74,6 +74,7 @@ class Folder:
     Attributes:
         path: The working directory. Its parent also holds the home and temporary folders.
         sees_all_syncs: Whether the program has no C code, as a Go server, so that no file has to be kept whole.
+        is_dirty: Whether an earlier process may have left changes that are not synced.
     """
 
     def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool) -> None:
@@ -84,10 +85,15 @@ class Folder:
         self._create()
 
     def _create(self) -> None:
+        self.is_dirty = False
         self._files: dict[int, _File] = {}
         self._syncs: deque[tuple[_Names | None, list[tuple[_File, list[Any]]]]] = deque()
         self._names: _Names = {f"{self.path}{each}": (stat.S_IFDIR | 0o755, None, "") for each in ("", HOME, TEMPORARY)}
         self._restore_names()
+
+    @property
+    def is_syncing(self) -> bool:
+        return bool(self._syncs)
 
     def wipe(self) -> None:
         shutil.rmtree(self._root)
@@ -131,9 +137,16 @@ class Folder:
     def _resolve(self, tree: Tree) -> _Names:
         return {path: (mode, self._files.get(inode), target) for path, (mode, inode, target) in tree.items()}
 
+    def outlive_process(self) -> None:
+        """Keep all changes. A signal does not interrupt a sync, but the rest is still at risk in a later power loss."""
+        while self._syncs:
+            self.complete_sync()
+        self.is_dirty = True
+
     def lose_power(self, out: Any) -> None:
         """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
         self._syncs.clear()
+        self.is_dirty = False
         tree = scan(str(self._root))
         for path, (_, inode, _) in tree.items():
             tracked = self._files.get(inode)

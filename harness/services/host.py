@@ -134,9 +134,7 @@ class ServiceHost:
 
     def crash(self, node: str) -> None:
         if machine := _STATE.run.machines.get(node):
-            machine.kill()
-            if _STATE.run.plan.settings.get("power_loss"):
-                machine.folder.lose_power(machine.out)
+            machine.on_crash()
 
     def pause(self, node: str, *, is_paused: bool) -> None:
         """Do nothing: a process runs only while it handles an event."""

@@ -10,7 +10,7 @@ full keeps further segments without acknowledging them, so they fill the sender'
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from errno import ECONNREFUSED, ECONNRESET, ETIMEDOUT
 from functools import lru_cache, partial
 from typing import Any, Final, Literal, NamedTuple, Protocol
@@ -69,6 +69,8 @@ class Owner(Protocol):
     def diagnose(self, kind: str, *facts: Any) -> None: ...
 
     def transport_of(self, machine: str) -> Transport: ...
+
+    def on_written(self, peer: str) -> None: ...
 
 
 class Keepalive(NamedTuple):
@@ -141,6 +143,16 @@ class Transport:
             elif connection.state != "closed":
                 connection.drop()
 
+    def abandon_to(self, heir: Transport, aborted: Collection[int]) -> None:
+        """Move all connections to a transport that outlives the process. Reset those in `aborted`, and close the rest."""
+        for number, connection in self._connections.items():
+            connection.abandon_to(heir, is_aborted=number in aborted)
+        heir._connections.update(self._connections)
+        self._connections.clear()
+
+    def has_connection(self, number: int) -> bool:
+        return number in self._connections
+
     def break_connection(self, number: int) -> None:
         """Reset this end of a connection, if it still exists."""
         if (connection := self._connections.get(number)) and connection.state != "reset":
@@ -202,6 +214,8 @@ class Connection:
             self._sent += 1
             part = data[start : start + SEGMENT_MAX_BYTES]
             self._unacknowledged.append(self._send("data" if part else "fin", self._sent, part))
+        if data:
+            self._owner.on_written(self._peer)
 
     def close(self) -> None:
         self.state, self._keepalive = "closed", None
@@ -361,6 +375,21 @@ class Connection:
         self.state = "reset"
         for name in self._timers:
             self._transport.timers.pop(name, None)
+
+    def abandon_to(self, heir: Transport, *, is_aborted: bool) -> None:
+        self._transport = heir
+        self._owner = heir.owner
+        if self.state not in {"open", "closed"}:
+            self.drop()
+            return
+        if is_aborted or any(self._inbox):
+            self.reset()
+            return
+        if self._unacknowledged:  # its timer has ended with the process
+            self._set_timer(self._send_timer, self._backoff_ns, self._retransmit)
+        if self.state == "open":
+            self.write(b"")
+            self.close()
 
     def fail_soon(self, code: int) -> None:
         """Fail in an event of this machine, which a pause can hold back."""

@@ -7,13 +7,14 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ...histories.errors import MalformedHistory, UsageError, no_such
+from ...histories.trace import CRASH_CAUSES
 from ...histories.values import freeze
 from ..faults import FAULTS
 from ..faults.membership import needs_operator
 from ..plan import LEADER, Fault, Plan
 from ..system import Budget, System
 from .routes import CLIENT_ADDRESS
-from .triggers import EFFECTS, INPUTS
+from .triggers import EFFECTS, INPUTS, SERVICE_EFFECTS
 
 NODE: Final = re.compile(r"n[1-9]\d*")
 SIGNED_AMOUNT_FAULTS: Final = ("clock-offset", "clock-step", "clock-strobe")
@@ -143,6 +144,16 @@ def _check_membership(plan: Plan, system: System) -> None:
             raise UsageError(f"`forsaken` lists unknown node {name!r}; the nodes are {', '.join(names)}")
 
 
+def _check_cause(plan: Plan, fault: Fault) -> None:
+    if "cause" not in FAULTS[fault.fault].reads or not plan.disk_revision:
+        raise UsageError(
+            f"this {fault.fault} cannot have a `cause`; only the crash of a service can, in a plan with "
+            f"`disk_revision` 1: {fault}"
+        )
+    if fault.cause not in CRASH_CAUSES:
+        raise no_such("cause", fault.cause, CRASH_CAUSES)
+
+
 def _check_fault(plan: Plan, fault: Fault) -> None:
     if fault.fault not in FAULTS:
         raise no_such("fault", fault.fault, FAULTS)
@@ -152,9 +163,10 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         fault.amount_ns < 0 and fault.fault not in SIGNED_AMOUNT_FAULTS
     ):
         raise UsageError(f"a {fault.fault} has a negative time: {fault}")
-    if fault.on is not None and fault.on.event.partition(":")[0] not in {*INPUTS, *EFFECTS}:
+    of_services = SERVICE_EFFECTS if plan.disk_revision else ()
+    if fault.on and fault.on.event not in of_services and fault.on.event.partition(":")[0] not in {*INPUTS, *EFFECTS}:
         raise UsageError(
-            f"a {fault.fault} waits for unknown event {fault.on.event!r}; the events are {', '.join([*INPUTS, *EFFECTS])} and, for one kind, note:KIND, send:KIND and so on"
+            f"a {fault.fault} waits for unknown event {fault.on.event!r}; the events are {', '.join([*INPUTS, *EFFECTS, *of_services])} and, for one kind, note:KIND, send:KIND and so on"
         )
     if fault.on is not None and fault.on.event.startswith("sync:"):
         raise UsageError(f"a {fault.fault} waits for {fault.on.event!r}, but a sync has no kinds; use sync or resync")
@@ -169,6 +181,8 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} {problem}: {fault}")
     if fault.joins and "joins" not in FAULTS[fault.fault].reads:
         raise UsageError(f"a {fault.fault} cannot have `joins`: {fault}")
+    if fault.cause:
+        _check_cause(plan, fault)
     if fault.count < 0:
         raise UsageError(f"a {fault.fault} has a negative count: {fault}")
     endpoints = _names(plan)

@@ -6,11 +6,14 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import TypeAlias
 
+from ...histories.trace import NO_FIELDS
+from ...histories.values import Map
 from ...impl.node import Context
-from ..plan import ClockSkew, Disk
+from ..plan import ClockSkew, CrashCause, Disk
 from ..randomness import SeededRng, stream
 from .clock import NodeClock
 from .disk import DiskView, NodeDisk, RollbackDisk
+from .incarnation import Incarnation
 from .network import Network
 from .node_incarnation import NodeIncarnation, SlowedCode
 from .program_nodes import ProgramNodes
@@ -38,6 +41,8 @@ class Machine(Endpoint):
         at_start: Fault hooks that run on each start, before the node reads its disk.
         is_removed: Whether the node has been permanently removed.
         down_by: The kind of fault that keeps the node down until it ends, or "".
+        crash_cause: The cause of the latest crash.
+        operating_system: What runs on when the node's process is killed, until the whole machine crashes; or None.
     """
 
     incarnation: NodeIncarnation
@@ -60,6 +65,8 @@ class Machine(Endpoint):
         self.at_start: list[Hook] = []
         self.is_removed = False
         self.down_by = ""
+        self.crash_cause: CrashCause = ""
+        self.operating_system: Incarnation | None = None
         self._network, self._counters, self._host = network, counters, kernel.variant.host
         self._changes: list[DiskChange] = []
         self._pauses = 0
@@ -110,21 +117,38 @@ class Machine(Endpoint):
         self._apply_slowdown()
         kernel.at(kernel.now, self.incarnation.start, None, None)
 
-    def crash(self, reason: str = "fault") -> bool:
-        """Discard the node's memory and unsynced writes. Return False if it was already down."""
-        if not self.incarnation.alive:
+    def crash(self, reason: str = "fault", cause: CrashCause = "") -> bool:
+        """Discard the node's memory and unsynced writes. Return False if it was already down.
+
+        The machine of a killed process is still up, so it can crash.
+        """
+        stops_machine = self.operating_system is not None and cause in {"halt", "power-loss"}
+        if not self.incarnation.alive and not stops_machine:
             return False
         self.incarnation.end()
+        self.crash_cause = cause
+        if self.operating_system and cause != "kill":
+            self.operating_system.end()
+            self.operating_system = None
         if self._host:
             self._host.crash(self.name)
-        if not self.torn:
+        if not self.torn or cause:  # with a cause, the host has torn the files if it should
             self.disk.crash()
         elif self.disk.tear(self._torn_rng):
             self.kernel.fire("torn")
-        self.kernel.note(self.name, "crash", (reason,))
+        fields = Map({"cause": cause}) if cause and reason == "fault" else NO_FIELDS
+        self.kernel.note(self.name, "crash", (reason,), fields)
         if self.kernel.probe:
             self.kernel.probe.ended(self.incarnation, reason, self.disk)
         return True
+
+    def stay_up(self, create_code: Callable[[Incarnation], object]) -> Incarnation:
+        """Pass the messages of the killed incarnation to the operating system, and return that. The host calls this."""
+        if self.operating_system is None:
+            self.operating_system = Incarnation(self._network, self, self.address, self.clock, self.failed)
+            self.operating_system.code = create_code(self.operating_system)
+        self.incarnation.survivor = self.operating_system
+        return self.operating_system
 
     def restart(self) -> bool:
         """Restart the node if it is down and has not been removed, and return whether it was restarted."""
@@ -154,7 +178,8 @@ class Machine(Endpoint):
     def failed(self, error: BaseException) -> None:
         """Record an exception in the node's code as a finding, and crash the node."""
         kernel, delays_ns = self.kernel, self.kernel.variant.restart_delays_ns
-        if self.crash(kernel.record_exception(self.name, error, kernel.variant.nodes)) and delays_ns:
+        reason = kernel.record_exception(self.name, error, kernel.variant.nodes)
+        if self.crash(reason, "kill" if kernel.plan.machine_revision else "") and delays_ns:
             delay_ns = delays_ns[min(self._failures, len(delays_ns) - 1)]
             kernel.at(kernel.now + delay_ns, self._supervise, self.incarnation)
             self._failures += 1

@@ -71,7 +71,7 @@ class Nemesis:
         if resolved is None:
             return
         self.began_ns[number] = self._kernel.now
-        self._record(resolved.fault, fault_targets(resolved), resolved.messages)
+        self._record(resolved.fault, fault_targets(resolved), messages=resolved.messages, cause=resolved.cause)
         if not traits_of(resolved.fault).is_passive:
             self._kernel.active_faults += 1
             self._kernel.instant_faults += resolved.undo_after_ns == 0
@@ -96,7 +96,7 @@ class Nemesis:
         if not traits_of(fault.fault).is_passive:
             self._kernel.active_faults -= 1
         if FAULTS[fault.fault].inverse and not fault.joins:
-            self._record(f"undo-{fault.fault}", fault_targets(fault), fault.messages)
+            self._record(f"undo-{fault.fault}", fault_targets(fault), messages=fault.messages)
         undo()
 
     def heal(self) -> None:
@@ -113,8 +113,9 @@ class Nemesis:
         for machine in machines.values():
             machine.restart()
 
-    def _record(self, action: str, value: tuple[Value, ...], messages: tuple[str, ...] = ()) -> None:
-        extra = Map({"messages": messages}) if messages else NOTHING
+    def _record(self, action: str, value: tuple[Value, ...], **details: Value) -> None:
+        given = {name: detail for name, detail in details.items() if detail}
+        extra = Map(given) if given else NOTHING
         self._kernel.history.add("nemesis", Kind.INFO, action, value=value, time=self._kernel.now, extra=extra)
 
     def _resolve_targets(self, fault: Fault) -> Fault | None:

@@ -14,7 +14,7 @@ from .clock import NodeClock
 from .disk import DiskView
 from .incarnation import NEVER, Incarnation
 from .network import Network
-from .routes import Endpoint
+from .routes import Endpoint, Receiver
 
 
 class NodeIncarnation(Incarnation):
@@ -26,6 +26,7 @@ class NodeIncarnation(Incarnation):
         on_synced: None, or a function that is called when a sync completes, even during a pause. With it, the node
             keeps running during its syncs, which complete in the order in which they began. The function must track
             what each one covers.
+        survivor: The `Machine.operating_system` that gets this incarnation's messages after it was killed, or None.
     """
 
     def __init__(
@@ -40,6 +41,7 @@ class NodeIncarnation(Incarnation):
         self.disk = disk
         self.work_ns = self._holds = self._last_sync_ends_ns = 0
         self.on_synced: Callable[[], None] | None = None
+        self.survivor: Incarnation | None = None
         self._effects: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
         self._inputs: deque[tuple[Callable[..., None], tuple[Any, ...]]] = deque()
 
@@ -73,6 +75,9 @@ class NodeIncarnation(Incarnation):
     def resync(self) -> None:
         """Start a sync that had to wait, usually for an earlier one of the same handler. Faults can wait for this."""
         self.sync()
+
+    def reply_during_sync(self) -> None:
+        """Report that a service wrote to a client while a sync was in flight. Faults can wait for this."""
 
     def _complete_sync(self, _: None, __: None) -> None:
         """Complete the sync, even if the node is paused."""
@@ -126,8 +131,14 @@ class NodeIncarnation(Incarnation):
         if self.alive:
             self._inputs.append((step, arguments))
         elif step == self.receive and (successor := self.find_recipient(arguments[0])):
-            self.kernel.fire(AFTER_RESTART)
+            if successor is not self.survivor:
+                self.kernel.fire(AFTER_RESTART)
             successor.receive(*arguments)
+
+    def find_recipient(self, sender: NodeId, /) -> Receiver | None:
+        if self.survivor and self.survivor.alive:
+            return self.survivor
+        return super().find_recipient(sender)
 
     def wait_first(self, step: Callable[..., None], *arguments: Any) -> None:
         """Defer an input that was already due, ahead of the others."""

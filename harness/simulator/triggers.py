@@ -14,6 +14,9 @@ INPUTS: Final = {"message": "receive", "timer": "ring"}
 
 EFFECTS: Final = ("send", "set_timer", "cancel_timer", "store", "erase", "sync", "resync", "note")
 
+SERVICE_EFFECTS: Final = ("reply_during_sync",)
+"""The further effects of a service's nodes."""
+
 NAME_PREFIX: Final = re.compile(r"[A-Za-z]+(?:[_-][A-Za-z]+(?![A-Za-z0-9]))*")
 
 Observer: TypeAlias = Callable[[str, tuple[Any, ...]], None]
@@ -94,7 +97,7 @@ def _name_kind(arguments: tuple[Any, ...]) -> str:
 KINDS: Final[dict[str, Callable[[tuple[Any, ...]], str]]] = {
     **dict.fromkeys(("message", "send"), lambda arguments: message_kind(arguments[1])),
     **dict.fromkeys(("timer", "set_timer", "cancel_timer", "store", "erase"), _name_kind),
-    "sync": lambda _: "",
+    **dict.fromkeys(("sync", "reply_during_sync"), lambda _: ""),
     "note": lambda arguments: arguments[0],
 }
 """For each event, the function that finds its kind in the arguments of its method."""

@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec.structs import astuple, replace
 
+from ..faults.crash_causes import with_crash_causes
 from ..faults.generator import STOPPING
 from ..faults.membership import needs_operator
 from ..faults.service_partitions import SERVICE_PARTITION
@@ -68,7 +69,7 @@ class Draft:
     def finish(self) -> Plan:
         """Return the plan, with its faults in order of start time."""
         faults = sorted(self.faults, key=lambda fault: fault.at_ns or 0)
-        return replace(self.plan, faults=tuple(faults), operations=tuple(self.operations))
+        return with_crash_causes(replace(self.plan, faults=tuple(faults), operations=tuple(self.operations)))
 
     @property
     def clients(self) -> list[str]:

@@ -1,4 +1,4 @@
-"""Power losses at the end of a sync, by when a service may have acknowledged or revealed the data that they destroy."""
+"""Power losses during a sync, by when a service may have acknowledged or revealed the data that they destroy."""
 
 from __future__ import annotations
 
@@ -8,17 +8,36 @@ from ..plan import Disk, Fault, Occurrence
 from .draft import Draft
 
 CRASHES_MAX: Final = 2
+REPLIES_MAX: Final = 12
+"""A crash follows one of a node's first so many replies during a sync."""
 
 
 def add_crashes_during_syncs(draft: Draft) -> None:
-    """Add them to every plan of the style `between-syncs` and to a quarter of the others, if the nodes sync at all."""
+    """Add power losses after replies and at the end of syncs, if the nodes sync at all.
+
+    The latter are in every plan of the style `between-syncs`, and in a quarter of the others.
+    """
     plan, rng = draft.plan, draft.rng
     if not (plan.disk_revision and plan.settings.get("power_loss")):
         return
     if not draft.crashable or not draft.calibration.events("sync"):
         return
-    if plan.style != "between-syncs" and not rng.happens(1, 4):
-        return
+    if plan.style == "between-syncs" or rng.happens(1, 4):
+        _add_crashes_at_ends(draft)
+    _add_crashes_after_replies(draft)
+
+
+def _add_crashes_after_replies(draft: Draft) -> None:
+    """Cut a node's power right after it answers a client during a sync. Most correct nodes seldom do that."""
+    for node in draft.crashable:
+        for k in sorted({draft.rng.logarithmic(1, REPLIES_MAX) for _ in range(CRASHES_MAX)}):
+            on = Occurrence(node, "reply_during_sync", k)
+            # The delay lets the node send the rest of a reply that takes several writes.
+            draft.faults.append(Fault(fault="crash", cause="power-loss", on=on, after_ns=1, undo_after_ns=0))
+
+
+def _add_crashes_at_ends(draft: Draft) -> None:
+    rng = draft.rng
     if "torn" in draft.kinds and rng.happens(1, 2):
         draft.faults.append(Fault(fault="torn", at_ns=0))
     usual = draft.calibration.usual("sync")
@@ -40,6 +59,7 @@ def _add_crash(draft: Draft, node: str, k: int) -> None:
     draft.faults.append(
         Fault(
             fault="crash",
+            cause="power-loss",
             on=Occurrence(node, "sync", k),
             after_ns=max(0, sync_ns - 1),
             undo_after_ns=0,

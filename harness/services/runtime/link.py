@@ -23,7 +23,10 @@ class Link:
         seed: The seed of this incarnation.
         is_traced: Whether the run has a full trace. It must not change the program's behavior.
         extended_sharing: As in `plan.Interpreter`.
-        disk_revision: As in `plan.Plan`.
+        disk_revision, machine_revision: As in `plan.Plan`.
+        may_lose_power: Whether a crash of this run may be a power loss.
+        is_folder_dirty: As `is_dirty` in `folders.Folder`.
+        sends: How often the process has sent data to another machine.
         debug_event: The first event for the debugger, or () if the run is not debugged.
         now_ns: The machine's monotonic time at the last event.
         wall_offset_ns: The difference between its wall clock and that time.
@@ -45,7 +48,9 @@ class Link:
         self.descriptor = self.report_descriptor = -1
         self.seed = self.now_ns = self.wall_offset_ns = 0
         self.is_traced = self.extended_sharing = False
-        self.disk_revision = 0
+        self.disk_revision = self.machine_revision = 0
+        self.may_lose_power = self.is_folder_dirty = False
+        self.sends = 0
         self.debug_event: channel.Entry = ()
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ...commands.addresses import parse_addresses
+from ...commands.server import REFUSED
 from ..definition import cluster_of, is_async
 from ..machine import ADMIN, Machine, ServiceCall
 from .errors import crash, describe, report_assertion
@@ -35,6 +36,7 @@ def run_role(reference: str) -> NoReturn:
 
             service = with_functions(service, cluster, machine, lambda: client.process)
             client.never_definite = (TimeoutError,)
+            client.definite_if_unsent = REFUSED
         elif addresses := getattr(service, "addresses", None):
             declare(parse_addresses(addresses, machine.nodes))
         if machine.name in {*machine.nodes, ADMIN}:
@@ -92,6 +94,7 @@ class _Client:
         self._service: Any = None
         self.process = 0
         self.never_definite: tuple[type[BaseException], ...] = ()
+        self.definite_if_unsent: tuple[type[BaseException], ...] = ()
         LINK.handlers.update(invoke=self._on_invoke, cancel=self._on_cancel, process=partial(setattr, self, "process"))
 
     def run(self, service: Any) -> NoReturn:
@@ -128,6 +131,7 @@ class _Client:
 
     async def _perform(self, number: int, call: ServiceCall) -> None:
         service = self._service
+        earlier_sends = LINK.sends
         try:
             if not self._connections:
                 connection = service.connect(self._machine) if service.connect else self._machine
@@ -138,7 +142,11 @@ class _Client:
             result = await self._awaited(result) if inspect.isawaitable(result) else result
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001  # it is part of the history
             report_assertion(error, f"while performing {call.action}")
-            is_declared = isinstance(error, tuple(service.definite)) and not isinstance(error, self.never_definite)
+            definite = tuple(service.definite)
+            # A call that retries or follows a redirect may have taken effect before a connection was refused.
+            if LINK.sends == earlier_sends or not LINK.machine_revision:
+                definite += self.definite_if_unsent
+            is_declared = isinstance(error, definite) and not isinstance(error, self.never_definite)
             is_definite = not self._connections or is_declared
             LINK.emit("failed", number, is_definite, *describe(error))
             return

@@ -34,7 +34,7 @@ class Journal:
     """What has changed since the last sync.
 
     Attributes:
-        is_active: Whether a crash is a power loss. Otherwise, a sync only takes time.
+        is_active: Whether a crash may be a power loss. Otherwise, a sync only takes time.
         has_new_names: Whether any name may have changed.
         lengths: For each inode, the length of a prefix that cannot have changed since its last sync.
         unseen: The inodes that can change unnoticed, through a memory map or SQLite.
@@ -49,7 +49,8 @@ class Journal:
         self._begun = self._completed = 0
 
     def boot(self) -> None:
-        self.is_active = LINK.name in LINK.nodes and bool(LINK.settings.get("power_loss"))
+        self.is_active = LINK.name in LINK.nodes and LINK.may_lose_power
+        self.has_new_names |= LINK.is_folder_dirty
 
     def track(self, inode: int, *, is_created: bool) -> None:
         self.has_new_names = True

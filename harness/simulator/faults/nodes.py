@@ -28,7 +28,7 @@ def for_each_target(inject: Callable[[Machine, Fault], Undo]) -> Action:
 
 
 def _crash(machine: Machine, fault: Fault) -> Undo:
-    if machine.crash():
+    if machine.crash(cause=fault.cause):
         machine.kernel.fire(fault.fault)
     return machine.restart
 

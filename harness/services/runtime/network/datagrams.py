@@ -107,6 +107,7 @@ class DatagramSocket(Endpoint):
         if is_group(host):
             for name in hosts().values():
                 if name != LINK.name:
+                    LINK.sends += 1
                     LINK.emit("udp", name, source[1], port, data, host)
                 elif host in BROADCASTS or self.option(IPPROTO_IP, IP_MULTICAST_LOOP, 1):
                     _deliver(data, source, target)
@@ -115,6 +116,7 @@ class DatagramSocket(Endpoint):
                 self.report_misdialed(target)
                 self._on_refused(target)
         elif host in hosts():
+            LINK.sends += 1
             LINK.emit("udp", hosts()[host], source[1], port, data, "")
 
     def _enqueue(self, data: bytes, sender: Address) -> None:

@@ -50,7 +50,7 @@ class Stream(Endpoint):
         self._peer: Stream | None = None
         self._number = self._in_flight = self._backlog = 0
         self._buffer = bytearray()
-        self._has_eof = self._is_paused = False
+        self._has_eof = self._is_paused = self._is_in_backlog = False
         self._accepted: deque[Stream] = deque()
         self._callers: deque[Stream] = deque()  # local sockets that wait for space in the backlog
 
@@ -90,6 +90,7 @@ class Stream(Endpoint):
         if not self.is_listening:
             raise os_error(EINVAL)
         stream = self._accepted.popleft()
+        stream._is_in_backlog = False
         self._admit()
         return stream
 
@@ -100,6 +101,7 @@ class Stream(Endpoint):
         stream = Stream(self.family)
         stream.local, stream.remote, stream.state, stream.options = local, remote, "connected", dict(self.options)
         stream.send_capacity, stream.receive_capacity = self.send_capacity, self.receive_capacity
+        stream._is_in_backlog = True
         self._accepted.append(stream)
         self.update(POLLIN)
         return stream
@@ -218,6 +220,7 @@ class Stream(Endpoint):
 
     def _transmit(self, data: bytes) -> None:
         if self._peer is None:
+            LINK.sends += bool(data)
             self._emit("write", data)
         elif self._peer.state == "connected":
             self._peer.on_data(data)
@@ -250,12 +253,17 @@ class Stream(Endpoint):
         super().close()
         if self.is_listening:
             self._stop_listening()
-        elif self._buffer or self.state != "connected" or self.options.get((SOL_SOCKET, SO_LINGER)) == ABORT_ON_CLOSE:
+        elif self._resets_on_close():
             self._reset()
         else:
             self._shut(_socket.SHUT_RDWR)
             self._emit("close")
             self._end()
+
+    def _resets_on_close(self) -> bool:
+        if self._buffer or self._is_in_backlog or self.state != "connected":
+            return True
+        return self.options.get((SOL_SOCKET, SO_LINGER)) == ABORT_ON_CLOSE
 
     def _reset(self) -> None:
         self._emit("reset")
@@ -312,5 +320,9 @@ def _on_event(number: int, method: str, *arguments: Any) -> None:
         getattr(stream, method)(*arguments)
 
 
+def _on_killed() -> None:
+    LINK.end("aborted", [number for number, stream in _connections.items() if stream._resets_on_close()])
+
+
 def install() -> None:
-    LINK.handlers.update(accept=_on_accept, tcp=_on_event)
+    LINK.handlers.update(accept=_on_accept, tcp=_on_event, killed=_on_killed)
