@@ -107,7 +107,8 @@ class Occurrence(msgspec.Struct, frozen=True):
     The event is an effect (`send`, `store`, `sync`, `note`, ...), an input (`message`, `timer`), or `resync`: a sync
     that follows another in the same handler. A suffix selects one kind of note (`note:leads`), message (`send:vote`),
     key (`store:log`) or timer (`timer:election`). For `resync`, it is the kind of the input that is being handled.
-    A service also has the effect `reply_during_sync`: it writes to a client while a sync is in flight.
+    A service has two more effects: `reply_during_sync`, when it writes to a client while a sync is in flight, and
+    `file_change`, whose kinds are `create`, `write`, `truncate`, `rename` and `remove`.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
     "*", occurrences are counted across all nodes.

@@ -20,9 +20,10 @@ OUTPUT: Final = "upheld.output"
 FRAMING: Final = "upheld.framing"
 UNSYNCED: Final = "upheld.unsynced"
 RESET: Final = "upheld.reset"
-SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, RESET)
-"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, and a
-connection that the network reset."""
+INTERRUPTED: Final = "upheld.interrupted"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET)
+"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, the
+change to a file that triggered a crash, and a connection that the network reset."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
@@ -44,6 +45,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     OUTPUT: ("line",),
     FRAMING: ("how", "sender", "connection", "first_bytes", "second_bytes", "first_end_hex"),
     UNSYNCED: ("loss",),
+    INTERRUPTED: ("change",),
     RESET: ("peer", "connection"),
     # programs
     "misbehaved": ("how", "what"),

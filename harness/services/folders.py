@@ -56,11 +56,13 @@ class _File:
 
     Attributes:
         data: Its durable contents.
+        time_ns: The time of their last change.
         is_sqlite: Whether the sqlite3 module has opened it.
         truncations: The lengths to which it was cut since, by the number of the machine's syncs that had begun then.
     """
 
     data: Contents = field(default_factory=Contents)
+    time_ns: int = 0
     is_sqlite: bool = False
     truncations: dict[int, int] = field(default_factory=dict)
 
@@ -77,7 +79,8 @@ class Folder:
         is_dirty: Whether an earlier process may have left changes that are not synced.
     """
 
-    def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool) -> None:
+    def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool, keeps_times: bool) -> None:
+        self._keeps_times = keeps_times
         self._has_sectors = has_sectors
         self.sees_all_syncs = False
         self._syncs_begun = 0
@@ -99,10 +102,10 @@ class Folder:
         shutil.rmtree(self._root)
         self._create()
 
-    def track(self, inode: int, is_created: bool) -> None:  # noqa: FBT001  # from the process
+    def track(self, inode: int, is_created: bool, time_ns: int) -> None:  # noqa: FBT001  # from the process
         """Record that Python created a file, or that this inode number no longer stands for such a file."""
         if is_created:
-            self._files[inode] = _File()
+            self._files[inode] = _File(time_ns=time_ns)
         else:
             self._files.pop(inode, None)
 
@@ -116,8 +119,8 @@ class Folder:
             earlier = file.truncations.get(self._syncs_begun, length)
             file.truncations[self._syncs_begun] = min(earlier, length)
 
-    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, int, int, bytes]]) -> None:
-        """Queue the names if they have changed, and for each inode the arguments of `Contents.replace`."""
+    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, int, int, int, bytes]]) -> None:
+        """Queue the names if they have changed, and for each inode its time and the arguments of `Contents.replace`."""
         writes = [(self._files[inode], change) for inode, *change in tails if inode in self._files]
         self._syncs.append((None if tree is None else self._resolve(tree), writes))
         self._syncs_begun += 1
@@ -128,7 +131,8 @@ class Folder:
         number = self._syncs_begun - len(self._syncs)
         if names is not None:
             self._names = names
-        for file, change in writes:
+        for file, (time_ns, *change) in writes:
+            file.time_ns = time_ns
             if lengths := [length for begun, length in file.truncations.items() if begun < number]:
                 file.data = file.data.prefix(min(lengths))  # the sync may cover only a part of what followed
             file.data.replace(*change)
@@ -157,6 +161,7 @@ class Folder:
             self._names = names
             out.kernel.note(out.address, "approximated", (KEPT_WHOLE,))
         paths = {file: Path(path) for path, (_, file, _) in names.items() if file}
+        times_ns = {path: os.lstat(path).st_mtime_ns for path in names}
         contents = ((file, Contents.read(path)) for file, path in paths.items())
         changed = {file: data for file, data in contents if data != file.data or file.truncations}
         out.endpoint.disk.crash()  # its pending write only stands for a sync, and must not count as torn
@@ -164,7 +169,10 @@ class Folder:
             out.kernel.fire("torn")
             self._names = names if self._rng.below(2) else self._names
             for file, data in changed.items():
+                durable = file.data
                 self._tear(file, data)
+                if file.data != durable:
+                    file.time_ns = times_ns[str(paths[file])]
         if out.kernel.full:
             for loss in self._losses(names, changed):
                 out.kernel.transport(out.address, UNSYNCED, loss)
@@ -176,6 +184,18 @@ class Folder:
             shutil.rmtree(old)
         for file in self._files.values():
             file.truncations.clear()
+        if self._keeps_times:
+            for file, place in paths.items():
+                if file not in changed:  # the program may have set its time since the last sync
+                    file.time_ns = times_ns[str(place)]
+            self._restore_times(times_ns)
+
+    def _restore_times(self, earlier_ns: dict[str, int]) -> None:
+        """Give each file the time of its durable contents, and any other name the time that it had."""
+        for path, (_, file, _) in self._names.items():
+            time_ns = file.time_ns if file else earlier_ns.get(path)
+            if time_ns is not None:
+                os.utime(path, ns=(time_ns, time_ns), follow_symlinks=False)
 
     def _losses(self, names: _Names, changed: dict[_File, Contents]) -> Iterator[str]:
         """Describe how each durable file differs from the file that had its name at the power loss."""

@@ -171,6 +171,7 @@ class Transport:
 
     def _send_datagram(self, peer: str, source: int, target: int, data: bytes, group: str) -> None:
         self.owner.out.send(peer, Segment("udp", source, target, data=data, group=group))
+        self.owner.on_written(peer)
 
 
 class Connection:

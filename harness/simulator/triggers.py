@@ -14,7 +14,16 @@ INPUTS: Final = {"message": "receive", "timer": "ring"}
 
 EFFECTS: Final = ("send", "set_timer", "cancel_timer", "store", "erase", "sync", "resync", "note")
 
-SERVICE_EFFECTS: Final = ("reply_during_sync",)
+FILE_CHANGES: Final = {
+    "create": "created",
+    "write": "wrote to",
+    "truncate": "truncated",
+    "rename": "renamed",
+    "remove": "removed",
+}
+"""The kinds of `file_change`, with their verbs."""
+
+SERVICE_EFFECTS: Final = ("reply_during_sync", "file_change", *(f"file_change:{kind}" for kind in FILE_CHANGES))
 """The further effects of a service's nodes."""
 
 NAME_PREFIX: Final = re.compile(r"[A-Za-z]+(?:[_-][A-Za-z]+(?![A-Za-z0-9]))*")
@@ -98,6 +107,6 @@ KINDS: Final[dict[str, Callable[[tuple[Any, ...]], str]]] = {
     **dict.fromkeys(("message", "send"), lambda arguments: message_kind(arguments[1])),
     **dict.fromkeys(("timer", "set_timer", "cancel_timer", "store", "erase"), _name_kind),
     **dict.fromkeys(("sync", "reply_during_sync"), lambda _: ""),
-    "note": lambda arguments: arguments[0],
+    **dict.fromkeys(("note", "file_change"), lambda arguments: arguments[0]),
 }
 """For each event, the function that finds its kind in the arguments of its method."""

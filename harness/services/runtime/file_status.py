@@ -1,7 +1,8 @@
 """Directory listings and file status that do not depend on the real file system.
 
-A file's times are the virtual time at which the program first looked at it after a change. Inodes are numbered in the
-order in which the process first looks at them.
+A file's times are the virtual time of its last change (see `file_changes`). After a change that the runtime cannot see,
+they are the time at which the program next looks at it. Inodes are numbered in the order in which
+the process first looks at them.
 """
 
 from __future__ import annotations
@@ -29,15 +30,21 @@ INODES: Final[dict[int, int]] = {}
 _numbers: Final = count(2)
 
 
+def settle_time(path: Any, status: os.stat_result, *, dir_fd: int | None = None, follow_symlinks: bool) -> int:
+    """Replace a file's time with the virtual time if the real kernel has set it, and return its time."""
+    time_ns = status.st_mtime_ns
+    if STARTED_NS - CLOCK_SLACK_NS <= time_ns <= real_time_ns() + CLOCK_SLACK_NS:
+        time_ns = LINK.now_ns + LINK.wall_offset_ns
+        utime(path, ns=(time_ns, time_ns), dir_fd=dir_fd, follow_symlinks=follow_symlinks)
+    return time_ns
+
+
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
     status = real_stat(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
     check_read("os.stat()", resolved := resolve(path, dir_fd, follows=follow_symlinks))
     if not is_own(resolved):
         return status
-    time_ns = status.st_mtime_ns
-    if STARTED_NS - CLOCK_SLACK_NS <= time_ns <= real_time_ns() + CLOCK_SLACK_NS:
-        time_ns = LINK.now_ns + LINK.wall_offset_ns
-        utime(path, ns=(time_ns, time_ns), dir_fd=dir_fd, follow_symlinks=follow_symlinks)
+    time_ns = settle_time(path, status, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
     if status.st_ino not in INODES:
         INODES[status.st_ino] = next(_numbers)
     size = BLOCK_BYTES if stat.S_ISDIR(status.st_mode) else status.st_size

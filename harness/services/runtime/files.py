@@ -24,6 +24,7 @@ from ..tree import HOME, TEMPORARY
 from . import file_status, syncs
 from .audit import on_event
 from .errors import refuse
+from .file_changes import on_contents_changed, on_names_changed, stamp
 from .imports import machine_dependent
 from .link import LINK
 from .patching import patch
@@ -38,6 +39,16 @@ LOCK_RETRY_S: Final = 0.001
 _real_io_open: Final = io.open
 _used: Final[set[str]] = set()
 """Has "sync" or "random" once such a file has been opened. Until then, reads and writes need no inspection."""
+
+NAME_CHANGES: Final = {
+    **dict.fromkeys(("mkdir", "link", "symlink"), "create"),
+    **dict.fromkeys(("rename", "replace"), "rename"),
+    **dict.fromkeys(("remove", "unlink", "rmdir"), "remove"),
+}
+"""The functions of `os` that change names, with the kind of change."""
+
+_changing_names: Final[list[str]] = []
+"""The paths that the latest of those calls changes. Its audit event resolves them before the change."""
 
 
 def file_status_at(path: str) -> os.stat_result | None:
@@ -66,8 +77,9 @@ def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = N
     if is_new:
         file_status.INODES.pop(inode := fstat(descriptor).st_ino, None)
         JOURNAL.track(inode, is_created=True)
-    elif flags & os.O_TRUNC and JOURNAL.is_active and is_own(resolved):
-        JOURNAL.track_truncation(fstat(descriptor).st_ino, 0)
+        on_names_changed("create", resolved)
+    elif flags & os.O_TRUNC and is_own(resolved):
+        _on_truncated(descriptor, 0)
     if flags & os.O_DSYNC:
         _used.add("sync")
     if resolved in RANDOM_DEVICES:
@@ -115,10 +127,20 @@ def _is_synchronous(descriptor: int) -> bool:
     return "sync" in _used and is_own(path_of(descriptor)) and bool(real_fcntl(descriptor, fcntl.F_GETFL) & os.O_DSYNC)
 
 
-def _write(write: Callable[..., int], descriptor: int, *arguments: Any, **keywords: Any) -> int:
+def _write(
+    write: Callable[..., int], descriptor: int, *arguments: Any, sync_follows: bool = False, **keywords: Any
+) -> int:
     written = write(descriptor, *arguments, **keywords)
-    if _is_synchronous(descriptor):
+    is_synchronous = _is_synchronous(descriptor)
+    on_contents_changed("write", descriptor, is_synchronous=is_synchronous or sync_follows)
+    if is_synchronous:
         fsync(descriptor)
+    return written
+
+
+def _write_stream(self: io.FileIO, data: Any, /, *, write: Any = io.FileIO.write) -> Any:
+    written = write(self, data)
+    on_contents_changed("write", self.fileno())
     return written
 
 
@@ -132,7 +154,7 @@ def _write_from_buffer(descriptor: int, data: Any) -> int:
 def _pwritev(write: Callable[..., int], descriptor: int, buffers: Any, offset: int, flags: int = 0) -> int:
     JOURNAL.note_position(descriptor, offset)
     sync_flags = flags & (getattr(os, "RWF_SYNC", 0) | getattr(os, "RWF_DSYNC", 0))
-    written = _write(write, descriptor, buffers, offset, flags ^ sync_flags)
+    written = _write(write, descriptor, buffers, offset, flags ^ sync_flags, sync_follows=bool(sync_flags))
     if sync_flags:
         fsync(descriptor)
     return written
@@ -160,7 +182,21 @@ def _on_open(name: Any, mode: str | None, flags: int) -> None:
 def _change_name(call: str, name: Any, dir_fd: int | None) -> os.stat_result | None:
     check_change(call, path := resolve(name, dir_fd, follows=False))
     JOURNAL.has_new_names = True
+    _changing_names.append(path)
     return file_status_at(path) if is_own(path) else None
+
+
+def _change_names(kind: str, change: Callable[..., None], /, *arguments: Any, **keywords: Any) -> None:
+    _changing_names.clear()
+    change(*arguments, **keywords)
+    on_names_changed(kind, *_changing_names)
+
+
+def _set_times(utime: Callable[..., None], /, path: Any, *arguments: Any, **keywords: Any) -> None:
+    utime(path, *arguments, **keywords)
+    resolved = resolve(path, keywords.get("dir_fd"), follows=keywords.get("follow_symlinks", True))
+    if is_own(resolved):
+        stamp(resolved)
 
 
 def forget_file(status: os.stat_result | None) -> None:
@@ -203,14 +239,19 @@ def _track_truncation(name: Any, length: int) -> None:
             JOURNAL.track_truncation(status.st_ino, index(length))
 
 
+def _on_truncated(name: Any, length: int) -> None:
+    _track_truncation(name, length)
+    on_contents_changed("truncate", resolve(name))
+
+
 def _truncate(truncate: Callable[[Any, int], None], path: Any, length: int) -> None:
     truncate(path, length)
-    _track_truncation(path, length)
+    _on_truncated(path, length)
 
 
 def _truncate_stream(self: io.FileIO, size: int | None = None, *, truncate: Any = io.FileIO.truncate) -> Any:
     length = truncate(self, size)
-    _track_truncation(self.fileno(), length)
+    _on_truncated(self.fileno(), length)
     return length
 
 
@@ -243,15 +284,19 @@ def _getcwd(getcwd: Callable[[], str]) -> str:
 def _boot() -> None:
     tempfile.tempdir = LINK.folder + TEMPORARY
     os.environ.update(HOME=LINK.folder + HOME, TMPDIR=tempfile.tempdir, PWD=LINK.folder)
+    for suffix in ("", HOME, TEMPORARY):
+        stamp(LINK.folder + suffix)
 
 
 def install() -> None:
     file_status.install()
     syncs.install()
-    file_status.patch_os(open=_os_open)
+    file_status.patch_os(open=_os_open, utime=partial(_set_times, os.utime))
+    for name, kind in NAME_CHANGES.items():
+        file_status.patch_os(**{name: partial(_change_names, kind, getattr(os, name))})
     file_status.patch_os(truncate=partial(_truncate, os.truncate), ftruncate=partial(_truncate, os.ftruncate))
     patch(io, open=_open)
-    patch_builtin_type(io.FileIO, truncate=_truncate_stream, seek=_seek_stream)
+    patch_builtin_type(io.FileIO, truncate=_truncate_stream, seek=_seek_stream, write=_write_stream)
     patch_builtin_type(io.BufferedRandom, seek=_seek_buffer)
     read, lseek, pwrite = os.read, os.lseek, os.pwrite
     patch(os, lseek=lambda fd, position, whence: JOURNAL.note_position(fd, lseek(fd, position, whence)))

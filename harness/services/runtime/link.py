@@ -26,12 +26,14 @@ class Link:
         disk_revision, machine_revision: As in `plan.Plan`.
         may_lose_power: Whether a crash of this run may be a power loss.
         is_folder_dirty: As `is_dirty` in `folders.Folder`.
+        awaited_counts: For each event, the last occurrence that a fault may wait for.
         sends: How often the process has sent data to another machine.
         debug_event: The first event for the debugger, or () if the run is not debugged.
         now_ns: The machine's monotonic time at the last event.
         wall_offset_ns: The difference between its wall clock and that time.
         handlers: The function for each kind of event. It must not wait or run the user's code.
         at_boot: Called in a new machine, before the user's code is imported.
+        before_wait: Called whenever the process hands control to the simulator.
         on_exception: Called with each unhandled exception.
         declared_assertions: The subclasses of `AssertionError` that a client lists as definite failures.
         on_query: Answers the simulator's query, without any effect on the program.
@@ -50,10 +52,12 @@ class Link:
         self.is_traced = self.extended_sharing = False
         self.disk_revision = self.machine_revision = 0
         self.may_lose_power = self.is_folder_dirty = False
+        self.awaited_counts: Mapping[str, int] = {}
         self.sends = 0
         self.debug_event: channel.Entry = ()
         self.handlers: dict[str, Callable[..., object]] = {}
         self.at_boot: list[Callable[[], object]] = []
+        self.before_wait: Callable[[], object] = tuple
         self.on_exception: Callable[[BaseException], object] = id
         self.declared_assertions: tuple[type[BaseException], ...] = ()
         self.on_query: Callable[[], object] = tuple
@@ -71,6 +75,7 @@ class Link:
         """Send the effects, then wait for events or for the time `wake_ns`, and handle the events."""
         if not self.name:
             raise NotOnMachine
+        self.before_wait()
         try:
             channel.send(self.descriptor, (self.effects, wake_ns))
             while (message := channel.receive(self.descriptor)) == channel.QUERY:

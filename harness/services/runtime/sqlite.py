@@ -5,16 +5,19 @@ from __future__ import annotations
 import os
 import sys
 from functools import cache
-from typing import Any
+from typing import Any, Final
 from urllib.parse import parse_qs, unquote, urlsplit
 
 from ....usercode.clocks import patch_builtin_type
 from .audit import on_event
+from .file_changes import stamp
 from .imports import note_machine_dependence
 from .link import LINK
-from .paths import check_change, check_read, resolve
+from .paths import check_change, check_read, is_own, resolve
 from .scheduler import SCHEDULER
 from .sqlite_vfs import replace_vfs
+
+_databases: Final[list[str]] = []
 
 
 @cache
@@ -34,13 +37,24 @@ def _add_steps() -> None:
         patch_builtin_type(kind, **{name: stepping(getattr(kind, name)) for name in names})
 
 
+def _stamp_databases() -> None:
+    """SQLite writes in C, so look for its changes before time passes."""
+    for path in _databases:
+        for changed in (path, f"{path}-wal", os.path.dirname(path)):
+            stamp(changed)
+
+
 def _on_connect(database: Any) -> None:
     name, mode = os.fsdecode(database), ""
     if name.startswith("file:"):
         uri = urlsplit(name)
         name, mode = unquote(uri.path), parse_qs(uri.query).get("mode", [""])[-1]
     if name not in {"", ":memory:"} and mode != "memory":
-        (check_read if mode == "ro" else check_change)("sqlite3.connect()", resolve(name))
+        path = resolve(name)
+        (check_read if mode == "ro" else check_change)("sqlite3.connect()", path)
+        if is_own(path) and path not in _databases:
+            _databases.append(path)
+            LINK.before_wait = _stamp_databases
     note_machine_dependence("opens a database")
     if LINK.name:
         replace_vfs()

@@ -20,6 +20,7 @@ from typing import Any, Final
 from ..contents import read_range
 from ..tree import scan
 from .audit import on_event
+from .file_changes import stamp
 from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch
@@ -56,7 +57,7 @@ class Journal:
         self.has_new_names = True
         self.lengths.pop(inode, None)
         if self.is_active:
-            LINK.emit("file", inode, is_created)
+            LINK.emit("file", inode, is_created, LINK.now_ns + LINK.wall_offset_ns)
 
     def track_database(self, inode: int, *, is_new: bool) -> None:
         """Record that SQLite has opened a file, whose syncs it will report."""
@@ -105,10 +106,12 @@ class Journal:
         LINK.emit("sync", tree, tails)
         return lambda: self._completed >= number
 
-    def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, bytes]:
-        """Return the inode, followed by the arguments of `Contents.replace` that make its changes durable."""
+    def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, int, bytes]:
+        """Return the inode, its time, and the arguments of `Contents.replace` that make its changes durable."""
         with FileIO(real_open(path, os.O_RDONLY)) as file:
-            size = fstat(file.fileno()).st_size
+            stamp(file.fileno())
+            status = fstat(file.fileno())
+            size = status.st_size
             start = min(self.lengths.get(inode, 0) if part is None else part.start, size)
             end = size if part is None else min(part.stop, size)
             data = read_range(file.fileno(), start, end)
@@ -116,7 +119,7 @@ class Journal:
             self.lengths.pop(inode, None)
         else:
             self.lengths[inode] = size
-        return inode, start, end, size, data
+        return inode, status.st_mtime_ns, start, end, size, data
 
     def note_position(self, descriptor: int, offset: int) -> int:
         """Record that a descriptor may write at `offset`, and return the offset."""
@@ -170,6 +173,7 @@ def begin_fsync(descriptor: int, part: range | None = None) -> Callable[[], bool
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     if not is_own(path) or LINK.name not in LINK.nodes:
         return None
+    stamp(descriptor)  # it may have changed through a memory map
     inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
     return JOURNAL.begin_sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor, part=part)
 
@@ -190,7 +194,8 @@ class _Map(mmap.mmap):
         writes = (
             flags & mmap.MAP_SHARED and prot & mmap.PROT_WRITE and access in {mmap.ACCESS_DEFAULT, mmap.ACCESS_WRITE}
         )
-        self._inodes = [fstat(fileno).st_ino] if writes and is_own(path_of(fileno)) else []
+        self._path = path_of(fileno)
+        self._inodes = [fstat(fileno).st_ino] if writes and is_own(self._path) else []
         for inode in self._inodes:
             JOURNAL.track_unseen_writes(inode)
 
@@ -201,6 +206,7 @@ class _Map(mmap.mmap):
         if self._inodes:
             if offset % mmap.PAGESIZE:
                 raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+            stamp(self._path)
             if not flags or flags & vars(mmap)["MS_SYNC"]:  # Python 3.15 added the flags
                 JOURNAL.sync(self._inodes)
 

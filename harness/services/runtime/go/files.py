@@ -12,7 +12,9 @@ from mmap import PAGESIZE
 from stat import S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
+from .. import originals
 from ..errors import refuse
+from ..file_changes import on_contents_changed
 from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
 from ..paths import STREAMS, is_own, path_of
@@ -47,9 +49,11 @@ class DiskFile(OpenFile):
     def write(self, data: bytes, offset: int | None = None) -> int:
         if offset is None:
             os.lseek(self.descriptor, 0, os.SEEK_CUR)  # the journal notes the position
-            written = os.write(self.descriptor, data)
+            written = originals.write(self.descriptor, data)
         else:
-            written = os.pwrite(self.descriptor, data, offset)
+            JOURNAL.note_position(self.descriptor, offset)
+            written = originals.pwrite(self.descriptor, data, offset)
+        on_contents_changed("write", self.descriptor, is_synchronous=self._is_synchronous)
         if self._is_synchronous:
             end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
             if is_synced := begin_fsync(self.descriptor, whole_pages(end - written, end)):

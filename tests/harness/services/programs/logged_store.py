@@ -18,6 +18,7 @@ class Store:
         content = Path("log").read_bytes()
         complete = content[: content.rfind(b"\n") + 1]
         os.ftruncate(self.log, len(complete))
+        os.fsync(self.log)  # a killed process may have left writes that are not durable yet
         self.table = dict(map(json.loads, complete.splitlines()))
         self.lock, self.sync_lock = threading.RLock(), threading.Lock()
         self.written = self.synced = 0

@@ -1,0 +1,53 @@
+"""What follows each change to a file: it gets its virtual time, and a fault that waits for the change can start.
+
+For the latter, the process stops until the simulator has applied its effects. That takes no virtual time and switches
+no thread, so it is safe while a real lock is held. The process stops only as often as the plan's faults need.
+"""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from contextlib import suppress
+from os import stat
+from typing import Final
+
+from .file_status import settle_time
+from .link import LINK
+from .paths import is_own, path_of
+
+_counts: Final = Counter[str]()
+
+
+def stamp(file: str | int) -> None:
+    """Give one of the machine's own files the current time, if it has changed since it last got one."""
+    if LINK.machine_revision:
+        is_open = isinstance(file, int)
+        with suppress(FileNotFoundError, PermissionError):
+            settle_time(file, stat(file, follow_symlinks=is_open), follow_symlinks=is_open)
+
+
+def on_contents_changed(kind: str, file: str | int, *, is_synchronous: bool = False) -> None:
+    """Handle a write or truncation. No crash falls between a synchronous write and its sync, which are one call."""
+    path = path_of(file) if isinstance(file, int) else file
+    if is_own(path):
+        stamp(file)
+        if not is_synchronous:
+            _report(kind, path)
+
+
+def on_names_changed(kind: str, *paths: str) -> None:
+    """Handle a creation, removal or rename. A rename has two paths."""
+    if paths and all(map(is_own, paths)):
+        for path in paths:
+            stamp(os.path.dirname(path))
+        stamp(paths[-1])
+        _report(kind, *paths)
+
+
+def _report(kind: str, *paths: str) -> None:
+    events = ("file_change", f"file_change:{kind}")
+    _counts.update(events)
+    if any(_counts[event] <= LINK.awaited_counts.get(event, 0) for event in events):
+        LINK.emit("file_change", kind, [os.path.relpath(path, LINK.folder) for path in paths])
+        LINK.exchange(None)

@@ -1,0 +1,33 @@
+"""Crashes of a service between two changes to its files, such as the removal of a file and the rename that replaces it."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from ..plan import Fault, Occurrence
+from .draft import Draft
+
+ODDS: Final = {"truncate": 2, "remove": 2, "rename": 3, "create": 4, "write": 4}
+"""One in so many plans waits for each kind of change. That costs nothing if the service never makes such a change."""
+
+CHANGES_MAX: Final = 16
+"""A crash follows one of a node's first so many changes of a kind."""
+
+
+def add_crashes_after_file_changes(draft: Draft) -> None:
+    """Kill each node after a change. A power loss would usually undo the change, so it may only follow later."""
+    plan, rng = draft.plan, draft.rng
+    if not plan.disk_revision:
+        return
+    for kind, odds in ODDS.items():
+        if not rng.happens(1, odds):
+            continue
+        for node in draft.crashable:
+            on = Occurrence(node, f"file_change:{kind}", rng.logarithmic(1, CHANGES_MAX))
+            kill = Fault(fault="crash", cause="kill", on=on, undo_after_ns=0)
+            draft.faults.append(kill)
+            # This finds a recovery that serves what it read without syncing it.
+            if plan.settings.get("power_loss") and (kind == "write" or rng.happens(1, 2)):
+                draft.faults.append(replace(kill, cause="power-loss", after_ns=draft.duration_ns(0.5, 4)))
