@@ -147,6 +147,7 @@ def test_so_does_a_run_that_makes_no_sense():
         "kv has no action 'read'": {"actions": ["read"]},
         "seconds is nan": {"seconds": float("nan")},
         "needs an `at_ns`": {"faults": [Fault(fault="pause")]},
+        "cannot have the cause halt": {"faults": [Fault(fault="pause", cause="halt", at_ns=0)]},
         "targets unknown node 'n2'": {"faults": [Fault(fault="pause", at_ns=0, nodes=("n2",))]},
         "the mode replay": {"faults": [Fault(fault="partition", at_ns=0, sides=(("n1",),), mode="replay")]},
         "pass `leader` to the cluster": {"faults": [Fault(fault="pause", at_ns=0, nodes=("leader",))]},
