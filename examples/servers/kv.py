@@ -61,6 +61,7 @@ if __name__ == "__main__":
     data.update(map(json.loads, JOURNAL.read_text().splitlines()) if JOURNAL.exists() else ())
     if "--sync" in sys.argv:
         journal = JOURNAL.open("ab", buffering=0)
+        os.fsync(journal)  # the previous process may have died between a write and its sync
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer.request_queue_size = 128
     socketserver.ThreadingTCPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()

@@ -40,7 +40,8 @@ class Node:
         if entry is None or entry[0] <= known[0]:
             return known
         self.data[key] = entry
-        Path("data").write_text(json.dumps(self.data))
+        Path("new").write_text(json.dumps(self.data))
+        Path("new").replace("data")
         return entry
 
     def reply(self, client, value):

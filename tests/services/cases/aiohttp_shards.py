@@ -17,7 +17,8 @@ async def application(machine):
             async with session.request(request.method, f"http://{owner}:8080/{key}", data=body) as response:
                 return web.json_response(await response.json())
         if request.method == "POST":
-            file.write_bytes(body)
+            file.with_name("new").write_bytes(body)
+            file.with_name("new").replace(file)
         return web.json_response(json.loads(file.read_bytes()) if request.method == "GET" and file.exists() else None)
 
     app = web.Application()

@@ -28,7 +28,8 @@ async def start_database(machine):
                 count = int((await reader.readuntil())[1:])
                 match [await read_word(reader) for _ in range(count)]:
                     case b"SET", key, value:
-                        Path(key.decode()).write_bytes(b"$%d\r\n%s\r\n" % (len(value), value))
+                        Path("new").write_bytes(b"$%d\r\n%s\r\n" % (len(value), value))
+                        Path("new").replace(key.decode())
                         writer.write(b"+OK\r\n")
                     case b"GET", key:
                         file = Path(key.decode())

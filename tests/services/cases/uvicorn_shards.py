@@ -14,7 +14,8 @@ def start(machine):
         if parts[-1]["type"] == "http.disconnect":
             return
         if scope["method"] == "PUT":
-            file.write_bytes(b"".join(part["body"] for part in parts))
+            file.with_name("new").write_bytes(b"".join(part["body"] for part in parts))
+            file.with_name("new").replace(file)
         body = file.read_bytes() if scope["method"] == "GET" and file.exists() else b"null"
         await send({"type": "http.response.start", "status": 200})
         await send({"type": "http.response.body", "body": body})

@@ -82,7 +82,8 @@ def start_with_lease(machine):
         if machine.settings.get("exits"):
             raise BlockingIOError
         time.sleep(left)
-    lease.write_text(str(time.monotonic() + machine.settings["lease_s"]))
+    Path("new").write_text(str(time.monotonic() + machine.settings["lease_s"]))
+    Path("new").replace(lease)
     start_with_standby(machine)
 
 

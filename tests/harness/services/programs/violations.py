@@ -241,7 +241,8 @@ def start_register(machine):
 
     def handle(action, _key, value):
         if action == "write":
-            Path("value").write_text(json.dumps(value))
+            Path("new").write_text(json.dumps(value))
+            Path("new").replace("value")
         return json.loads(Path("value").read_text()) if Path("value").exists() else None
 
     serve(lambda action, *rest: "refused" if (action, problem) == ("write", "read-only") else handle(action, *rest))
@@ -351,7 +352,8 @@ def start_store(machine):
             del table[key]
         else:
             table[key] = value[1] if action == "cas" else value
-        file.write_text(json.dumps(table))
+        Path("new").write_text(json.dumps(table))
+        Path("new").replace(file)
         return action == "cas" or None
 
     serve(handle)
