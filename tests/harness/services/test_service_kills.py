@@ -181,3 +181,8 @@ def test_each_crash_of_a_service_gets_a_cause():
     counts = count_causes(python=Interpreter(), settings={"power_loss": True})
     assert set(counts) == {"kill", "power-loss"}
     assert counts["power-loss"] > 3 * counts["kill"]
+
+
+def test_changes_without_a_write_call_have_their_time():
+    result = service_runs.run("file_ages.py", "measure", disk_revision=1, machine_revision=1)
+    assert results(result) == [(30, 20, 10)]
