@@ -10,6 +10,9 @@ import msgspec
 
 from .values import Map, Value, to_json
 
+CRASH_CAUSES: Final = {"kill": "killed process", "halt": "dead machine", "power-loss": "power loss"}
+"""The words for the field `cause`, which the note and the nemesis event of a service's crash have."""
+
 LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
@@ -17,9 +20,10 @@ OUTPUT: Final = "upheld.output"
 FRAMING: Final = "upheld.framing"
 UNSYNCED: Final = "upheld.unsynced"
 RESET: Final = "upheld.reset"
-SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, RESET)
-"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, and a
-connection that the network reset."""
+INTERRUPTED: Final = "upheld.interrupted"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET)
+"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, the
+change to a file that triggered a crash, and a connection that the network reset."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
@@ -41,6 +45,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     OUTPUT: ("line",),
     FRAMING: ("how", "sender", "connection", "first_bytes", "second_bytes", "first_end_hex"),
     UNSYNCED: ("loss",),
+    INTERRUPTED: ("change",),
     RESET: ("peer", "connection"),
     # programs
     "misbehaved": ("how", "what"),
@@ -236,7 +241,7 @@ class Note(msgspec.Struct, frozen=True):
     def describe(self) -> str:
         """Format the kind and the facts, without the node."""
         if self.kind == "crash" and not self.is_own and len(self.facts) == 1:
-            return format_crash(str(self.facts[0]))
+            return format_crash(str(self.facts[0])) + format_cause(self.fields)
         facts = self.describe_facts()
         return self.kind + (f" ({facts})" if facts else "")
 
@@ -247,6 +252,12 @@ class Note(msgspec.Struct, frozen=True):
             f"{name}{name and ' '}{value if isinstance(value, str) else to_json(value)}"
             for name, value in (*(each for each in named if each != ("slot", None)), *self.fields.items())
         )
+
+
+def format_cause(fields: Map) -> str:
+    """Return a suffix that names the cause among the fields of a crash, or "" if they have none."""
+    words = CRASH_CAUSES.get(str(fields.get("cause")))
+    return f" ({words})" if words else ""
 
 
 def format_crash(reason: str) -> str:
