@@ -57,7 +57,7 @@ class DistinctResult(FailureResult, frozen=True, kw_only=True):
         id: The name of the failure, for `--known`.
         claim: The claim that is violated first.
         check: The check that failed, if that claim is composite, or else "".
-        found_in: The first run: `run 3`, `a saved run`, `the rounds of seed 23` or `a calibration run`.
+        found_in: The first run: `run 3`, `a saved run`, `the rounds of seed 23`, `a probe run` or `a calibration run`.
         consequences: For each claim that these runs refute later, the first line of its first explanation.
         is_known: Whether the user named it as known. It then has no saved run.
     """

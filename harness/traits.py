@@ -25,7 +25,6 @@ class SystemTraits:
             budget allows none of them.
         checks_timers: Whether the nodes' election timeouts are compared with the settings before the first run.
         checks_calibration: Whether the claims are checked on calibration runs.
-        always_calibrates: Whether plans of the default style need calibration runs too.
         shares_determinism_check: Whether `verify` checks one run group of each implementation for all of them.
         seeds: The default number of seeds of `run`, or None for the variant's number of runs.
         fault_wait_min: The number of seeds for which `verify` and `conform` wait for a fault, also with few `--runs`.
@@ -37,7 +36,6 @@ class SystemTraits:
     follows_budget: bool = False
     checks_timers: bool = False
     checks_calibration: bool = True
-    always_calibrates: bool = False
     shares_determinism_check: bool = False
     seeds: int | None = 1000
     fault_wait_min: int = 0
@@ -46,7 +44,7 @@ class SystemTraits:
 
 USER_TRAITS: Final = SystemTraits()
 BUILT_IN_TRAITS: Final = SystemTraits(shares_determinism_check=True)
-SERVICE_TRAITS: Final = SystemTraits(always_calibrates=True, seeds=None)
+SERVICE_TRAITS: Final = SystemTraits(seeds=None)
 SUITE_TRAITS: Final = SystemTraits(
     has_exception_claim=True,
     declares_actions=True,

@@ -14,15 +14,9 @@ def require_declared_addresses(group: RunGroup, run: Run) -> None:
     The two runs are read together, because a fault may have kept a node from opening a port that is its own.
     """
     plan = run.plan
-    if plan.python is None or plan.nodes == 1:
+    measurer = group.measurer
+    if measurer is None or plan.python is None or plan.nodes == 1:
         return
-    from ...harness.services.host import ServiceHost  # noqa: PLC0415  # only for services
-
-    host = group.system.variant(group.variant).host
-    if not isinstance(host, ServiceHost):
-        return
-    if plan.nodes not in host.calm_ports:  # the plan is a saved one, and drawing one measures the service
-        group.plan(0)
-    notes = [*host.calm_ports.get(plan.nodes, ()), *run.evidence.diagnostics]
+    notes = [*measurer.calm_ports(run), *run.evidence.diagnostics]
     if misdialed := describe_misdialed(notes, plan.node_ids):
         raise UsageError(f"{misdialed}\nIf the node is meant to find nothing there, pass --accept localhost")

@@ -6,12 +6,11 @@ If the service must recover, a call that still fails is then repeated until the 
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from itertools import takewhile
-from typing import Final
+from typing import Any, Final
 
 import msgspec
 
@@ -22,7 +21,8 @@ from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fi
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
-from ...harness.services.diagnostics import client_state, count_pooled, describe_waiting
+from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting
+from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
@@ -41,13 +41,6 @@ LAG_ANOMALIES: Final = frozenset({"missing-update", "divergent-finals"})
 
 RECOVERY_ADVICE: Final = "If the service needs longer to recover, raise its `time_scale`"
 
-NO_ANSWER: Final = re.compile(
-    r"timeout|timed out|conn.*refused|connect call failed|connection attempts failed"
-    r"|deadline_exceeded|failed to connect to all addresses",  # of gRPC
-    re.IGNORECASE,
-)
-"""Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
-
 
 def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     """Return the deadline for the recovery, or None if the run has no recovery phase."""
@@ -55,7 +48,9 @@ def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     heal_ns, quiet_ns = timeline.heal_ns, timeline.begin_ns("quiet")
     if heal_ns is None or quiet_ns is None or quiet_ns <= heal_ns:
         return None
-    return Deadline(checker, heal_ns, DEADLINE_FACTOR * (quiet_ns - heal_ns), quiet_ns - heal_ns, timeline)
+    settings: Any = evidence.history.header.extra.get("settings", {})
+    bound_ns = max(DEADLINE_FACTOR * (quiet_ns - heal_ns), settings.get(RECOVERY_BOUND, 0))
+    return Deadline(checker, heal_ns, bound_ns, quiet_ns - heal_ns, timeline)
 
 
 def later_deadline_ns(evidence: Evidence) -> int:
@@ -71,6 +66,11 @@ def wait_for_convergence(verdict: Refuted, evidence: Evidence) -> Verdict:
     if until_ns := later_deadline_ns(evidence):
         reason = "the replicas had not converged, but the final reads came before the deadline"
         return Undecided(reason, until_ns=until_ns, **finding_fields(verdict))
+    timeline = Timeline(evidence)
+    if timeline.heal_ns is None or timeline.heal_ns >= timeline.ended_ns:
+        return Undecided(
+            "the run ended before the replicas had to converge", is_vacuous=True, **finding_fields(verdict)
+        )
     explanation = (*verdict.anomaly.parts, "If the replicas need longer to converge, raise `time_scale`.")
     return replace(verdict, anomaly=replace(verdict.anomaly, explanation=explanation))
 

@@ -4,6 +4,7 @@ Most plans are drawn from a seed. The other sources are:
 
 - `rounds`: the plan of rounds that accompanies some seeds;
 - `calibration`: a plan that failed while the fault schedules were calibrated;
+- `probe`: a plan that failed while a service was measured;
 - `saved`: an earlier failure of the same implementation, from the store;
 - `corpus`: a shrunk failure that ships with upheld.
 
@@ -17,7 +18,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ..plan import Plan
 
-Source: TypeAlias = Literal["seed", "rounds", "calibration", "saved", "corpus"]
+Source: TypeAlias = Literal["seed", "rounds", "calibration", "probe", "saved", "corpus"]
 
 
 class SourceRules(NamedTuple):
@@ -42,6 +43,7 @@ SOURCES: Final[dict[Source, SourceRules]] = {
     "seed": SourceRules("seed {seed}", counts_toward_pass=True, follows_from_seed=True),
     "rounds": SourceRules("the rounds of seed {seed}", follows_from_seed=True),
     "calibration": SourceRules("a calibration run"),
+    "probe": SourceRules("a probe run"),
     # `try_saved_plan` checks the notes itself.
     "saved": SourceRules("the saved run {name}", waits_for_notes=False),
     # A corpus plan was shrunk for other code, so it often ends before this code can be decided.

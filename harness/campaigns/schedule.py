@@ -4,7 +4,7 @@
 so each round can depend on all earlier results, and on nothing else. Auxiliary jobs run in every round, and an empty
 round only waits for them.
 
-The corpus runs first, then the saved failures, and then the seeds in one of three orders:
+The corpus runs first, then the saved failures, the probes of services, and the seeds in one of three orders:
 
 - by system, so that `verify` can report each system as soon as it is done;
 - in lockstep, for `run --keep-going` and its results file;
@@ -34,8 +34,9 @@ from .jobs import Jobs
 from .notes import NOTE_WAIT
 from .options import Options
 from .policy import ROUND_MIN, Policy, choose_quota
+from .probe_checks import check_probes, has_probes
 from .results_file import Line
-from .run_ids import RunId
+from .run_ids import RunId, Source
 from .timed_search import take_turns
 
 CAMPAIGNS_PER_ROUND: Final = 12
@@ -83,6 +84,8 @@ class Schedule:
         self.checks.require(self.campaigns)
         for campaign, runs in self.saved.items():
             campaign.untried += runs
+        yield from _try_plans(self.campaigns)
+        yield from self._probe()
         yield from _try_plans(self.campaigns)
         if self.policy.search_s is not None:
             yield from self._run_by_turns(self.policy.search_s)
@@ -162,20 +165,35 @@ class Schedule:
                     "use another file, or remove this one"
                 )
 
+    def _probe(self) -> Rounds:
+        """Measure each service in one worker for all workers, and check the runs that this takes."""
+        probed = [each for each in self.campaigns if has_probes(each.group) and not each.is_over]
+        for campaign in probed:
+            group = campaign.group
+            self.jobs.submit(
+                f"probing {group.label}",
+                partial(check_probes, group, campaign.open_claims),
+                campaign.seeds[0],
+                partial(_add_calibration, campaign, "probe"),
+                activity=f"measuring {group.subject}",
+                prepares=group,
+            )
+        if probed:
+            yield []
+
     def _calibrate(self, next_seeds: Mapping[Campaign, Sequence[int]]) -> Rounds:
         """Calibrate each campaign whose next seeds are the first to need it, in one worker for all workers."""
         submitted = []
         for campaign, seeds in next_seeds.items():
             group = campaign.group
             seed = next(filter(style_of, seeds), None)
-            if seed is None and group.traits.always_calibrates and len(campaign.seeds) == 1:
-                seed = campaign.seeds[0]
             if seed is None or not group.has_styles or campaign in self._calibrated:
                 continue
             key = f"calibrating {group.label}"
             activity = f"calibrating the fault schedules for {group.subject}"
             work = partial(group.calibrate, campaign.open_claims)
-            self.jobs.submit(key, work, seed, partial(_add_calibration, campaign), activity=activity, prepares=group)
+            on_result = partial(_add_calibration, campaign, "calibration")
+            self.jobs.submit(key, work, seed, on_result, activity=activity, prepares=group)
             self._calibrated.add(campaign)
             submitted.append((campaign, key, seed))
         if submitted:
@@ -185,10 +203,10 @@ class Schedule:
             campaign.group = replace(campaign.group, calibration_loss=loss)
 
 
-def _add_calibration(campaign: Campaign, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
+def _add_calibration(campaign: Campaign, source: Source, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
     calibrations, failing = result
     known_calibrations(campaign.group.system).update(calibrations)
-    campaign.untried += [RunId.of_plan("calibration", plan) for plan in failing]
+    campaign.untried += [RunId.of_plan(source, plan) for plan in failing]
 
 
 def _try_plans(campaigns: Sequence[Campaign]) -> Rounds:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from typing import Any, Final, NamedTuple
 
@@ -32,6 +33,13 @@ ASSERTION_VANISHED: Final = "assertion-vanished"
 
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
+
+NO_ANSWER: Final = re.compile(
+    r"timeout|timed out|conn.*refused|connect call failed|connection attempts failed"
+    r"|deadline_exceeded|failed to connect to all addresses",  # of gRPC
+    re.IGNORECASE,
+)
+"""Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
 
 LINES_MAX: Final = 3
 

@@ -16,6 +16,13 @@ MISDIALED: Final = "misdialed"
 """The facts are the protocol, port and host of traffic that a machine sent to itself, where nothing listened."""
 
 
+def has_dialed_in_vain(diagnostics: Sequence[Note], nodes: Container[str]) -> bool:
+    """Return whether a node dialed a port of its own on which it never listened."""
+    opened = {(note.node, note.facts) for note in diagnostics if note.kind == LISTENED}
+    dialed = {(note.node, note.facts[:2]) for note in diagnostics if note.kind == MISDIALED and note.node in nodes}
+    return not dialed <= opened
+
+
 def describe_misdialed(diagnostics: Sequence[Note], nodes: Container[str], *, with_clients: bool = False) -> str:
     """Return the declaration that would let the machines reach each other, with the reason, or "" if none is needed."""
     listeners: dict[object, set[str]] = defaultdict(set)

@@ -1,11 +1,16 @@
-"""Chooses the operations of a service's probe runs, makes these runs once per command, and keeps their results."""
+"""Decides which probe runs of a service are needed, and keeps their results for all processes of a command.
+
+Plans need only the start and the restarts, and the run that warms up the fork server doubles as the start. Two long
+probes are made only if a verdict depends on them: the calm run that shows all ports, and the wait for a full recovery.
+"""
 
 from __future__ import annotations
 
 import dataclasses
-from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import partial
+from typing import Any, Final, NamedTuple, Protocol
 
 from msgspec.structs import replace
 
@@ -13,28 +18,47 @@ from ....histories.errors import UsageError
 from ....histories.event import Kind
 from ....histories.trace import Note
 from ....impl.node import SECOND
-from ....specs.model import acknowledgements
 from ...commands.addresses import parse_addresses
 from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
-from ...randomness import SeededRng, stream
-from ...simulator.run import Run, run_plan
+from ...randomness import SeededRng
+from ...simulator.run import Run
 from ...styles.calibration import known_calibrations, measure_once
 from ...system import System
-from ..definition import Service, cluster_of, targets_among
+from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, targets_among
+from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
+from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
+from ..versions import versions_of
 from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
+from .samples import can_repeat_freely, choose_samples
 
-SAMPLE_SEEDS: Final = 8
-SAMPLES_PER_ACTION: Final = 2
+RECOVERY_BOUND: Final = "recovery_bound_ns"
+"""The setting that holds the time from the heal to the recovery deadline, if the phases of the plan give too little."""
+
+
+class CheckProbe(Protocol):
+    """Checks the probe runs for a campaign."""
+
+    def __call__(self, run: Run, *, is_valid_workload: bool) -> bool:
+        """Return whether a probe has failed. Unless its operations are a valid workload, its history shows nothing."""
 
 
 class _Measurement(NamedTuple):
-    """All that a planner learns from the probe runs, so that one in another process need not repeat them."""
+    """All that a planner learns from the probe runs, so that one in another process need not repeat them.
 
+    Attributes:
+        plan: The plan without operations that has the measured size and settings.
+        ports: The notes about ports in the probes without faults.
+        has_all_ports: Whether they are from the long calm run, and not only from the start.
+        is_complete: False if the probes ended early, because one had failed.
+    """
+
+    plan: Plan
     timing: ServiceTiming
     packages: frozenset[str]
-    failing_probes: tuple[Plan, ...]
     ports: Sequence[Note]
+    has_all_ports: bool
+    is_complete: bool
 
 
 class Measurer:
@@ -46,7 +70,6 @@ class Measurer:
 
     Attributes:
         tested_system: The system with whose calibrations the measurements are kept.
-        failing_probes: The plans that measured the timing, and showed a mistake in the service.
     """
 
     def __init__(
@@ -64,62 +87,149 @@ class Measurer:
         self._draw_operations = draw_operations
         self._with_environment = with_environment
         self.tested_system = system
-        self.failing_probes: list[Plan] = []
+        self._python = Interpreter(service.hash_seed, extended_sharing=True, polled_warm_up=True)
+        # These plans have the recovery deadline in their timeouts or settings, so it cannot be measured later.
+        self._is_patient = bool(host.is_strict or service.must_finish or service.must_recover)
+        self._started: dict[str, Probe] = {}  # by the warm-ups
+        self._check: CheckProbe | None = None
+
+    def interpreter(self) -> Interpreter:
+        """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
+        return replace(self._python, versions=versions_of(frozenset(self._host.packages)))
+
+    def warm_up(self, python: Interpreter) -> None:
+        """Start the service on a new fork server, which then imports the libraries that it uses."""
+        probe = self._new_probe(self._empty_plan(self._service.nodes, self._service.settings, python))
+        if not python.polled_warm_up:
+            dataclasses.replace(probe, system=self._system).start_repeatedly()
+            return
+        self._started[_key("start", probe.plan)] = probe.start()
+
+    @contextmanager
+    def checking(self, check: CheckProbe) -> Iterator[None]:
+        """Let `timing` make its probes even if their result is known, and end them at the first that fails."""
+        self._check = check
+        try:
+            yield
+        finally:
+            self._check = None
 
     def timing(self, plan: Plan) -> ServiceTiming:
         """Return the timing of the service with the size and the settings of this plan."""
-        empty = self._empty_plan(plan.nodes, plan.settings, Interpreter(self._service.hash_seed, extended_sharing=True))
-
-        def measure() -> _Measurement:
-            parse_addresses(self._service.addresses, plan.node_ids)  # the run may have fewer nodes than the service
-            crashable = [node for node in plan.node_ids if node not in self._service.never_crash]
-            probe = self._probe(empty)
-            timing = probe.measure(crashable)
-            if self._host.is_strict:
-                _require_suite_client(probe, timing)
-            ports = probe.observe_ports(timing)
-            return _Measurement(timing, frozenset(self._host.packages), tuple(self.failing_probes), ports)
-
-        measured = measure_once(known_calibrations(self.tested_system), write_plan(empty).decode(), measure)
+        empty = self._empty_plan(plan.nodes, plan.settings, self._python)
+        known = known_calibrations(self.tested_system)
+        key = _key("timing", empty)
+        if self._check or key not in known or not known[key].is_complete:
+            known[key] = self._measure(empty, is_patient=self._is_patient)
+        measured: _Measurement = known[key]
         self._host.packages.update(measured.packages)
-        self.failing_probes += [each for each in measured.failing_probes if each not in self.failing_probes]
-        self._host.calm_ports[plan.nodes] = measured.ports
         return measured.timing
 
-    def warm_up(self, python: Interpreter) -> None:
-        self._probe(self._empty_plan(self._service.nodes, self._service.settings, python)).start_up()
+    def calm_ports(self, run: Run) -> Sequence[Note]:
+        """Return the notes about ports without faults that are needed to interpret those of this run."""
+        measured = self._find(run.plan)
+        if measured is None:  # the plan is a saved one
+            self.timing(run.plan)
+            return self.calm_ports(run)
+        if measured.has_all_ports or not has_dialed_in_vain(
+            [*measured.ports, *run.evidence.diagnostics], run.plan.node_ids
+        ):
+            return measured.ports
+        return measure_once(
+            known_calibrations(self.tested_system),
+            _key(f"ports at {measured.timing}", measured.plan),
+            lambda: _port_notes(self._new_probe(measured.plan).stay_calm(measured.timing)),
+        )
+
+    def with_full_deadline(self, plan: Plan) -> Plan:
+        """Return the plan with a later recovery deadline, if restarted nodes refuse requests for long."""
+        measured = self._find(plan)
+        if measured is None or self._is_patient or self._service.time_scale:
+            return plan
+        scale_ns = measure_once(
+            known_calibrations(self.tested_system),
+            _key("full recovery", measured.plan),
+            lambda: self._measure(measured.plan, is_patient=True).timing.scale_ns,
+        )
+        if scale_ns <= measured.timing.scale_ns:
+            return plan
+        return replace(plan, settings={**plan.settings, RECOVERY_BOUND: DEADLINE_FACTOR * QUIET_SCALES * scale_ns})
+
+    def _measure(self, empty: Plan, *, is_patient: bool) -> _Measurement:
+        parse_addresses(self._service.addresses, empty.node_ids)  # the run may have fewer nodes than the service
+        self._host.prepare(self._python)
+        probe = self._started.get(_key("start", empty)) or self._new_probe(empty).start()
+        timing = startup = probe.measure_startup(is_patient=is_patient)
+        if self._host.is_strict:
+            _require_suite_client(probe, timing)
+        has_failed = self._has_failed(probe, probe.polled)
+        if self._check and not has_failed and probe.startup is not probe.polled:
+            has_failed = self._check(probe.startup, is_valid_workload=False)  # it repeats values
+        for node in probe.nodes_to_restart():
+            if not has_failed:
+                run, recovery_ns = probe.measure_recovery(node, startup, is_patient=is_patient)
+                timing = timing._replace(scale_ns=max(timing.scale_ns, recovery_ns))
+                has_failed = self._has_failed(probe, run)
+        ports = _port_notes(probe.startup)
+        may_misdial = has_dialed_in_vain(ports, empty.node_ids) or not _are_connected(probe.startup)
+        if empty.nodes > 1 and may_misdial:
+            run = probe.stay_calm(timing)
+            ports = _port_notes(run)
+            has_failed = has_failed or self._has_failed(probe, run)
+        return _Measurement(
+            empty, timing, frozenset(self._host.packages), ports, has_all_ports=may_misdial, is_complete=not has_failed
+        )
+
+    def _has_failed(self, probe: Probe, run: Run) -> bool:
+        return self._check is not None and self._check(run, is_valid_workload=probe.renews_values)
+
+    def _find(self, plan: Plan) -> _Measurement | None:
+        """Return the measurement of a plan's size whose settings are closest. Drawing a plan changes some of them."""
+
+        def closeness(measured: _Measurement) -> int:
+            settings = measured.plan.settings
+            return sum(1 if plan.settings.get(name) == settings[name] else -1 for name in settings)
+
+        known = known_calibrations(self.tested_system).values()
+        same_size = [each for each in known if isinstance(each, _Measurement) and each.plan.nodes == plan.nodes]
+        return max(same_size, key=closeness, default=None)
 
     def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
         phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)
         plan = Plan(system=self._system.name, nodes=nodes, settings=dict(settings), phases=phases)
-        return self._with_environment(plan, python)
+        return self._with_environment(plan, replace(python, versions={}))
 
-    def _run_probe(self, plan: Plan, **options: Any) -> Run:
-        run = run_plan(plan, self._system, **options)
-        if any(error.is_failure for error in run.errors):
-            self.failing_probes.append(plan)
-        return run
-
-    def _probe(self, plan: Plan) -> Probe:
-        """Return a probe whose samples have writes before reads, because a read may fail or block without data."""
-        counts, updates = Counter[str](), {} if self._host.model is None else acknowledgements(self._host.model)
-        samples: dict[tuple[int, bool, str], PlannedOperation] = {}
-        for seed in range(SAMPLE_SEEDS):
-            for each in self._draw_operations(plan, SeededRng(stream(seed, "samples"))):
-                counts[each.action] += 1
-                if counts[each.action] <= SAMPLES_PER_ACTION:
-                    samples[counts[each.action], each.action not in updates, each.action] = each
-        ordered = [samples[key] for key in sorted(samples)]
-        if self._service.workload is None:
-            ordered = [replace(each, key=ordered[0].key) if each.key and ordered[0].key else each for each in ordered]
+    def _new_probe(self, plan: Plan) -> Probe:
+        service = self._service
+        model = self._host.model
+        has_standard_workload = service.workload is None
+        samples = choose_samples(partial(self._draw_operations, plan), model, shares_key=has_standard_workload)
         return Probe(
-            run=self._run_probe,
+            system=self.tested_system,
             plan=plan,
-            samples=ordered,
-            targets=targets_among(self._service, plan.node_ids),
-            scale_ns=round((self._service.time_scale or 0) * SECOND),
-            advice=COMMAND_ADVICE if cluster_of(self._service) else USUAL_ADVICE,
+            samples=samples,
+            renews_values=has_standard_workload and model is not None and can_repeat_freely(model, samples),
+            targets=targets_among(service, plan.node_ids),
+            crashable=[node for node in plan.node_ids if node not in service.never_crash],
+            scale_ns=round((service.time_scale or 0) * SECOND),
+            advice=COMMAND_ADVICE if cluster_of(service) else USUAL_ADVICE,
         )
+
+
+def _key(name: str, empty: Plan) -> str:
+    return f"{name}: {write_plan(empty).decode()}"
+
+
+def _port_notes(run: Run) -> list[Note]:
+    """Return the ports on which machines listened, and those of their own that they dialed in vain."""
+    notes = (each for each in run.evidence.diagnostics if each.kind in {LISTENED, MISDIALED})
+    distinct = {(each.node, each.kind, each.facts): each for each in notes}
+    return list(distinct.values())
+
+
+def _are_connected(run: Run) -> bool:
+    """Return whether every node received data from another one."""
+    return {each.node for each in run.evidence.diagnostics if each.kind == HEARD_PEER}.issuperset(run.plan.node_ids)
 
 
 def _require_suite_client(probe: Probe, timing: ServiceTiming) -> None:
@@ -139,5 +249,5 @@ def _require_suite_client(probe: Probe, timing: ServiceTiming) -> None:
 def _can_append(probe: Probe) -> bool:
     """Return whether a transaction with an append succeeds, and does not treat it as a write."""
     sample = replace(probe.samples[0], argument=(("append", 0, 1), ("r", 0, None)))
-    operations = dataclasses.replace(probe, samples=[sample]).start_up().evidence.history.operations
+    operations = dataclasses.replace(probe, samples=[sample]).start_repeatedly().evidence.history.operations
     return any(each.outcome is Kind.OK and each.result != (("append", 0, 1), ("r", 0, 1)) for each in operations)

@@ -2,35 +2,48 @@
 
 The timers that a program sets say little: many poll a clock, or set long timeouts that never expire. So the time scale
 comes from what clients see after the start, and after the restart of a node.
+
+Each probe polls the service in one run, and stops when it has its answer. If the service never becomes ready in that way,
+for example because an early request broke a client, it is started afresh after longer and longer waits.
 """
 
 from __future__ import annotations
 
+import dataclasses
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
 from statistics import median_high
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple, Self
 
 from msgspec.structs import replace
 
 from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
+from ....histories.evidence import Evidence
 from ....histories.text import escape
-from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
-from ...simulator.run import Run
-from ..diagnostics import describe_unreachable, describe_waiting
-from ..localhost import LISTENED, MISDIALED
+from ...simulator.run import Run, run_plan
+from ...system import System
+from ..diagnostics import NO_ANSWER, describe_unreachable, describe_waiting
 from ..transport import splits_writes
+from .polling import ending_at, run_until
+from .samples import with_unique_values
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
 """If every node still crashes after this wait, none is waiting for another, and more restarts only delay the error."""
-RECOVERY_WAITS_NS: Final = (SECOND, 8 * SECOND, 32 * SECOND)
-POLLS: Final = 8
+STARTUP_POLLS_NS: Final = (50 * MS, 500 * MS, *(each * SECOND for each in (1, 2, 3, 4, 6, 8, 12, 20, 30, 40)))
+RECOVERY_POLLS_NS: Final = (
+    *range(SECOND // 8, SECOND, SECOND // 8),
+    *range(SECOND, 8 * SECOND, SECOND),
+    *range(8 * SECOND, 33 * SECOND, 4 * SECOND),
+)
+STARTUP_MARGIN: Final = 2
+"""Election timeouts are usually drawn from T to 2T, so another start or a failover may take this much longer."""
 TIMEOUT_NS: Final = 2 * SECOND
 DOWNTIME_NS: Final = 100 * MS
 CALM_SCALES: Final = 8
@@ -55,73 +68,119 @@ class ServiceTiming(NamedTuple):
     scale_ns: int
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(kw_only=True)
 class Probe:
     """Measures one configuration of a service.
 
     Attributes:
-        run: Runs a plan, and takes the keyword `trace`.
+        system: The system that runs the service.
         plan: A plan without operations or faults.
         samples: A few operations of each action.
+        renews_values: Whether a repeated sample gets new values, which makes the polls a valid workload.
         targets: The nodes that clients contact.
+        crashable: The nodes that may be restarted.
         scale_ns: The time scale that the user gave, or 0.
         advice: What to check if the service does not work for an unknown reason.
+        polled: The run in which `start` polled the service.
+        startup: The run in which the service became ready, or the last attempt.
     """
 
-    run: Callable[..., Run]
+    system: System
     plan: Plan
     samples: Sequence[PlannedOperation]
+    renews_values: bool
     targets: Sequence[str]
+    crashable: Sequence[str]
     scale_ns: int
     advice: str
+    polled: Run = field(init=False)
+    startup: Run = field(init=False)
 
-    def start_up(self) -> Run:
-        """Try the samples on each node, later and later, until each action succeeds. Return the last run."""
+    def start(self) -> Self:
+        """Run the service until it is ready, which the measurements need, and return this probe."""
+        polls = [each for at_ns in STARTUP_POLLS_NS for each in self._round(at_ns)]
+        self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_startup_over)
+        if not (first_programming_error(self.polled.errors) or self._works(self.polled.evidence)):
+            self.startup = self.start_repeatedly()
+        return self
+
+    def start_repeatedly(self) -> Run:
+        """Try the samples on each node in new runs, later and later, until each action succeeds. Return the last run."""
         longer = [2 * self.scale_ns] if 2 * self.scale_ns > STARTUP_WAITS_NS[-1] else []
         for wait_ns in (*STARTUP_WAITS_NS, *longer):
-            operations = [
-                replace(each, client=0, at_ns=wait_ns, node=node) for node in self.targets for each in self.samples
-            ]
-            run = self._run(operations, max(TIMEOUT_NS, wait_ns // 4))
-            if first_programming_error(run.errors) or not (self._failing_actions(run) or _down_nodes(run)):
+            run = self._run(self._round(wait_ns), max(TIMEOUT_NS, wait_ns // 4))
+            if first_programming_error(run.errors) or self._works(run.evidence):
                 break
-            if wait_ns >= ALL_DOWN_WAIT_NS and len(_down_nodes(run)) == self.plan.nodes and not self.scale_ns:
+            if self._stays_down(run.evidence, wait_ns):
                 break
         return run
 
-    def measure(self, crashable: Sequence[str]) -> ServiceTiming:
-        """Return the timing of the service, or raise `UsageError` if it does not work without faults."""
-        run = self.start_up()
+    def measure_startup(self, *, is_patient: bool) -> ServiceTiming:
+        """Return the timing that the start shows, or raise `UsageError` if the service does not work without faults.
+
+        With `is_patient`, the time of the start is rounded up to one of `STARTUP_WAITS_NS`.
+        """
+        run = self.startup
         if error := first_programming_error(run.errors):
             raise _plan_error(error.explain("in a run without faults"), run)
-        if self._failing_actions(run) or _down_nodes(run):
+        if not self._works(run.evidence):
             raise _plan_error(self._explain(run), run)
-        succeeded = _succeeded(run)
+        succeeded = _succeeded(run.evidence)
         by_action = [[each for each in succeeded if each.action == sample.action] for sample in self.samples]
-        startup_ns = max(group[0].completed_ns or 0 for group in by_action)
         latency_ns = max(
             median_high((op.completed_ns or 0) - (op.invoked_ns or 0) for op in group) for group in by_action
         )
-        timing = ServiceTiming(startup_ns, latency_ns, self.scale_ns or max(SECOND, startup_ns, 4 * latency_ns))
-        serving = dict.fromkeys(str(each.node) for each in by_action[0])
-        restarted = () if self.scale_ns else dict.fromkeys((*crashable[:1], *crashable[-1:]))
-        scale_ns = max([timing.scale_ns, *(self._recovery_ns(node, serving, timing) for node in restarted)])
-        return timing._replace(scale_ns=scale_ns)
+        startup_ns = max(group[0].completed_ns or 0 for group in by_action)
+        invoked_ns = max(group[0].invoked_ns or 0 for group in by_action)
+        polled_ns = max(each.at_ns for each in run.plan.operations if each.at_ns <= invoked_ns)
+        rounded_ns = next((each for each in STARTUP_WAITS_NS if each >= polled_ns), polled_ns)
+        if not is_patient:
+            rounded_ns = min(rounded_ns, STARTUP_MARGIN * polled_ns)
+        startup_ns += rounded_ns - polled_ns
+        return ServiceTiming(startup_ns, latency_ns, self.scale_ns or max(SECOND, startup_ns, 4 * latency_ns))
 
-    def observe_ports(self, timing: ServiceTiming) -> list[Note]:
-        """Return the ports on which machines listen without faults, and those of their own that they dial in vain."""
-        if self.plan.nodes == 1:
+    def nodes_to_restart(self) -> list[str]:
+        """Return the first and the last node, and the leader if only one node accepts writes."""
+        if self.scale_ns:
             return []
-        operations = [
-            replace(each, client=0, at_ns=timing.startup_ns, node=node)
-            for node in self.targets
-            for each in self.samples
+        nodes = [*self.crashable[:1], *self.crashable[-1:]]
+        if len(self._serving) == 1:
+            nodes += self._serving.intersection(self.crashable)
+        return list(dict.fromkeys(nodes))
+
+    def measure_recovery(self, restarted: str, timing: ServiceTiming, *, is_patient: bool) -> tuple[Run, int]:
+        """Return a run with a restart, and the time until a write succeeds and the node answers, even with a refusal.
+
+        With `is_patient`, also wait until all nodes that accepted writes do so again. A former leader never does, so
+        that can take a long run. What never happens does not add to the time.
+        """
+        crash = Fault(fault="crash", nodes=(restarted,), at_ns=timing.startup_ns, undo_after_ns=DOWNTIME_NS)
+        up_ns = timing.startup_ns + DOWNTIME_NS
+        answering = {each.node for each in self.startup.evidence.history.operations if _is_answered(each)}
+
+        def milestones_ns(evidence: Evidence) -> list[int | None]:
+            written = _succeeded(evidence)
+            awaited = [written]
+            if restarted in answering:
+                answered = filter(_is_answered, evidence.history.operations)
+                awaited.append([each for each in answered if each.node == restarted])
+            if is_patient:
+                awaited += [[each for each in written if each.node == node] for node in self._serving]
+            return [min((each.completed_ns or 0 for each in group), default=None) for group in awaited]
+
+        polls = [
+            replace(self.samples[0], client=client, node=node, at_ns=up_ns + wait_ns)
+            for wait_ns in RECOVERY_POLLS_NS
+            for client, node in enumerate(self.targets)
         ]
+        run = self._poll(polls, TIMEOUT_NS + timing.latency_ns, lambda seen: None not in milestones_ns(seen), crash)
+        return run, max(each or up_ns for each in milestones_ns(run.evidence)) - up_ns
+
+    def stay_calm(self, timing: ServiceTiming) -> Run:
+        """Return a run without faults that is long enough for the nodes to open and dial all their ports."""
+        operations = self._round(timing.startup_ns)
         last = replace(operations[0], at_ns=timing.startup_ns + CALM_SCALES * timing.scale_ns)
-        run = self._run([*operations, last], TIMEOUT_NS + timing.latency_ns)
-        notes = (each for each in run.evidence.diagnostics if each.kind in {LISTENED, MISDIALED})
-        distinct = {(each.node, each.kind, each.facts): each for each in notes}
-        return list(distinct.values())
+        return self._poll([*operations, last], TIMEOUT_NS + timing.latency_ns, lambda seen: _now_ns(seen) >= last.at_ns)
 
     def uncontacted_nodes(self, timing: ServiceTiming) -> list[str]:
         """Return the nodes to which a connected client sends nothing, although its operation names them."""
@@ -136,49 +195,62 @@ class Probe:
         links = {(note.node, note.facts[1]) for note in sends if note.time >= second_ns}
         return [node for client, node in enumerate(self.targets) if (f"c{client}", node) not in links]
 
-    def _recovery_ns(self, restarted: str, serving: Collection[str], timing: ServiceTiming) -> int:
-        """Return the time from a restart until the nodes that served clients do so again, or 0 if they never do."""
-        crash = Fault(fault="crash", nodes=(restarted,), at_ns=timing.startup_ns, undo_after_ns=DOWNTIME_NS)
-        up_ns = timing.startup_ns + DOWNTIME_NS
-        for wait_ns in RECOVERY_WAITS_NS:
-            polls = [
-                replace(self.samples[0], client=client, node=node, at_ns=up_ns + wait_ns * (number + 1) // POLLS)
-                for client, node in enumerate(serving)
-                for number in range(POLLS)
-            ]
-            run = self._run(polls, TIMEOUT_NS + timing.latency_ns, crash)
-            first_ns = {each.node: each.completed_ns or 0 for each in reversed(_succeeded(run))}
-            if len(first_ns) == len(serving):
-                return max(first_ns.values()) - up_ns
-        return 0
+    @cached_property
+    def _serving(self) -> set[str]:
+        """The nodes that accepted a write after the start."""
+        return {str(each.node) for each in _succeeded(self.startup.evidence) if each.action == self.samples[0].action}
 
-    def _run(
-        self, operations: Sequence[PlannedOperation], timeout_ns: int, *faults: Fault, trace: str = "notes"
+    def _round(self, at_ns: int) -> list[PlannedOperation]:
+        return [replace(each, client=0, at_ns=at_ns, node=node) for node in self.targets for each in self.samples]
+
+    def _is_startup_over(self, evidence: Evidence) -> bool:
+        if first_programming_error(error for _, error in evidence.raised):
+            return True
+        if not self._works(evidence):
+            return self._stays_down(evidence, _now_ns(evidence))
+        # Every node gets every sample, which shows who accepts writes, and whether the others return them.
+        write = next(each for each in _succeeded(evidence) if each.action == self.samples[0].action)
+        tried = sum(each.invocation >= write.invocation for each in evidence.history.operations)
+        return tried >= len(self.targets) * len(self.samples)
+
+    def _stays_down(self, evidence: Evidence, waited_ns: int) -> bool:
+        return waited_ns >= ALL_DOWN_WAIT_NS and len(_down_nodes(evidence)) == self.plan.nodes and not self.scale_ns
+
+    def _poll(
+        self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
     ) -> Run:
+        """Run until `is_done`, and return the run with a plan that repeats it."""
+        if self.renews_values:
+            polls = with_unique_values(polls)
+        plan = replace(self.plan, operations=tuple(polls), faults=faults, client_timeout_ns=timeout_ns)
+        run = run_until(ending_at(plan, polls[-1].at_ns), self.system, is_done)
+        return dataclasses.replace(run, plan=ending_at(plan, run.ended_ns))
+
+    def _run(self, operations: Sequence[PlannedOperation], timeout_ns: int, **options: Any) -> Run:
         last_ns = max(each.at_ns for each in operations)
         phases = Phases(last_ns, last_ns, last_ns, last_ns + (len(operations) + 1) * timeout_ns)
-        return self.run(
-            replace(
-                self.plan, operations=tuple(operations), faults=faults, phases=phases, client_timeout_ns=timeout_ns
-            ),
-            trace=trace,
-        )
+        plan = replace(self.plan, operations=tuple(operations), phases=phases, client_timeout_ns=timeout_ns)
+        return run_plan(plan, self.system, **options)
 
-    def _failing_actions(self, run: Run) -> list[str]:
-        return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(run)})
+    def _works(self, evidence: Evidence) -> bool:
+        return not (self._failing_actions(evidence) or _down_nodes(evidence))
+
+    def _failing_actions(self, evidence: Evidence) -> list[str]:
+        return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(evidence)})
 
     def _works_without_splits(self, plan: Plan) -> bool:
         """Return whether this plan splits TCP writes, and the service works if it does not."""
         if plan.whole_writes or not splits_writes(plan.seed):
             return False
-        run = self.run(replace(plan, whole_writes=True))
-        return not (self._failing_actions(run) or _down_nodes(run))
+        return self._works(run_plan(replace(plan, whole_writes=True), self.system).evidence)
 
     def _explain(self, run: Run) -> str:
-        actions = self._failing_actions(run)
+        actions = self._failing_actions(run.evidence)
         failed = [each for each in run.evidence.history.operations if each.action in actions]
         errors = Counter(str(each.error) for each in failed)
-        problem = f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run)[0]} keeps crashing"
+        problem = (
+            f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
+        )
         lines = [
             f"{problem} without faults, even {run.plan.phases.final_ns / SECOND:g} s after the start",
             *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
@@ -197,10 +269,18 @@ def _plan_error(message: str, run: Run) -> PlanError:
     return error
 
 
-def _succeeded(run: Run) -> list[Operation]:
-    return [each for each in run.evidence.history.operations if each.outcome is Kind.OK]
+def _succeeded(evidence: Evidence) -> list[Operation]:
+    return [each for each in evidence.history.operations if each.outcome is Kind.OK]
 
 
-def _down_nodes(run: Run) -> list[str]:
-    latest = {note.node: note.kind for note in run.evidence.trace.of_kind("crash", "restart")}
-    return [node for node in run.plan.node_ids if latest.get(node) == "crash"]
+def _is_answered(operation: Operation) -> bool:
+    return operation.outcome is Kind.OK or not NO_ANSWER.search(str(operation.error or "timeout"))
+
+
+def _now_ns(evidence: Evidence) -> int:
+    return evidence.history[-1].time or 0
+
+
+def _down_nodes(evidence: Evidence) -> list[str]:
+    latest = {note.node: note.kind for note in evidence.trace.of_kind("crash", "restart")}
+    return [node for node in evidence.trace.nodes if latest.get(node) == "crash"]
