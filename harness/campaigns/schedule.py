@@ -34,9 +34,9 @@ from .jobs import Jobs
 from .notes import NOTE_WAIT
 from .options import Options
 from .policy import ROUND_MIN, Policy, choose_quota
-from .probe_checks import check_probes, has_probes
+from .probe_checks import ProbeResults, check_probes, has_probes
 from .results_file import Line
-from .run_ids import RunId, Source
+from .run_ids import RunId
 from .timed_search import take_turns
 
 CAMPAIGNS_PER_ROUND: Final = 12
@@ -62,6 +62,7 @@ class Schedule:
         journal: The results file to resume and to write, or None.
         on_round: Called before each round of seeds that is not in lockstep.
         on_resumed: Receives each run that is read from the results file.
+        on_probed: Receives each probe run that failed.
         notify: Shows a message to the user.
     """
 
@@ -74,6 +75,7 @@ class Schedule:
     journal: Journal | None
     on_round: OnRound
     on_resumed: Callable[[FinishedRun], None]
+    on_probed: Callable[[FinishedRun], None]
     notify: Callable[[str], None]
     _calibrated: set[Campaign] = field(default_factory=set, init=False)
 
@@ -86,7 +88,6 @@ class Schedule:
             campaign.untried += runs
         yield from _try_plans(self.campaigns)
         yield from self._probe()
-        yield from _try_plans(self.campaigns)
         if self.policy.search_s is not None:
             yield from self._run_by_turns(self.policy.search_s)
             return
@@ -168,18 +169,27 @@ class Schedule:
     def _probe(self) -> Rounds:
         """Measure each service in one worker for all workers, and check the runs that this takes."""
         probed = [each for each in self.campaigns if has_probes(each.group) and not each.is_over]
+        results: dict[Campaign, ProbeResults] = {}
         for campaign in probed:
             group = campaign.group
             self.jobs.submit(
                 f"probing {group.label}",
-                partial(check_probes, group, campaign.open_claims),
+                partial(check_probes, campaign.prepare_group(), campaign.open_claims),
                 campaign.seeds[0],
-                partial(_add_calibration, campaign, "probe"),
+                partial(results.__setitem__, campaign),
                 activity=f"measuring {group.subject}",
                 prepares=group,
             )
-        if probed:
-            yield []
+        if not probed:
+            return
+        yield []
+        for campaign in probed:  # in this order, whichever worker finished first
+            measurements, failing = results.get(campaign, ProbeResults({}, []))  # the runner counts a killed job
+            known_calibrations(campaign.group.system).update(measurements)
+            for run, result in failing:
+                campaign.untried.append(run)
+                self.on_probed(FinishedRun(campaign, run, result, ""))
+        yield []  # A failure is announced in this round, after which the runner may stop.
 
     def _calibrate(self, next_seeds: Mapping[Campaign, Sequence[int]]) -> Rounds:
         """Calibrate each campaign whose next seeds are the first to need it, in one worker for all workers."""
@@ -192,8 +202,7 @@ class Schedule:
             key = f"calibrating {group.label}"
             activity = f"calibrating the fault schedules for {group.subject}"
             work = partial(group.calibrate, campaign.open_claims)
-            on_result = partial(_add_calibration, campaign, "calibration")
-            self.jobs.submit(key, work, seed, on_result, activity=activity, prepares=group)
+            self.jobs.submit(key, work, seed, partial(_add_calibration, campaign), activity=activity, prepares=group)
             self._calibrated.add(campaign)
             submitted.append((campaign, key, seed))
         if submitted:
@@ -203,10 +212,10 @@ class Schedule:
             campaign.group = replace(campaign.group, calibration_loss=loss)
 
 
-def _add_calibration(campaign: Campaign, source: Source, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
+def _add_calibration(campaign: Campaign, result: tuple[dict[str, Calibration], list[Plan]]) -> None:
     calibrations, failing = result
     known_calibrations(campaign.group.system).update(calibrations)
-    campaign.untried += [RunId.of_plan(source, plan) for plan in failing]
+    campaign.untried += [RunId.of_plan("calibration", plan) for plan in failing]
 
 
 def _try_plans(campaigns: Sequence[Campaign]) -> Rounds:

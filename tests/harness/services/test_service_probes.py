@@ -10,8 +10,7 @@ from upheld import Undecided, Upheld
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.options import Options
-from upheld.harness.campaigns.probe_checks import check_probes
-from upheld.harness.campaigns.run_ids import RunId
+from upheld.harness.campaigns.probe_checks import check_probes, repeat_probe
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
 from upheld.harness.services.plans.samples import with_unique_values
 from upheld.harness.simulator.run import Simulator
@@ -71,13 +70,14 @@ def test_a_suite_checks_the_probes(upheld):
 )
 def test_a_probe_fails_only_if_the_preconditions_hold(name, options, failures):
     group = group_of(name, **options)
-    assert len(check_probes(group, group.claims, 0)[1]) == failures
+    assert len(check_probes(group, group.claims, 0).failing) == failures
 
 
 def test_a_failing_probe_that_does_not_repeat_prevents_a_pass():
     group = group_of("CORRECT")
-    run = RunId.of_plan("probe", group.plan(0, style=""))
-    (summary,) = group.result_of(group.claims, run).judged.values()
+    plan = group.plan(0, style="")
+    _, result = repeat_probe(group, group.claims, replace(plan, operations=plan.operations[:1], faults=()))
+    (summary,) = result.judged.values()
     assert summary.may_have_failed
     assert "not when it was repeated" in summary.reason
 

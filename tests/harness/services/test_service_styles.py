@@ -68,7 +68,7 @@ def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatc
     group, *_ = run_groups([each for each in load(origin).claims if isinstance(each.by, Trials)], registry, Options())
     plan, pickled = group.plan(0), pickle.dumps(group)
     known_calibrations(group.system).clear()
-    monkeypatch.setattr(Probe, "measure_startup", lambda *_: pytest.fail("measured again"))
+    monkeypatch.setattr(Probe, "measure_startup", lambda *_, **__: pytest.fail("measured again"))
     assert pickle.loads(pickled).plan(0) == plan
     known_calibrations(group.system).clear()
     with pytest.raises(pytest.fail.Exception):
