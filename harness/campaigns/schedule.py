@@ -4,7 +4,7 @@
 so each round can depend on all earlier results, and on nothing else. Auxiliary jobs run in every round, and an empty
 round only waits for them.
 
-The corpus runs first, then the saved failures, and then the seeds in one of three orders:
+The corpus runs first, then the saved failures, the probes of services, and the seeds in one of three orders:
 
 - by system, so that `verify` can report each system as soon as it is done;
 - in lockstep, for `run --keep-going` and its results file;
@@ -34,6 +34,7 @@ from .jobs import Jobs
 from .notes import NOTE_WAIT
 from .options import Options
 from .policy import ROUND_MIN, Policy, choose_quota
+from .probe_checks import ProbeResults, check_probes, has_probes
 from .results_file import Line
 from .run_ids import RunId
 from .timed_search import take_turns
@@ -61,6 +62,7 @@ class Schedule:
         journal: The results file to resume and to write, or None.
         on_round: Called before each round of seeds that is not in lockstep.
         on_resumed: Receives each run that is read from the results file.
+        on_probed: Receives each probe run that failed.
         notify: Shows a message to the user.
     """
 
@@ -73,6 +75,7 @@ class Schedule:
     journal: Journal | None
     on_round: OnRound
     on_resumed: Callable[[FinishedRun], None]
+    on_probed: Callable[[FinishedRun], None]
     notify: Callable[[str], None]
     _calibrated: set[Campaign] = field(default_factory=set, init=False)
 
@@ -84,6 +87,7 @@ class Schedule:
         for campaign, runs in self.saved.items():
             campaign.untried += runs
         yield from _try_plans(self.campaigns)
+        yield from self._probe()
         if self.policy.search_s is not None:
             yield from self._run_by_turns(self.policy.search_s)
             return
@@ -162,14 +166,37 @@ class Schedule:
                     "use another file, or remove this one"
                 )
 
+    def _probe(self) -> Rounds:
+        """Measure each service in one worker for all workers, and check the runs that this takes."""
+        probed = [each for each in self.campaigns if has_probes(each.group) and not each.is_over]
+        results: dict[Campaign, ProbeResults] = {}
+        for campaign in probed:
+            group = campaign.group
+            self.jobs.submit(
+                f"probing {group.label}",
+                partial(check_probes, campaign.prepare_group(), campaign.open_claims),
+                campaign.seeds[0],
+                partial(results.__setitem__, campaign),
+                activity=f"measuring {group.subject}",
+                prepares=group,
+            )
+        if not probed:
+            return
+        yield []
+        for campaign in probed:  # in this order, whichever worker finished first
+            measurements, failing = results.get(campaign, ProbeResults({}, []))  # the runner counts a killed job
+            known_calibrations(campaign.group.system).update(measurements)
+            for run, result in failing:
+                campaign.untried.append(run)
+                self.on_probed(FinishedRun(campaign, run, result, ""))
+        yield []  # A failure is announced in this round, after which the runner may stop.
+
     def _calibrate(self, next_seeds: Mapping[Campaign, Sequence[int]]) -> Rounds:
         """Calibrate each campaign whose next seeds are the first to need it, in one worker for all workers."""
         submitted = []
         for campaign, seeds in next_seeds.items():
             group = campaign.group
             seed = next(filter(style_of, seeds), None)
-            if seed is None and group.traits.always_calibrates and len(campaign.seeds) == 1:
-                seed = campaign.seeds[0]
             if seed is None or not group.has_styles or campaign in self._calibrated:
                 continue
             key = f"calibrating {group.label}"
