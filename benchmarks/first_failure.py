@@ -26,7 +26,7 @@ import signal
 import subprocess
 import sys
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from statistics import median
@@ -53,6 +53,15 @@ class CommandResult(NamedTuple):
     end_s: float
     operations: int | None
     is_capped: bool
+
+
+class WatchResult(NamedTuple):
+    """How a command ended. `announced_s` is None if it announced no failure, and `status` if it was killed."""
+
+    announced_s: float | None
+    end_s: float
+    status: int | None
+    messages: str
 
 
 def measure_descendants() -> dict[int, float]:
@@ -88,18 +97,24 @@ def end_descendants() -> None:
             os.wait()
 
 
-def measure(command: Sequence[str], folder: Path, cpu_max_s: float) -> CommandResult:
-    """Run a command in `folder`, and exit with its messages if it ends without having announced a failure."""
+def watch_command(
+    command: Sequence[str],
+    folder: Path,
+    cpu_max_s: float,
+    env: Mapping[str, str] | None = None,
+    *,
+    stops_early: bool = False,
+) -> WatchResult:
+    """Run a command in `folder`. Kill it at the limit, or with `stops_early` once it has announced a failure."""
     start_s = cpu_seconds()
     process = subprocess.Popen(
-        [*command, "--store", STORE], cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, bufsize=0
+        [*command, "--store", STORE], cwd=folder, env=env, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, bufsize=0
     )
     assert process.stderr is not None
     messages = b""
     announced_s = None
-    is_capped = False
     try:
-        while not is_capped:
+        while True:
             if select.select([process.stderr], [], [], POLL_S)[0]:
                 chunk = process.stderr.read(65_536)
                 if not chunk:
@@ -109,12 +124,19 @@ def measure(command: Sequence[str], folder: Path, cpu_max_s: float) -> CommandRe
             spent_s = cpu_seconds() - start_s
             if announced_s is None and f"{STORE}/".encode() in messages:
                 announced_s = spent_s
-            is_capped = spent_s >= cpu_max_s
+            if spent_s >= cpu_max_s or (stops_early and announced_s is not None):
+                break
     finally:
         end_descendants()
-    end_s = cpu_seconds() - start_s
-    if not is_capped and (announced_s is None or process.returncode != 1):
-        sys.exit(f"{' '.join(command)} must announce a failure and exit with 1:\n{messages.decode(errors='replace')}")
+    return WatchResult(announced_s, cpu_seconds() - start_s, process.returncode, messages.decode(errors="replace"))
+
+
+def measure(command: Sequence[str], folder: Path, cpu_max_s: float) -> CommandResult:
+    """Run a command in `folder`, and exit with its messages if it ends without having announced a failure."""
+    announced_s, end_s, status, messages = watch_command(command, folder, cpu_max_s)
+    is_capped = status is None
+    if not is_capped and (announced_s is None or status != 1):
+        sys.exit(f"{' '.join(command)} must announce a failure and exit with 1:\n{messages}")
     if announced_s is None:
         return CommandResult(end_s, end_s, None, is_capped)
     plan = json.loads((folder / STORE / "latest/plan.json").read_bytes())

@@ -28,6 +28,7 @@ PRINTS = {
     "stored.py --help": "--write",
     "verify_cost.py --help": "--repeat",
     "command_cost.py --help": "--repeat",
+    "server_bugs.py --help": "--cpu-max",
     "edit_loop.py --help": "--broken-bin",
     "scripts.py --help": "--steps",
 }
