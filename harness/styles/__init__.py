@@ -21,6 +21,8 @@ The fault phase of a short run lasts 10 to 20 times the system's timeout. The st
 In a store, the `STORE_STYLES` take some turns of the other short styles, from the second rotation on.
 `long-isolation` gets one seed in eleven, and `last-restart` two.
 
+A `TurnTakingWorkload`, which is that of a service, draws the style `turns` itself, for up to four seeds in eleven.
+
 The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`): from seed 22 on, one
 seed in eleven, or three if the workload has independent requests. In that case, to save time, each such plan is first
 run with a brief recovery and few final requests. It is run in full only if this trial shows an exception, a failed final
@@ -36,7 +38,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, Protocol, runtime_checkable
 
 from ..faults.service_partitions import SERVICE_PARTITION
 from ..plan import Plan
@@ -51,7 +53,7 @@ from .draft import Draft
 from .rounds import rounds
 from .syncs_in_flight import add_crashes_during_syncs
 
-__all__ = ["ROTATION", "STYLES", "draw_plan", "has_rounds", "style_of"]
+__all__ = ["ROTATION", "STYLES", "TURNS", "draw_plan", "has_rounds", "style_of"]
 
 STYLES: Final[Mapping[str, Callable[[Draft], None]]] = {
     "dense": schedules.dense,
@@ -74,6 +76,12 @@ ISOLATION_POSITIONS: Final = (3, 9, 10)
 
 They belong to the styles that found no mutant of their own in `benchmarks/mechanical` or in the zoo. The faults of
 `dense` are not lost, because `last-restart` begins with them.
+"""
+
+TURNS: Final = "turns"
+TURNS_POSITIONS: Final = (2, 6, 7)
+"""The positions that `turns` takes: `dense`, whose outages other styles have too, `message-kinds`, and one of the two
+of `rare-events`. A service has no notes, and its only kinds of message are those of the transport.
 """
 
 ROTATION: Final = (
@@ -103,6 +111,15 @@ UNITS: Final = (10, 20)
 """The shortest and the longest fault phase, in timeouts."""
 
 
+@runtime_checkable
+class TurnTakingWorkload(Protocol):
+    """A `PlanningWorkload` whose `adjust` draws the faults of the style `turns`, because its operations follow them."""
+
+    def finish_styled(self, plan: Plan, /) -> Plan:
+        """Return the plan to run, given one that has all the faults of its style."""
+        ...
+
+
 def draw_plan(
     system: System,
     *,
@@ -128,7 +145,11 @@ def draw_plan(
     generate = partial(generate_plan, system, variant=variant, beyond_budget=beyond_budget, **options)
     implementation = system.variant(variant, mutants)
     kinds = kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget)
-    if style is None:
+    planner = implementation.workloads.get(workload)
+    turn_taker = planner if isinstance(planner, TurnTakingWorkload) else None
+    if style is None and turn_taker:
+        style = _style_with_turns(seed, kinds)
+    elif style is None:
         style = _style_of_store(seed, kinds) if implementation.is_read else style_of(seed)
     if not style or {"partition", "crash"}.isdisjoint(kinds):
         return generate(seed=seed, mutants=mutants)
@@ -146,14 +167,15 @@ def draw_plan(
         draft = Draft(plan, system, kinds, outline, calibration, rng, beyond_budget=beyond_budget)
         if implementation.is_read and style in STORE_STYLES:
             STORE_STYLES[style](draft, implementation.is_read)
-        else:
+        elif not (turn_taker and style == TURNS):
             STYLES[style](draft)
         if SERVICE_PARTITION in kinds and style != ROUNDS and (style in STORE_STYLES or rng.happens(3, 4)):
             draft.cut_off_services()
         if crosses_restarts and style not in {ROUNDS, *STORE_STYLES}:
             add_delivery_after_restart(draft)
             add_crashes_during_syncs(draft)
-        return draft.finish()
+        plan = draft.finish()
+        return turn_taker.finish_styled(plan) if turn_taker else plan
 
     key = repr((variant, beyond_budget, options))
     calibration = calibration or calibrate(
@@ -169,6 +191,13 @@ def draw_plan(
 def style_of(seed: int) -> str:
     """Return the style whose turn it is at this seed, or "" for the default style."""
     return ROTATION[seed % len(ROTATION)]
+
+
+def _style_with_turns(seed: int, kinds: Sequence[str]) -> str:
+    style = style_of(seed)
+    if style == "replayed-messages" and "duplication" not in kinds:  # it would only repeat `late-messages`
+        return TURNS
+    return TURNS if seed % len(ROTATION) in TURNS_POSITIONS else style
 
 
 def _style_of_store(seed: int, kinds: Sequence[str]) -> str:

@@ -36,13 +36,10 @@ def has_opening(seed: int) -> bool:
 
 
 def prepare_for_opening(plan: Plan) -> Plan:
-    """Return the plan with links and disks that are no slower than those with which the latency was measured.
-
-    It gets the default style, because the others add faults from the first operation on.
-    """
+    """Return the plan with links and disks that are no slower than those with which the latency was measured."""
     fastest_ns = Delay().min_ns
     link = replace(plan.links["*"], delay=Delay(min_ns=fastest_ns // 4, max_ns=fastest_ns))
-    return replace(plan, style="", links={"*": link}, disks={"*": Disk()})
+    return replace(plan, links={"*": link}, disks={"*": Disk()})
 
 
 def prepend_opening(

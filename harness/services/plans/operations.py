@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from itertools import count, cycle
+from operator import attrgetter
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -25,6 +28,7 @@ from ...probes import plan_probes
 from ...randomness import SeededRng, stream
 from ...system import Stage
 from ...workloads import spread
+from .turns import Request
 
 FINAL_ATTEMPTS: Final = 3
 """How often each final read is made at least. An attempt may fail on a connection that a fault broke."""
@@ -36,6 +40,12 @@ ARGUMENT_MAX: Final = 9
 
 FINAL_WRITE_STEPS: Final = 40
 """The number of steps of a workload from which the final writes are taken."""
+
+STEP_DRAWS_MAX: Final = 20
+"""How many steps of a workload are drawn to find one that writes, or one that does not."""
+
+RECENT_WRITES: Final = 3
+"""The number of latest writes among which a timed read chooses the one to look for."""
 
 FIRST_PROBE_VALUE: Final = 1_000_001
 """Larger than the values of the random operations."""
@@ -88,15 +98,17 @@ def draw_operations(
     *,
     has_final_writes: bool = False,
     opening: PlannedOpening | None = None,
+    requests: Sequence[Request] = (),
 ) -> list[PlannedOperation]:
     """Return the operations and final reads of a run. `stage.intensity` counts steps, each of one or a few calls.
 
-    Half of the steps are close to one of the `moments` or to a time that all clients share, so that operations overlap
-    each other and the faults however long the run is. The calls of `opening` are not included, but the final reads
-    cover them, and the steps write other values.
+    There is a step for each of the `requests`. Without any, half of the steps are close to one of the `moments` or to a
+    time that all clients share, so that operations overlap each other and the faults however long the run is. The calls
+    of `opening` are not included, but the final reads cover them, and the steps write other values.
     """
     workload = _plannable_workload(model, actions)
-    has_one_key = type(workload) is CellWorkload and rng.happens(1, 2)  # races need contention, and losses many keys
+    # Races need contention, and losses many keys.
+    has_one_key = not requests and type(workload) is CellWorkload and rng.happens(1, 2)
 
     def answer(call: Call) -> Attempt:
         call = replace(call, key=SHARED_KEYS[0]) if has_one_key and call.key else call
@@ -104,6 +116,23 @@ def draw_operations(
 
     offset = opening.last_number if opening else 0
     clients = [_Collector(number, stage.clients, rng, answer, offset) for number in range(stage.clients)]
+    if requests:
+        planned = _draw_requested_steps(workload, clients, requests)
+    else:
+        planned = _draw_random_steps(workload, clients, stage, rng, moments)
+    attempts = [attempt for client in clients for attempt in client.attempts]
+    if opening:
+        attempts += [Attempt(each.call, Kind.INFO) for each in opening.calls]
+    planned = [
+        *(each for each in planned if each.at_ns <= stage.quiet_ns),
+        *_final_reads(workload, attempts, stage, rng),
+    ]
+    return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
+
+
+def _draw_random_steps(
+    workload: Workload, clients: Sequence[_Collector], stage: Stage, rng: SeededRng, moments: Sequence[int]
+) -> list[PlannedOperation]:
     nodes = [stage.nodes if rng.happens(2, 3) else (rng.choice(stage.nodes),) for _ in clients]
     starts = _draw_starts(stage, rng, moments)
     hold_ns = (stage.heal_ns - stage.begin_ns) // stage.intensity
@@ -117,14 +146,72 @@ def draw_operations(
         planned += [
             plan_call(number, at_ns, each.call, rng.choice(nodes[number])) for each in clients[number].attempts[first:]
         ]
-    attempts = [attempt for client in clients for attempt in client.attempts]
-    if opening:
-        attempts += [Attempt(each.call, Kind.INFO) for each in opening.calls]
-    planned = [
-        *(each for each in planned if each.at_ns <= stage.quiet_ns),
-        *_final_reads(workload, attempts, stage, rng),
-    ]
-    return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
+    return planned
+
+
+def _draw_requested_steps(
+    workload: Workload, clients: Sequence[_Collector], requests: Sequence[Request]
+) -> list[PlannedOperation]:
+    """Return the operations for the requests. A read looks for a recent write of its subject, if the model allows."""
+    brief_ns = min(each.timeout_ns for each in requests)
+    has_reads = type(workload).reads_of is not Workload.reads_of
+    reads: defaultdict[int, list[Call]] = defaultdict(list)
+    planned: list[PlannedOperation] = []
+    for request in requests:
+        client = clients[request.client]
+        if isinstance(workload, LockWorkload):  # a lock that is held through an outage may rightly expire
+            step = _lock_step(workload, request.client, request.at_ns, brief_ns // 2, request.node)
+            planned += [replace(each, timeout_ns=request.timeout_ns) for each in step]
+            continue
+        if not isinstance(workload, TransactionWorkload):  # a transaction needs several keys
+            client.round_key = f"k{request.subject}"
+        if reads[request.subject] and not request.is_write:
+            calls = [client.choice(reads[request.subject][-RECENT_WRITES:])]
+        else:
+            calls = _draw_step(workload, client, is_write=request.is_write)
+        for call in calls:
+            is_write = call.action in workload.write_actions
+            is_preparation = request.is_write and not is_write
+            operation = plan_call(request.client, request.at_ns, call, request.node)
+            planned.append(replace(operation, timeout_ns=brief_ns if is_preparation else request.timeout_ns))
+            if is_write and has_reads:
+                reads[request.subject] += workload.reads_of(call)
+    return planned
+
+
+def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:
+    """Return a step up to its last write, or one without a write. If the workload has no such step, return any."""
+    first = len(client.attempts)
+    for _ in range(STEP_DRAWS_MAX):
+        del client.attempts[first:]
+        workload.step(client)
+        attempts = client.attempts[first:]
+        has_write = any(map(workload.may_have_written, attempts))
+        # A write that needs a read first, as a `cas` does, often misses its moment.
+        is_late = has_write and not workload.may_have_written(attempts[0])
+        if has_write == is_write and not (is_late and client.below(3)):
+            break
+    while has_write and not workload.may_have_written(attempts[-1]):
+        attempts.pop()
+    return [each.call for each in attempts]
+
+
+def postpone_to_requests(
+    operations: Sequence[PlannedOperation], requests: Sequence[Request], heal_ns: int
+) -> list[PlannedOperation]:
+    """Postpone each operation of the fault phase to the next request. The first one there gets the request's timeout.
+
+    The operations of a user's workload may depend on each other, so they keep their order, clients and nodes.
+    """
+    times_ns = [each.at_ns for each in requests if each.at_ns < heal_ns]
+    timeouts_ns = {(each.at_ns, each.node): each.timeout_ns for each in requests}
+    planned = sorted(operations, key=attrgetter("at_ns"))
+    for index, operation in enumerate(planned):
+        if operation.at_ns <= times_ns[-1]:
+            at_ns = times_ns[bisect_left(times_ns, operation.at_ns)]
+            timeout_ns = operation.timeout_ns or timeouts_ns.pop((at_ns, operation.node), 0)
+            planned[index] = replace(operation, at_ns=at_ns, timeout_ns=timeout_ns)
+    return planned
 
 
 def draw_calls(actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int]) -> list[PlannedOperation]:

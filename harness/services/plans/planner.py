@@ -19,6 +19,8 @@ from ....specs.workloads.planning import PlannedOpening, planned_opening
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
+from ...styles import TURNS
+from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
@@ -30,7 +32,9 @@ from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
-from .operations import draw_calls, draw_operations, draw_write_probes
+from .operations import draw_calls, draw_operations, draw_write_probes, postpone_to_requests
+from .probing import ServiceTiming
+from .turns import Request, Turns
 
 WORKLOAD: Final = "service"
 
@@ -109,39 +113,25 @@ class Planner:
     def adjust(self, plan: Plan, kinds: Sequence[str], /) -> Plan:
         """Return the plan with phases, faults and operations that fit the timing of the service."""
         service, rng = self._service, SeededRng(stream(plan.seed, "service"))
-        timing = self.measurer.timing(plan)
-        begin_ns, latency_ns, scale_ns = timing
-        opening = self.opening if has_opening(plan.seed) else None
-        if opening:
+        timing = self._timing_of(plan)
+        if self._opening_of(plan):
             plan = prepare_for_opening(plan)
-        delay_ns = delays(plan.links["*"].delay)[QUANTILES // 2]
-        timeout_min_ns = 4 * latency_ns + 20 * delay_ns
-        timeout_ns = max(timeout_min_ns, scale_ns * rng.logarithmic(30, 200) // 100)
-        heal_ns = begin_ns + scale_ns * rng.between(20, 40) // 10
-        if plan.style:
-            heal_ns = begin_ns + plan.phases.heal_ns * scale_ns // (TIMEOUTS_PER_SCALE * UNIT_NS)
-        quiet_ns = heal_ns + max(QUIET_SCALES * scale_ns, SECOND)
-        phases = Phases(heal_ns, quiet_ns, quiet_ns + timeout_ns + MS)
-        plan, clients = replace(plan, phases=phases), rng.between(2, 4)
-        if plan.style:  # the style adds partitions and crashes
-            kinds = [kind for kind in kinds if kind not in {"partition", *CRASHES} and rng.happens(1, 8)]
-        faults = tuple(draw_service_faults(service, plan, kinds, clients=clients, begin_ns=begin_ns, scale_ns=scale_ns))
-        moments = [each.at_ns + after_ns for each in faults if each.at_ns for after_ns in (0, each.undo_after_ns or 0)]
-        operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, moments=moments)
+        timeout_min_ns = 4 * timing.latency_ns + 20 * _median_delay_ns(plan)
+        if plan.style == TURNS:
+            plan = self._with_turns(plan, kinds, rng, timing, timeout_min_ns)
+        else:
+            plan = self._with_random_schedule(plan, kinds, rng, timing, timeout_min_ns)
+        phases = plan.phases
+        operations = list(plan.operations)
         if service.model is None or (service.must_recover and "acquire" not in self._actions):  # a lock has one holder
             operations = _with_all_clients(operations, phases.final_ns)
-        if service.workload is None and SeededRng(stream(plan.seed, "bursts")).happens(1, 3):
-            operations = _in_bursts(operations, begin_ns, heal_ns)
-            plan = replace(plan, links={"*": Link(Delay("constant", delay_ns, delay_ns))})
-        if not kills_clients(service) and rng.happens(1, 2):
-            operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
         if self._model is not None and service.workload is None:
             targets = targets_among(service, plan.node_ids)
             operations += draw_write_probes(
                 self._model, self._actions, plan, targets, has_final_writes=self._has_final_writes
             )
         final_reads = sum(each.at_ns >= phases.final_ns for each in operations)
-        final_timeout_ns = 4 * max(timeout_min_ns, scale_ns)
+        final_timeout_ns = 4 * max(timeout_min_ns, timing.scale_ns)
         last_ns = max(each.at_ns for each in operations)
         plan = replace(
             plan,
@@ -149,16 +139,76 @@ class Planner:
                 replace(each, timeout_ns=final_timeout_ns) if each.at_ns >= phases.final_ns else each
                 for each in operations
             ),
-            faults=faults,
-            client_timeout_ns=timeout_ns,
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
         )
+        plan = self._with_environment(plan, self._interpreter())
+        return plan if plan.style else self.finish_styled(plan)
+
+    def finish_styled(self, plan: Plan, /) -> Plan:
+        """Add the opening, which no fault of the style may disturb, and the timeouts that depend on the deadline."""
+        service = self._service
+        opening = self._opening_of(plan)
         if opening and self._model is not None:
             workload = workload_for(self._model, self._actions)
-            plan = prepend_opening(plan, opening, workload, targets_among(service, plan.node_ids), timing)
-        plan = self._with_environment(plan, self._interpreter())
+            targets = targets_among(service, plan.node_ids)
+            plan = prepend_opening(plan, opening, workload, targets, self._timing_of(plan))
         return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
+
+    def _timing_of(self, plan: Plan) -> ServiceTiming:
+        """Return the timing for a plan, which is the same before and after it gets the settings that select faults."""
+        added = fault_settings(plan.profile, plan.seed).keys() - self._service.settings.keys()
+        settings = {name: value for name, value in plan.settings.items() if name not in added}
+        return self.measurer.timing(replace(plan, settings=settings))
+
+    def _with_random_schedule(
+        self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
+    ) -> Plan:
+        """Return the plan with independent faults, and operations at random times."""
+        service = self._service
+        begin_ns, latency_ns, scale_ns = timing
+        delay_ns = _median_delay_ns(plan)
+        timeout_ns = max(timeout_min_ns, scale_ns * rng.logarithmic(30, 200) // 100)
+        heal_ns = begin_ns + scale_ns * rng.between(20, 40) // 10
+        if plan.style:
+            heal_ns = begin_ns + plan.phases.heal_ns * scale_ns // (TIMEOUTS_PER_SCALE * UNIT_NS)
+        plan = _with_phases(plan, heal_ns, scale_ns, timeout_ns)
+        clients = rng.between(2, 4)
+        if plan.style:  # the style adds partitions and crashes
+            kinds = [kind for kind in kinds if kind not in {"partition", *CRASHES} and rng.happens(1, 8)]
+        faults = tuple(draw_service_faults(service, plan, kinds, clients=clients, begin_ns=begin_ns, scale_ns=scale_ns))
+        moments = [each.at_ns + after_ns for each in faults if each.at_ns for after_ns in (0, each.undo_after_ns or 0)]
+        operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, moments=moments)
+        if service.workload is None and SeededRng(stream(plan.seed, "bursts")).happens(1, 3):
+            operations = _in_bursts(operations, begin_ns, heal_ns)
+            plan = replace(plan, links={"*": Link(Delay("constant", delay_ns, delay_ns))})
+        if not kills_clients(service) and rng.happens(1, 2):
+            operations = list(_with_cancellations(operations, rng, heal_ns, latency_ns + 4 * delay_ns))
+        return replace(plan, operations=tuple(operations), faults=faults)
+
+    def _with_turns(
+        self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
+    ) -> Plan:
+        """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
+        turns = Turns(self._service, plan, kinds, timing)
+        plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
+        if not self._opening_of(plan):
+            plan = replace(plan, links={"*": turns.link})
+        begin_ns = timing.startup_ns
+        if self._model is None or self.given_workload is not None:
+            operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns)
+            operations = postpone_to_requests(operations, turns.requests, turns.heal_ns)
+        else:
+            clients = 1 + max(each.client for each in turns.requests)
+            operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, requests=turns.requests)
+        # With a timeout of its own, a call would count as cancelled on purpose.
+        operations = [
+            replace(each, timeout_ns=0) if must_finish(self._service, each.action) else each for each in operations
+        ]
+        return replace(plan, operations=tuple(operations), faults=tuple(turns.faults))
+
+    def _opening_of(self, plan: Plan) -> PlannedOpening | None:
+        return self.opening if has_opening(plan.seed) and plan.style != ROUNDS else None
 
     @cached_property
     def opening(self) -> PlannedOpening | None:
@@ -183,7 +233,14 @@ class Planner:
         return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)), extended_sharing=True)
 
     def _draw_operations(
-        self, plan: Plan, rng: SeededRng, *, clients: int, begin_ns: int = 0, moments: Sequence[int] = ()
+        self,
+        plan: Plan,
+        rng: SeededRng,
+        *,
+        clients: int,
+        begin_ns: int = 0,
+        moments: Sequence[int] = (),
+        requests: Sequence[Request] = (),
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=targets_among(self._service, plan.node_ids),
@@ -208,7 +265,8 @@ class Planner:
                 rng,
                 moments,
                 has_final_writes=self._has_final_writes,
-                opening=self.opening if has_opening(plan.seed) else None,
+                opening=self._opening_of(plan),
+                requests=requests,
             )
         if model is not None and (unknown := {each.action for each in operations}.difference(model.actions)):
             raise no_such("action", min(unknown), sorted(model.actions), of=model_name(model))
@@ -229,6 +287,15 @@ def fault_settings(profile: str, seed: int) -> dict[str, bool]:
     """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
     resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
     return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
+
+
+def _median_delay_ns(plan: Plan) -> int:
+    return delays(plan.links["*"].delay)[QUANTILES // 2]
+
+
+def _with_phases(plan: Plan, heal_ns: int, scale_ns: int, timeout_ns: int) -> Plan:
+    quiet_ns = heal_ns + max(QUIET_SCALES * scale_ns, SECOND)
+    return replace(plan, phases=Phases(heal_ns, quiet_ns, quiet_ns + timeout_ns + MS), client_timeout_ns=timeout_ns)
 
 
 def _with_all_clients(operations: Sequence[PlannedOperation], final_ns: int) -> list[PlannedOperation]:

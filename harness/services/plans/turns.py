@@ -1,0 +1,227 @@
+"""The schedule of the style `turns`: the nodes drop out one after another, and requests are timed by those outages.
+
+Most bugs of replication need a complete failover, and a few requests at the right moments. Each turn has four parts:
+
+1. The *victims*, a minority, drop out during a write. Its client waits until they are back.
+2. Once the other nodes have had time to replace them, clients read there, which shows a lost write.
+3. Clients write at those nodes and then read at the victims, which shows stale state.
+4. The victims return. The next turn follows at once, while they are still behind, or after a rest.
+
+Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so many are left
+out at random, and most turns have a new key. `operations.py` chooses the calls for the requests.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import cycle, islice
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from ...plan import Delay, Fault, Link, Plan
+from ...randomness import SeededRng, stream
+from ..definition import Service, targets_among
+from .probing import ServiceTiming
+
+TURNS_PER_RUN: Final = 4
+FAILOVER_PERCENT: Final = (115, 150)
+"""The time that the other nodes get to replace the victims, in percent of the time scale."""
+
+OUTAGE_WEIGHTS: Final = {"partition": 12, "crash": 3, "pause": 1}
+PARTITION_WEIGHTS: Final = {"complete": 7, "input-first": 6, "one-way": 1, "one-peer": 1}
+"""With `complete`, only the victims have their last writes. With `input-first`, the peers get one, but cannot confirm it."""
+
+REREAD_MAX: Final = 3
+"""The most subjects of earlier turns that a turn reads again."""
+
+CONTACTED_MAX: Final = 3
+"""The most nodes on each side of an outage that get requests. Each needs two clients, and a client is a process."""
+
+
+class Request(NamedTuple):
+    """The place for a read or a write. Those with the same `subject` concern the same key or elements."""
+
+    at_ns: int
+    client: int
+    node: str
+    is_write: bool
+    subject: int
+    timeout_ns: int
+
+
+class Turns:
+    """Draws the outages and requests of one plan.
+
+    Attributes:
+        faults, requests: What was drawn. The requests are in order of time.
+        link: The link for the plan. It has the delays with which the latency was measured.
+        step_ns: The time in which a healthy node answers, with a margin.
+        heal_ns: The end of the last outage.
+    """
+
+    def __init__(self, service: Service, plan: Plan, kinds: Sequence[str], timing: ServiceTiming) -> None:
+        self._rng = rng = SeededRng(stream(plan.seed, "turns"))
+        self._kinds = kinds
+        self._nodes = plan.node_ids
+        self._targets = targets_among(service, plan.node_ids)
+        self._crashable = [node for node in self._nodes if "crash" in kinds and node not in service.never_crash]
+        if service.crashed_max != "all":
+            self._crashable = rng.shuffled(self._crashable)[: (len(self._crashable) - 1) // 2]
+        self._scale_ns = timing.scale_ns
+        self._latency_ns = max(timing.latency_ns, Delay().max_ns) + 2 * plan.disks["*"].sync_ns
+        self.step_ns = 2 * self._latency_ns + timing.scale_ns * rng.logarithmic(2, 16) // 100
+        self.link: Link = replace(plan.links["*"], delay=Delay())
+        self.faults: list[Fault] = []
+        self.requests: list[Request] = []
+        self._contacted: list[str] = []
+        self._victims: tuple[str, ...] = ()
+        self._subject = 0
+        self.heal_ns = self._add_turns(timing.startup_ns + timing.scale_ns // 4)  # this start may take longer
+        self.requests.sort()
+
+    def _add_turns(self, at_ns: int) -> int:
+        """Add all turns, and return the end of the last outage."""
+        rng = self._rng
+        can_drop_out = [node for node in self._nodes if self._outage_weights([node])]
+        order = cycle(rng.shuffled(can_drop_out or self._nodes))
+        minority = max(1, (len(self._nodes) - 1) // 2)
+        for number in range(1, TURNS_PER_RUN + 1):
+            victims = tuple(dict.fromkeys(islice(order, minority)))
+            others = tuple(node for node in rng.shuffled(self._nodes) if node not in victims)
+            self._victims = victims
+            self._contacted = [*self._choose_targets(victims), *self._choose_targets(others)]
+            if number == 1:
+                self._write(self._contacted, at_ns)
+                at_ns += self.step_ns + 2 * self._latency_ns
+            end_ns, at_ns = self._add_turn(victims, others, at_ns, is_last=number == TURNS_PER_RUN)
+            self._subject += rng.happens(5, 6)
+        return end_ns
+
+    def _add_turn(
+        self, victims: tuple[str, ...], others: tuple[str, ...], cut_ns: int, *, is_last: bool
+    ) -> tuple[int, int]:
+        """Add an outage from `cut_ns` on and its requests. Return the end of the outage, and that of the rest after it."""
+        rng = self._rng
+        step_ns = self.step_ns
+        first_subject = self._subject
+        replaced_ns = cut_ns + 2 * self._latency_ns + self._scale_ns * rng.between(*FAILOVER_PERCENT) // 100
+        end_ns = replaced_ns + 3 * step_ns
+        shape = self._add_outage(victims, others, cut_ns, end_ns)
+        rest_ns = 0
+        if is_last:
+            rest_ns = self._scale_ns  # it is part of the recovery phase
+        elif shape == "input-first" or rng.happens(1, 3):  # the victims need time to resolve a write that is in doubt
+            rest_ns = self._scale_ns // 2
+
+        # This write is acknowledged just before the cut, is interrupted by it, or arrives after it.
+        write_ns = cut_ns
+        if shape == "crash" or rng.happens(1, 4):
+            write_ns -= rng.below(2 * self._latency_ns)
+        self._write(victims, write_ns, until_ns=end_ns + rest_ns)
+        if rng.happens(1, 2):
+            self._write(others, write_ns, until_ns=replaced_ns)
+        # A node that goes on alone gets a longer log or a higher version than its peers.
+        for number in range(rng.between(2, 3) if shape == "complete" else rng.below(2)):
+            self._request(victims, cut_ns + (number + 1) * step_ns, is_write=rng.happens(1, 2))
+
+        if shape == "complete" and rng.happens(2, 3):  # the two sides change different data
+            self._read(others, replaced_ns + step_ns)
+            self._subject += 1
+            self._write(others, replaced_ns, until_ns=end_ns)
+        else:
+            self._read(others, replaced_ns)
+            if rng.happens(3, 4):
+                self._write(others, replaced_ns + step_ns, until_ns=end_ns)
+        self._read(victims, end_ns - step_ns)
+        for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
+            self._request(others, replaced_ns + step_ns, subject=subject)
+
+        self._read(victims, end_ns)
+        if rest_ns:
+            if rng.happens(1, 4):  # while the victims catch up
+                self._write(others, end_ns + rng.below(step_ns), until_ns=end_ns + rest_ns)
+            self._read(self._contacted, end_ns + max(0, rest_ns - step_ns))
+        return end_ns, end_ns + rest_ns
+
+    # --- faults
+
+    def _outage_weights(self, victims: Sequence[str]) -> dict[str, int]:
+        weights = {kind: weight for kind, weight in OUTAGE_WEIGHTS.items() if kind in self._kinds}
+        if set(victims).isdisjoint(self._crashable):
+            weights.pop("crash", None)
+        if len(self._nodes) == 1 and "partition" in weights:  # it can only lose its clients
+            weights["partition"] = 1
+        return weights
+
+    def _add_outage(self, victims: tuple[str, ...], others: tuple[str, ...], cut_ns: int, end_ns: int) -> str:
+        """Add the faults of an outage, and return their kind or the shape of the partition, or "" if none is allowed."""
+        weights = self._outage_weights(victims)
+        if not weights:
+            return ""
+        kind = self._rng.weighted(weights)
+        if kind == "pause":
+            self._add(Fault(fault="pause", nodes=victims), cut_ns, end_ns)
+        elif kind == "crash":
+            self._crash(victims, cut_ns, end_ns)
+            if self._rng.happens(1, 2):  # then only the disks have the last write
+                self._crash(others, cut_ns, cut_ns)
+        elif others:
+            return self._isolate(victims, others, cut_ns, end_ns)
+        else:  # c1 is the client that waits
+            self._add(Fault(fault="partition", sides=(victims, ("c1",)), one_way=True), cut_ns, end_ns)
+        return kind
+
+    def _isolate(self, victims: tuple[str, ...], others: tuple[str, ...], cut_ns: int, end_ns: int) -> str:
+        """Cut the victims off from their peers, but not from clients. Return the shape of the partition."""
+        rng = self._rng
+        partition = Fault(fault="partition", sides=(others, victims), mode="hold" if rng.happens(1, 2) else "drop")
+        shape = rng.weighted(PARTITION_WEIGHTS)
+        if shape == "input-first":
+            self._add(replace(partition, one_way=True), cut_ns, cut_ns + 2 * self._latency_ns)
+            cut_ns += 2 * self._latency_ns
+        elif shape == "one-way":
+            partition = replace(partition, sides=tuple(rng.shuffled(partition.sides)), one_way=True)
+        elif shape == "one-peer":
+            links = [link for node in victims for link in (f"{node}>{others[0]}", f"{others[0]}>{node}")]
+            partition = replace(partition, sides=(), cut=tuple(links))
+        self._add(partition, cut_ns, end_ns)
+
+        if "pause" in self._kinds and rng.happens(1, 4):  # they wake up to a read before they hear of a successor
+            self._add(Fault(fault="pause", nodes=victims), cut_ns + self.step_ns, end_ns - self.step_ns * 2 // 3)
+        # Without a restart, TCP delivers all that the victims have missed. With one, they forget their pending requests.
+        if rng.happens(6 if shape == "complete" else 1, 8):
+            self._crash(rng.choice((victims, victims, others)), end_ns - 1, end_ns - 1)
+        return shape
+
+    def _crash(self, nodes: Sequence[str], at_ns: int, end_ns: int) -> None:
+        if crashed := tuple(node for node in nodes if node in self._crashable):
+            self._add(Fault(fault="crash", nodes=crashed), at_ns, end_ns)
+
+    def _add(self, fault: Fault, at_ns: int, end_ns: int) -> None:
+        self.faults.append(replace(fault, at_ns=at_ns, undo_after_ns=end_ns - at_ns))
+
+    # --- requests
+
+    def _choose_targets(self, nodes: Sequence[str]) -> list[str]:
+        return [node for node in nodes if node in self._targets][:CONTACTED_MAX]
+
+    def _read(self, nodes: Sequence[str], at_ns: int) -> None:
+        self._request(nodes, at_ns)
+
+    def _write(self, nodes: Sequence[str], at_ns: int, until_ns: int = 0) -> None:
+        self._request(nodes, at_ns, is_write=True, until_ns=until_ns)
+
+    def _request(
+        self, nodes: Sequence[str], at_ns: int, *, is_write: bool = False, until_ns: int = 0, subject: int | None = None
+    ) -> None:
+        """Add a request at each node. One that may wait until a given time has another client than the brief ones."""
+        if subject is None:
+            subject = self._subject
+        timeout_ns = max(self.step_ns, until_ns - at_ns)
+        if nodes != self._victims:  # the others should answer, but may first wait for a missing peer
+            timeout_ns = max(timeout_ns, self._scale_ns // 2)
+        # If clients contact none of the nodes, they may reach them through a front end.
+        for node in [node for node in self._contacted if node in nodes] or self._contacted[:1]:
+            client = 2 * self._contacted.index(node) + bool(until_ns)
+            self.requests.append(Request(at_ns, client, node, is_write, subject, timeout_ns))
