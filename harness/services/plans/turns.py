@@ -114,24 +114,14 @@ class Turns:
         elif shape == "input-first" or rng.happens(1, 3):  # the victims need time to resolve a write that is in doubt
             rest_ns = self._scale_ns // 2
 
-        # This write is acknowledged just before the cut, is interrupted by it, or arrives after it.
-        write_ns = cut_ns
-        if shape == "crash" or rng.happens(1, 4):
-            write_ns -= rng.below(2 * self._latency_ns)
-        self._write(victims, write_ns, until_ns=end_ns + rest_ns)
-        if rng.happens(1, 2):
-            self._write(others, write_ns, until_ns=replaced_ns)
-        # A node that goes on alone gets a longer log or a higher version than its peers.
-        for number in range(rng.between(2, 3) if shape == "complete" else rng.below(2)):
-            self._request(victims, cut_ns + (number + 1) * step_ns, is_write=rng.happens(1, 2))
-
+        self._add_requests_at_cut(shape, victims, others, cut_ns, end_ns + rest_ns)
         if shape == "complete" and rng.happens(2, 3):  # the two sides change different data
             self._read(others, replaced_ns + step_ns)
             self._subject += 1
             self._write(others, replaced_ns, until_ns=end_ns)
         else:
             self._read(others, replaced_ns)
-            if rng.happens(3, 4):
+            if rng.happens(5, 6):
                 self._write(others, replaced_ns + step_ns, until_ns=end_ns)
         self._read(victims, end_ns - step_ns)
         for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
@@ -202,6 +192,24 @@ class Turns:
         self.faults.append(replace(fault, at_ns=at_ns, undo_after_ns=end_ns - at_ns))
 
     # --- requests
+
+    def _add_requests_at_cut(
+        self, shape: str, victims: Sequence[str], others: Sequence[str], cut_ns: int, until_ns: int
+    ) -> None:
+        """Add a write that is acknowledged just before the cut, is interrupted by it, or arrives after it."""
+        rng = self._rng
+        write_ns = cut_ns
+        if shape == "crash" or rng.happens(1, 4):
+            write_ns -= rng.below(2 * self._latency_ns)
+        self._write(victims, write_ns, until_ns=until_ns)
+        # A second write would often hide what becomes of one that is in doubt.
+        if write_ns < cut_ns or (shape != "input-first" and rng.happens(1, 3)):
+            self._write(others, write_ns, until_ns=cut_ns + self._scale_ns * FAILOVER_PERCENT[0] // 100)
+        if shape == "complete":  # a node that goes on alone gets a longer log or a higher version than its peers
+            for number in range(rng.between(2, 3)):
+                self._request(victims, cut_ns + (number + 1) * self.step_ns, is_write=rng.happens(1, 2))
+        elif rng.happens(1, 2):
+            self._read(victims, cut_ns + self.step_ns)
 
     def _choose_targets(self, nodes: Sequence[str]) -> list[str]:
         return [node for node in nodes if node in self._targets][:CONTACTED_MAX]
