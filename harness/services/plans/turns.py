@@ -25,12 +25,16 @@ from ..definition import Service, targets_among
 from .probing import ServiceTiming
 
 TURNS_PER_RUN: Final = 4
-FAILOVER_PERCENT: Final = (115, 150)
+FAILOVER_PERCENT: Final = (120, 160)
 """The time that the other nodes get to replace the victims, in percent of the time scale."""
 
 OUTAGE_WEIGHTS: Final = {"partition": 12, "crash": 3, "pause": 1}
-PARTITION_WEIGHTS: Final = {"complete": 7, "input-first": 6, "one-way": 1, "one-peer": 1}
-"""With `complete`, only the victims have their last writes. With `input-first`, the peers get one, but cannot confirm it."""
+PARTITION_WEIGHTS: Final = {"complete": 9, "unconfirmed": 6, "forwarded": 3, "one-way": 1, "one-peer": 1}
+"""The shapes of a partition. With `complete`, only the victims have their last writes.
+
+With `unconfirmed`, their input is cut first, so the peers get a write but cannot confirm it. With `forwarded`, their
+output is held before that, so the same happens to a write that a peer passes on to them.
+"""
 
 REREAD_MAX: Final = 3
 """The most subjects of earlier turns that a turn reads again."""
@@ -111,7 +115,7 @@ class Turns:
         rest_ns = 0
         if is_last:
             rest_ns = self._scale_ns  # it is part of the recovery phase
-        elif shape == "input-first" or rng.happens(1, 3):  # the victims need time to resolve a write that is in doubt
+        elif shape == "unconfirmed" or rng.happens(1, 3):  # the victims need time to resolve a write that is in doubt
             rest_ns = self._scale_ns // 2
 
         self._add_requests_at_cut(shape, victims, others, cut_ns, end_ns + rest_ns)
@@ -167,9 +171,14 @@ class Turns:
         rng = self._rng
         partition = Fault(fault="partition", sides=(others, victims), mode="hold" if rng.happens(1, 2) else "drop")
         shape = rng.weighted(PARTITION_WEIGHTS)
-        if shape == "input-first":
-            self._add(replace(partition, one_way=True), cut_ns, cut_ns + 2 * self._latency_ns)
-            cut_ns += 2 * self._latency_ns
+        lead_ns = 2 * self._latency_ns
+        if shape == "forwarded":
+            output = replace(partition, sides=(victims, others), one_way=True, mode="hold")
+            self._add(output, cut_ns, cut_ns + lead_ns)
+            cut_ns += lead_ns
+        if shape in {"unconfirmed", "forwarded"}:
+            self._add(replace(partition, one_way=True), cut_ns, cut_ns + lead_ns)
+            cut_ns += lead_ns
         elif shape == "one-way":
             partition = replace(partition, sides=tuple(rng.shuffled(partition.sides)), one_way=True)
         elif shape == "one-peer":
@@ -178,10 +187,11 @@ class Turns:
         self._add(partition, cut_ns, end_ns)
 
         if "pause" in self._kinds and rng.happens(1, 4):  # they wake up to a read before they hear of a successor
-            self._add(Fault(fault="pause", nodes=victims), cut_ns + self.step_ns, end_ns - self.step_ns * 2 // 3)
-        # Without a restart, TCP delivers all that the victims have missed. With one, they forget their pending requests.
-        if rng.happens(6 if shape == "complete" else 1, 8):
-            self._crash(rng.choice((victims, victims, others)), end_ns - 1, end_ns - 1)
+            self._add(Fault(fault="pause", nodes=victims), cut_ns + lead_ns, end_ns - self.step_ns * 2 // 3)
+        # Without a restart, TCP delivers all that the victims have missed, including a confirmation.
+        if shape in {"complete", "unconfirmed"} and rng.happens(3, 4):
+            restarted = victims if shape == "complete" and rng.happens(3, 4) else others
+            self._crash(restarted, end_ns - 1, end_ns - 1)
         return shape
 
     def _crash(self, nodes: Sequence[str], at_ns: int, end_ns: int) -> None:
@@ -199,11 +209,12 @@ class Turns:
         """Add a write that is acknowledged just before the cut, is interrupted by it, or arrives after it."""
         rng = self._rng
         write_ns = cut_ns
-        if shape == "crash" or rng.happens(1, 4):
+        if shape == "crash" or rng.happens(1, 5):
             write_ns -= rng.below(2 * self._latency_ns)
-        self._write(victims, write_ns, until_ns=until_ns)
         # A second write would often hide what becomes of one that is in doubt.
-        if write_ns < cut_ns or (shape != "input-first" and rng.happens(1, 3)):
+        if shape != "forwarded":
+            self._write(victims, write_ns, until_ns=until_ns)
+        if shape in {"forwarded", "crash"} or (shape != "unconfirmed" and rng.happens(1, 3)):
             self._write(others, write_ns, until_ns=cut_ns + self._scale_ns * FAILOVER_PERCENT[0] // 100)
         if shape == "complete":  # a node that goes on alone gets a longer log or a higher version than its peers
             for number in range(rng.between(2, 3)):
