@@ -197,7 +197,7 @@ def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> lis
 
 
 def postpone_to_requests(
-    operations: Sequence[PlannedOperation], requests: Sequence[Request], heal_ns: int
+    operations: Sequence[PlannedOperation], requests: Sequence[Request], heal_ns: int, is_patient: Callable[[str], bool]
 ) -> list[PlannedOperation]:
     """Postpone each operation of the fault phase to the next request. The first one there gets the request's timeout.
 
@@ -209,7 +209,9 @@ def postpone_to_requests(
     for index, operation in enumerate(planned):
         if operation.at_ns <= times_ns[-1]:
             at_ns = times_ns[bisect_left(times_ns, operation.at_ns)]
-            timeout_ns = operation.timeout_ns or timeouts_ns.pop((at_ns, operation.node), 0)
+            timeout_ns = operation.timeout_ns
+            if not timeout_ns and not is_patient(operation.action):
+                timeout_ns = timeouts_ns.pop((at_ns, operation.node), 0)
             planned[index] = replace(operation, at_ns=at_ns, timeout_ns=timeout_ns)
     return planned
 

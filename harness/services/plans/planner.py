@@ -195,16 +195,14 @@ class Planner:
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
         begin_ns = timing.startup_ns
+        is_patient = partial(must_finish, self._service)  # with a timeout, such a call would count as cancelled
         if self._model is None or self.given_workload is not None:
             operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns)
-            operations = postpone_to_requests(operations, turns.requests, turns.heal_ns)
+            operations = postpone_to_requests(operations, turns.requests, turns.heal_ns, is_patient)
         else:
             clients = 1 + max(each.client for each in turns.requests)
             operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, requests=turns.requests)
-        # With a timeout of its own, a call would count as cancelled on purpose.
-        operations = [
-            replace(each, timeout_ns=0) if must_finish(self._service, each.action) else each for each in operations
-        ]
+            operations = [replace(each, timeout_ns=0) if is_patient(each.action) else each for each in operations]
         return replace(plan, operations=tuple(operations), faults=tuple(turns.faults))
 
     def _opening_of(self, plan: Plan) -> PlannedOpening | None:

@@ -7,7 +7,7 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 3. Clients write at those nodes and then read at the victims, which shows stale state.
 4. The victims return. The next turn follows at once, while they are still behind, or after a rest.
 
-Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so many are left
+Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so some are left
 out at random, and most turns have a new key. `operations.py` chooses the calls for the requests.
 """
 
@@ -29,7 +29,7 @@ FAILOVER_PERCENT: Final = (120, 160)
 """The time that the other nodes get to replace the victims, in percent of the time scale."""
 
 OUTAGE_WEIGHTS: Final = {"partition": 12, "crash": 3, "pause": 1}
-PARTITION_WEIGHTS: Final = {"complete": 9, "unconfirmed": 6, "forwarded": 3, "one-way": 1, "one-peer": 1}
+PARTITION_WEIGHTS: Final = {"complete": 11, "unconfirmed": 6, "forwarded": 3, "one-way": 1, "one-peer": 1}
 """The shapes of a partition. With `complete`, only the victims have their last writes.
 
 With `unconfirmed`, their input is cut first, so the peers get a write but cannot confirm it. With `forwarded`, their

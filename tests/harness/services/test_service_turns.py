@@ -1,0 +1,125 @@
+"""Properties of the plans of the style `turns`. The timing is given, so no service runs."""
+
+from dataclasses import replace
+
+import pytest
+
+from upheld import GetsAndPuts, Service
+from upheld.claims.services.loading import _build
+from upheld.harness.plan import Interpreter, PlannedOperation, parse_plan, write_plan
+from upheld.harness.services.plans.measurement import Measurer
+from upheld.harness.services.plans.operations import postpone_to_requests
+from upheld.harness.services.plans.planner import Planner
+from upheld.harness.services.plans.probing import ServiceTiming
+from upheld.harness.services.plans.turns import Request
+from upheld.harness.simulator.checks import check_plan
+from upheld.harness.styles import draw_plan
+from upheld.harness.styles.calibration import Calibration
+from upheld.impl.node import MS, SECOND
+
+TIMING = ServiceTiming(startup_ns=SECOND, latency_ns=10 * MS, scale_ns=2 * SECOND)
+STORE = Service(lambda _: None, lambda *_: None)
+
+
+@pytest.fixture
+def draw(monkeypatch):
+    def draw_plans(*, timing=TIMING, style="turns", seeds=range(6), **options):
+        monkeypatch.setattr(Measurer, "timing", lambda *_: timing)
+        monkeypatch.setattr(Planner, "_interpreter", lambda _: Interpreter())
+        service = replace(STORE, **options)
+        system = _build(service, "store", f"{__file__}:STORE")["SYSTEM"]
+        arguments = {"workload": "service", "profile": ",".join(service.faults), "calibration": Calibration()}
+        plans = [draw_plan(system, seed=seed, style=style, **arguments) for seed in seeds]
+        for plan in plans:
+            check_plan(parse_plan(write_plan(plan)), system)
+        return plans
+
+    return draw_plans
+
+
+def long_outages(plan):
+    return [each for each in plan.faults if each.on is None and each.undo_after_ns > TIMING.scale_ns]
+
+
+@pytest.mark.parametrize("nodes", [1, 2, 3, 4, 5, 6, 7])
+def test_every_node_is_out_for_longer_than_the_time_scale(draw, nodes):
+    for plan in draw(nodes=nodes, faults="crash"):
+        outages = long_outages(plan)
+        assert {node for each in outages for node in each.nodes} == set(plan.node_ids)
+        assert all(len(each.nodes) == max(1, (nodes - 1) // 2) for each in outages)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        pytest.param({}, id="kv"),
+        *(
+            pytest.param({"model": name}, id=name)
+            for name in ("register", "set", "queue", "log", "mutex", "counter", "list-append", "multi-register")
+        ),
+        pytest.param({"consistency": "eventual"}, id="eventual"),
+        pytest.param({"actions": "put"}, id="no reads"),
+        pytest.param({"nodes": 1}, id="one node"),
+        pytest.param({"nodes": 2, "targets": "n2"}, id="front end"),
+        pytest.param({"workload": GetsAndPuts()}, id="own workload"),
+        pytest.param({"model": None, "actions": "work", "invariant": lambda _: True}, id="no model"),
+    ],
+)
+def test_some_requests_wait_out_an_outage_and_others_follow_the_failover(draw, options):
+    waiting = following = 0
+    for plan in draw(**options):
+        for outage in long_outages(plan):
+            end_ns = outage.at_ns + outage.undo_after_ns
+            waiting += any(op.at_ns <= outage.at_ns and op.at_ns + op.timeout_ns >= end_ns for op in plan.operations)
+            following += any(outage.at_ns + TIMING.scale_ns < op.at_ns < end_ns for op in plan.operations)
+        early = [each for each in plan.operations if each.at_ns < plan.phases.final_ns]
+        assert max(each.at_ns + each.timeout_ns for each in early) < plan.phases.final_ns
+    assert waiting > 0
+    assert following >= 20
+
+
+def test_written_values_are_unique_and_the_final_reads_cover_them(draw):
+    for plan in draw():
+        puts = [each for each in plan.operations if each.action == "put" and not each.probe]
+        assert len({each.argument for each in puts}) == len(puts)
+        final = [each for each in plan.operations if each.action == "get" and each.at_ns >= plan.phases.final_ns]
+        assert {each.key for each in puts} == {each.key for each in final}
+
+
+@pytest.mark.parametrize("faults", ["crash", "partition", "crash,pause", "crash,partition"])
+def test_faults_and_requests_stay_within_what_the_service_allows(draw, faults):
+    for plan in draw(nodes=5, targets="n1,n2", never_crash="n1", crashed_max="minority", faults=faults):
+        assert plan.faults
+        assert {each.fault for each in plan.faults} <= set(faults.split(","))
+        crashed = {node for each in plan.faults if each.fault == "crash" for node in each.nodes}
+        assert len(crashed) <= 1
+        assert "n1" not in crashed
+        assert {each.node for each in plan.operations} == {"n1", "n2"}
+
+
+def test_timeouts_follow_the_latency(draw):
+    for plan in draw(timing=TIMING._replace(latency_ns=3 * SECOND)):
+        assert min(each.timeout_ns for each in plan.operations) >= 6 * SECOND
+
+
+@pytest.mark.parametrize("workload", [None, GetsAndPuts()])
+def test_a_call_that_must_finish_has_no_short_timeout(draw, workload):
+    for plan in draw(must_finish="get", workload=workload):
+        deadlines_ns = [each.at_ns + each.timeout_ns for each in plan.operations if each.action == "get"]
+        assert min(deadlines_ns) > plan.phases.heal_ns + 10 * TIMING.scale_ns
+
+
+def test_postponed_operations_keep_their_order_and_their_own_timeouts():
+    requests = [Request(at_ns, 0, "n1", is_write=True, subject=0, timeout_ns=50) for at_ns in (10, 20, 40)]
+    given = [(1, 7), (2, 0), (3, 0), (11, 0), (25, 0)]
+    operations = [PlannedOperation(0, at_ns, "get", node="n1", timeout_ns=timeout_ns) for at_ns, timeout_ns in given]
+    postponed = postpone_to_requests(operations, requests, heal_ns=30, is_patient=lambda _: False)
+    assert [(each.at_ns, each.timeout_ns) for each in postponed] == [(10, 7), (10, 50), (10, 0), (20, 50), (25, 0)]
+
+
+def test_a_seed_with_the_opening_keeps_its_style(draw):
+    plans = draw(style=None, seeds=(9, 29))
+    assert [plan.style for plan in plans] == ["late-messages", "turns"]
+    for plan in plans:
+        filled_ns = max(each.at_ns for each in plan.operations if each.key == "f1")
+        assert min(each.at_ns for each in plan.faults) > filled_ns
