@@ -151,6 +151,8 @@ class Outcomes:
             operations=tally.operations,
             series=tuple(tally.series),
             faults=dict(sorted(account.totals.fired.items())),
+            faults_injected=dict(sorted(account.totals.faults_injected.items())),
+            ok_during_faults=tally.ok_during_faults,
             failure_rate_below=failure_rate_bound(unresolved, tally.runs + unresolved) if has_rate_bound else None,
             mutants_killed=None if claim.kind == "sometimes" or variant == AS_STATED else killed_by(claim.id, system),
             evidence=_evidence(account),

@@ -92,6 +92,9 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         operations: The number of operations checked.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
         faults: How often each fault kind fired.
+        faults_injected: For a service, the number of faults of each kind, however many segments each of them hit.
+        ok_during_faults: For a service, the number of operations of the conclusive runs that began and succeeded
+            within a fault. None for other systems, and if no run was conclusive.
         failure_rate_below: A 95% upper confidence bound on the failure rate under this distribution of plans, which
             counts undecided and killed runs as failures. None unless an *always* claim is upheld.
         mutants_killed: The mutants that the claim kills according to the stored kill matrix, or None if there is none.
@@ -131,6 +134,8 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     operations: int = 0
     series: tuple[tuple[str, int], ...] = ()
     faults: dict[str, int] = {}
+    faults_injected: dict[str, int] = {}
+    ok_during_faults: int | None = None
     failure_rate_below: float | None = None
     mutants_killed: tuple[str, ...] | None = None
     anomaly: str | None = None
@@ -180,6 +185,7 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
         completed: The number of runs that completed the workload's minimum number of operations during faults.
         unproven: The number of other runs, by reason. A seed whose worker died or hung has its own entry.
         faults: How often each fault kind fired; 0 for kinds in the fault budget that never did.
+        faults_injected: For a service, the number of faults of each kind.
         spared: Requested fault kinds that are outside the fault budget.
         findings: Exceptions raised in handlers, with their counts.
     """
@@ -199,6 +205,7 @@ class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
     completed: int
     unproven: dict[str, int] = {}
     faults: dict[str, int] = {}
+    faults_injected: dict[str, int] = {}
     spared: tuple[str, ...] = ()
     findings: dict[str, int] = {}
 
@@ -287,6 +294,7 @@ def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:
         completed=totals.completed,
         unproven=dict(sorted(totals.unproven.items())),
         faults=dict(sorted({**dict.fromkeys(group.kinds, 0), **totals.fired}.items())),
+        faults_injected=dict(sorted(totals.faults_injected.items())),
         spared=group.spared,
         findings=dict(sorted(totals.findings.items())),
     )

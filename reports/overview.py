@@ -116,7 +116,8 @@ def _recovery_table(rows: Sequence[ClaimResult], width: int) -> Table:
 def _format_operations_and_faults(row: ClaimResult) -> str:
     if row.verdict == "upheld" and not row.runs:
         return row.reason
-    return "; ".join(filter(None, (f"{row.operations:,}" if row.operations else "", format_counts(row.faults))))
+    faults = format_counts(row.faults_injected or row.faults)
+    return "; ".join(filter(None, (f"{row.operations:,}" if row.operations else "", faults)))
 
 
 def _reason(row: ClaimResult) -> Iterator[RenderableType]:

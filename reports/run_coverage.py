@@ -11,17 +11,18 @@ from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
 from ..histories.coverage import OMITTED_ACTION, UNCHECKED_RESULT, Coverage, CoverageEntry, describe_omitted
 from ..histories.text import counted
-from .text import subject
+from .text import format_counts, subject
 
 LINES_MAX: Final = 3
 """Maximum number of exceptions, and of claims with accepted runs, on the first screen."""
 
 
 def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
-    """Return what the verdicts do not say: accepted runs, faults and actions that never occurred, and errors."""
+    """Return what the verdicts do not say: how much was tested, accepted runs, what never occurred, and errors."""
     upheld = [row for row in rows if row.verdict == "upheld"]
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
     return [
+        *_tested_lines(rows),
         *_abbreviate([f"accepted for {row.id}: {text}" for row in upheld if (text := _accepted_runs(row))], "claim"),
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
@@ -30,6 +31,25 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
         *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]
+
+
+def _tested_lines(rows: Sequence[ClaimResult]) -> Iterator[str]:
+    """Yield a line for each service that passed. Claims may share runs, so it names one and does not add them up."""
+    measured = [row for row in rows if row.verdict == "upheld" and row.ok_during_faults is not None]
+    failed = {row.system for row in rows if row.required and row.verdict != "upheld"}
+    for system in dict.fromkeys(row.system for row in measured if row.system not in failed):
+        best = max((row for row in measured if row.system == system), key=lambda row: row.ok_during_faults or 0)
+        label = f"tested for {best.id}" if len(rows) > 1 else "tested"
+        operations = counted(best.ok_during_faults or 0, "operation")
+        yield f"{label}: {counted(best.runs, 'conclusive run')}, in which {operations} succeeded during faults"
+
+
+def describe_faults(result: ClaimResult | GroupResult) -> str:
+    """Return the number of faults of each kind for a service, and otherwise how often each kind fired."""
+    if result.faults_injected:
+        return f"faults injected: {format_counts(result.faults_injected)}"
+    fired = {kind: times for kind, times in result.faults.items() if times}
+    return f"faults that fired: {format_counts(fired) or 'none'}"
 
 
 def killed_lines(rows: Iterable[ClaimResult]) -> list[str]:

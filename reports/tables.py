@@ -19,7 +19,7 @@ from ..harness.world import StoredRun
 from ..histories.text import counted, escape
 from ..usercode.ownership import display_path
 from .rows import Rows
-from .run_coverage import count_runs, detail_lines
+from .run_coverage import count_runs, describe_faults, detail_lines
 from .saved_account import render_saved_brief
 from .stored import kills_label, kills_notes, stored_search_lines
 from .summaries import replay_command
@@ -120,7 +120,7 @@ def evidence(row: ClaimResult) -> str:
     if row.mutants_killed is not None:
         parts.append(f"kills {', '.join(row.mutants_killed) or 'no mutant: untested'} ({kills_label(row)})")
     if row.faults:
-        parts.append(f"faults: {format_counts(row.faults)}")
+        parts.append(f"faults: {format_counts(row.faults_injected or row.faults)}")
     return "; ".join(parts)
 
 
@@ -148,8 +148,7 @@ def _group(group: GroupResult) -> list[RenderableType]:
     setup += [f"{name}={value}" for name, value in group.settings.items()]
     name = f"Runs of {label_system(group.system, group.variant, group.mutants)} ({'; '.join(setup)})"
     share = f"{math.floor(1000 * group.completed / group.runs) / 10:g}%" if group.runs else "none"
-    fired = {kind: times for kind, times in group.faults.items() if times}
-    never = ", ".join(kind for kind in group.faults if kind not in fired)
+    never = ", ".join(kind for kind, times in group.faults.items() if not times)
     lines = [
         *(
             [f"stopped after {group.runs:,} of {counted(group.asked, 'run')}: {group.cut_short}"]
@@ -161,7 +160,7 @@ def _group(group: GroupResult) -> list[RenderableType]:
             f"{counted(count, 'run was', 'runs were')} ignored: {reason}"
             for reason, count in _most_frequent(group.unproven)
         ),
-        f"faults that fired: {format_counts(fired) or 'none'}" + (f"; never fired: {never}" if never else ""),
+        describe_faults(group) + (f"; never fired: {never}" if never else ""),
         *([f"skipped as outside the fault budget: {', '.join(group.spared)}"] if group.spared else []),
         *(
             f"{counted(count, 'exception')} in a handler: {finding}"

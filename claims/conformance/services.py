@@ -41,7 +41,7 @@ EXPERIMENT: Final = Experiment(
     write=Invocation(action="put", key="x", argument=1), read=Invocation(action="get", key="x"), model=KeyValue()
 )
 
-NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}", treatment="ignored")
+NO_POWER_LOSS: Final = CoverageEntry(kind="caveat", name=f"faults not tried: {POWER_LOSS}, torn", treatment="ignored")
 
 NO_MISTAKES: Final = "No assertion fails, and no node raises a programming error."
 

@@ -31,6 +31,7 @@ def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
     untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds and kind != RESET]
     untried += [] if has_resets(group.profile) else [RESET]
     untried += [] if has_power_loss(group.profile) else [POWER_LOSS]
+    untried += [] if "torn" in group.kinds else ["torn"]
     untried += ["clocks"] if set(group.kinds).isdisjoint(PROFILES["clocks"]) else []
     if untried:
         yield CoverageEntry(kind="caveat", name=f"faults not tried: {', '.join(untried)}", treatment="ignored")

@@ -67,6 +67,7 @@ class ClaimTally:
             have failed.
         rechecked: The number of runs that reached a step or event limit and were repeated with a larger one.
         at_risk, operations: Sums over the conclusive runs.
+        ok_during_faults: The same for a service, or None if no run has measured it.
         known: The number of runs with a known failure that refuted the claim.
         failures: The first failing run for each anomaly kind. For a *sometimes* claim it is a witness.
         refuted: The number of refuted seeds for each anomaly kind.
@@ -88,6 +89,7 @@ class ClaimTally:
     rechecked: int = 0
     at_risk: int = 0
     operations: int = 0
+    ok_during_faults: int | None = None
     known: int = 0
     failures: dict[str, FailingRun] = field(default_factory=dict)
     refuted: Counter[str] = field(default_factory=Counter)
@@ -124,6 +126,8 @@ class ClaimTally:
         self.runs += 1
         self.at_risk += summary.at_risk
         self.operations += result.operations
+        if result.ok_during_faults is not None:
+            self.ok_during_faults = (self.ok_during_faults or 0) + result.ok_during_faults
         self.policies.update(summary.policies)
         if summary.took_ns is not None:
             self.took_ns[summary.took_ns] += 1
@@ -155,6 +159,7 @@ class RunTotals:
         taken: The number of seeds so far, or in the totals of a corpus, the number of plans.
         first_digest: The digest of the first of those runs, or "" if it was killed.
         fired: How often each fault kind fired.
+        faults_injected: For a service, the number of faults of each kind.
         sizes: The cluster sizes of the runs.
         successes: The number of operations that completed ok, for each action that was invoked or declared.
         refusable: The actions that were refused, and that a correct system may always refuse.
@@ -171,6 +176,7 @@ class RunTotals:
         self.taken = 0
         self.first_digest = ""
         self.fired: Counter[str] = Counter()
+        self.faults_injected: Counter[str] = Counter()
         self.sizes: set[int] = set()
         self.successes: Counter[str] = Counter()
         self.refusable: set[str] = set()
@@ -220,6 +226,7 @@ class RunTotals:
     def add_coverage(self, result: RunResult) -> None:
         """Add the faults, actions and lines that a run has tested."""
         self.fired.update(result.fired)
+        self.faults_injected.update(result.faults_injected)
         self.successes.update(result.successes)
         self.refusable.update(result.refusable)
         if result.nodes:

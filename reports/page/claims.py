@@ -10,6 +10,7 @@ from ...claims.failure_rate import RATE_SCOPE
 from ...claims.results import ClaimResult
 from ...histories.text import counted
 from ..findings import guide_finding
+from ..run_coverage import describe_faults
 from ..stored import kills_label, kills_note, stored_search_lines
 from ..systems import Cell, SystemTable
 from ..text import format_counts, whole_ms
@@ -103,7 +104,7 @@ def _detail_lines(row: ClaimResult, summary: str) -> list[str]:
         lines.append(f"failure rate below {100 * row.failure_rate_below:.2g}%")
     lines += stored_search_lines(row)
     lines += [counted(row.operations, "operation")] if row.operations and summary != _operations_checked(row) else []
-    lines += [f"faults that fired: {format_counts(row.faults)}"] if row.faults else []
+    lines += [describe_faults(row)] if row.faults else []
     if row.mutants_killed is not None:
         provenance = row.evidence.get("stored_kills")
         note = kills_note(provenance) if provenance else kills_label(row)
