@@ -7,7 +7,7 @@ See docs/reference/check-files.md.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 import numpy as np
@@ -18,7 +18,7 @@ from ..histories.history import History
 from ..histories.text import escape
 from ..histories.trace import format_cause
 from .abbreviation import abbreviate
-from .fault_pairing import is_fault_event, pair_faults
+from .fault_pairing import PairedFault, is_fault_event, pair_faults
 from .operation_table import align, format_places
 from .parts import Part
 
@@ -26,6 +26,9 @@ FAULTS_HEADING: Final = "Faults during these operations:"
 
 LISTED_MAX: Final = 6
 """The maximum number of fault events that are listed between the operations. The first and the last ones are shown."""
+
+CRASHES_MAX: Final = 20
+"""The maximum number of crashes that are listed beyond the other limits. A long recording may have thousands."""
 
 EARLIER_MAX: Final = 3
 """The maximum number of earlier faults that are listed. The latest ones are shown."""
@@ -48,14 +51,19 @@ def format_faults(operations: Sequence[Operation], history: History) -> list[str
         ends = [at for each in operations for at in (each.invoked_ns, each.completed_ns) if at is not None]
     if not ends:
         return []
-    active = _find_active(rows.tolist(), set(rows[moments < min(ends)].tolist()), history)[-EARLIER_MAX:]
+    faults = _pair_by_row(rows.tolist(), history)
+    crashes = {row for row, fault in faults.items() if fault.stops_nodes or fault.begin.action == "power-loss"}
+    active = _find_active(faults, set(columns.index[rows[moments < min(ends)]].tolist()), history)
+    earlier_crashes = [row for row in active[:-EARLIER_MAX] if row in crashes]
+    active = earlier_crashes[-CRASHES_MAX:] + active[-EARLIER_MAX:]
     between = rows[(moments >= min(ends)) & (moments <= max(ends))]
     is_phase = np.array([each == PHASES for each in columns.processes])[columns.process[between]]
     if not active and is_phase.all():
         return []
     during = _without_repeats(between[~is_phase | columns.has_action({"heal"})[between]].tolist(), history)
-    omitted = max(len(during) - LISTED_MAX, 0)
-    del during[LISTED_MAX // 2 : LISTED_MAX // 2 + omitted]
+    middle = during[LISTED_MAX // 2 : -LISTED_MAX // 2]
+    omitted = set(middle).difference([row for row in middle if row in crashes][:CRASHES_MAX])
+    during = [row for row in during if row not in omitted]
     events = [columns.event(row) for row in (*active, *during)]
     places = format_places([(event.index, None) for event in events], history)
     remarks = ["  (began earlier, and had not ended)"] * len(active) + [""] * len(during)
@@ -63,7 +71,7 @@ def format_faults(operations: Sequence[Operation], history: History) -> list[str
         [(_format_fault(e), place + remark) for e, place, remark in zip(events, places, remarks, strict=True)]
     )
     if omitted:
-        lines.insert(len(active) + LISTED_MAX // 2, f"  and {omitted:,} more")
+        lines.insert(-LISTED_MAX // 2, f"  and {len(omitted):,} more")
     return [Part(line, "fault") for line in (FAULTS_HEADING, *lines)]
 
 
@@ -97,13 +105,18 @@ def _without_repeats(rows: Sequence[int], history: History) -> list[int]:
     return [row for at, row in enumerate(rows) if at + 1 == len(rows) or not is_repeated(row, rows[at + 1])]
 
 
-def _find_active(rows: Sequence[int], earlier: Collection[int], history: History) -> list[int]:
-    """Return the rows of the faults that the `earlier` of these rows started and did not end, in order."""
+def _pair_by_row(rows: Sequence[int], history: History) -> dict[int, PairedFault]:
+    """Return the faults that these rows begin, in order, by their first row."""
     events = [history.columns.event(row) for row in rows]
-    earlier_rows = {event.index: row for event, row in zip(events, rows, strict=True) if row in earlier}
+    row_of = {event.index: row for event, row in zip(events, rows, strict=True)}
+    return {row_of[fault.begin.index]: fault for fault in pair_faults(list(filter(is_fault_event, events)))}
+
+
+def _find_active(faults: Mapping[int, PairedFault], earlier: Collection[int], history: History) -> list[int]:
+    """Return the rows of the faults that the events with the `earlier` indices started and did not end, in order."""
     active = [
-        earlier_rows[fault.begin.index]
-        for fault in pair_faults(list(filter(is_fault_event, events)))
-        if fault.begin.index in earlier_rows and (fault.end is None or fault.end.index not in earlier_rows)
+        row
+        for row, fault in faults.items()
+        if fault.begin.index in earlier and (fault.end is None or fault.end.index not in earlier)
     ]
     return _without_repeats(active, history)

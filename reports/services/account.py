@@ -39,6 +39,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         is_marked: Whether it is an operation of the counterexample.
         is_invocation: Whether it is the start of an operation.
         is_setup: Whether it opens or closes a connection in the normal way.
+        is_crash: Whether it is a crash of any kind.
         is_exit: Whether it is a crash that no fault injected.
         binary_size: The number of bytes of the binary data that it shows, or 0.
     """
@@ -54,15 +55,15 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     is_marked: bool = False
     is_invocation: bool = False
     is_setup: bool = False
+    is_crash: bool = False
     is_exit: bool = False
     binary_size: int = 0
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
         fields = msgspec.to_builtins(self).items()
-        return {
-            name: value for name, value in fields if name not in {"is_invocation", "is_setup", "is_exit", "binary_size"}
-        }
+        internal = {"is_invocation", "is_setup", "is_crash", "is_exit", "binary_size"}
+        return {name: value for name, value in fields if name not in internal}
 
     @property
     def time(self) -> str:
@@ -158,10 +159,8 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
             case "crash", (why,):
                 is_exit = why != "fault" and why not in FAULTS
                 text = f"crash: {why}" if is_exit else injected_crash
-                yield (
-                    position,
-                    Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text, is_exit=is_exit),
-                )
+                entry = Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+                yield position, replace(entry, is_crash=True, is_exit=is_exit)
             case "restart", _:
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
 

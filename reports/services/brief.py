@@ -15,6 +15,9 @@ ENTRIES_MAX: Final = 24
 REPEATS_MAX: Final = 8
 """Entries that occur more often than this, apart from their numbers, are routine, as heartbeats are."""
 
+CRASHES_MAX: Final = 8
+"""The number of injected crashes that rank with the counterexample, so that no other fault displaces them."""
+
 BACKGROUND_MAX: Final = 4
 """If a run has more logs and binary traffic than a brief account can hold, it shows this many of those entries."""
 
@@ -35,6 +38,8 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
     entries = account[: marked[-1] + 1] if marked else account
     repeats = Counter(map(_shape, entries))
     anchors = marked[-ENTRIES_MAX:] or [len(entries)]
+    injected = [index for index, entry in enumerate(entries) if entry.is_crash and not entry.is_exit]
+    crashes = sorted(injected, key=lambda index: min(abs(index - anchor) for anchor in anchors))[:CRASHES_MAX]
     is_calling: dict[str, bool] = {}
     is_routine: dict[str, bool] = {}
     seen: set[object] = set()
@@ -45,7 +50,7 @@ def select_entries(account: Sequence[Entry]) -> list[Entry]:
         is_involved = is_calling.get(entry.machine) or is_calling.get(entry.to)
         if entry.kind != "framing":  # a split is as routine as the data before it
             is_routine[entry.place] = repeats[_shape(entry)] > REPEATS_MAX
-        if entry.is_marked:
+        if entry.is_marked or index in crashes:
             rank = 0
         elif entry.kind in {"fault", "lifecycle"}:
             is_crash_loop = entry.kind == "lifecycle" and is_routine[entry.place]  # it must not hide its cause

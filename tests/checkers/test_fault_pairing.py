@@ -63,3 +63,20 @@ def test_replicas_are_separated_until_the_last_overlapping_fault_ends():
     faults = Faults(history_of("kill; split; pause; resume; freeze; reconnect; unfreeze; isolate"))
     causes = [faults.separating_at(position) for position in range(9)]
     assert [each and each.index for each in causes] == [None, 1, 1, 1, 1, 4, None, 7, 7]
+
+
+def list_around_write(before, during):
+    first, second = ([f"nemesis info {event}" for event in events] for events in (before, during))
+    history = parse("\n".join([*first, "0 invoke write 1", *second, "0 ok write"]))
+    return [line.split("event")[0].strip() for line in format_faults(history.operations, history)[1:]]
+
+
+@pytest.mark.parametrize("crash", ["crash", "crash-loop", "kill", "power-loss"])
+def test_other_faults_do_not_displace_a_crash(crash):
+    pauses = ["pause", "resume"] * 3
+    assert list_around_write([], [*pauses, crash, *pauses]) == [*pauses[:3], crash, "and 6 more", *pauses[3:]]
+    assert list_around_write([crash, "loss", "delay", "pause", "split"], []) == [crash, "delay", "pause", "split"]
+
+
+def test_the_crashes_of_a_long_recording_are_abbreviated():
+    assert list_around_write([], ["kill", "restart"] * 100)[-4] == "and 174 more"
