@@ -151,6 +151,21 @@ def test_a_follower_may_decline_all_reads(check):
 
 
 @pytest.mark.slow
+def test_a_pass_says_how_much_was_tested(upheld, tmp_path):
+    command = ["run", f"{FILE}:FORGETFUL", "--faults", "delay", "--runs", "4", "--engine", "inline", "--keep-going"]
+    command += ["--results", tmp_path / "results.jsonl"]
+    text = " ".join(upheld(*command, "--details").out.split())
+    [claim] = json.loads(upheld(*command, "--json").out)["claims"]
+    runs = [json.loads(line)["runs"][0] for line in (tmp_path / "results.jsonl").read_text().splitlines()[1:]]
+    count = sum(run["ok_during_faults"] for run in runs)
+    faults = sum(run.get("faults_injected", {}).get("delay", 0) for run in runs)
+    assert (claim["ok_during_faults"], claim["faults_injected"]) == (count, {"delay": faults})
+    assert f"tested: {len(runs)} conclusive runs, in which {count} operation" in text
+    assert f"faults injected: delay \N{MULTIPLICATION SIGN}{faults}" in text
+    assert "power-loss, torn, clocks" in text
+
+
+@pytest.mark.slow
 def test_a_node_that_cannot_restart_is_refuted(upheld):
     result = upheld("run", f"{FILE}:UNSYNCED", "--engine", "inline")
     assert result.status == 1
