@@ -20,9 +20,10 @@ OUTPUT: Final = "upheld.output"
 FRAMING: Final = "upheld.framing"
 UNSYNCED: Final = "upheld.unsynced"
 RESET: Final = "upheld.reset"
-SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, RESET)
-"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, and a
-connection that the network reset."""
+PROTOBUF: Final = "upheld.protobuf"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, RESET, PROTOBUF)
+"""The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, a
+connection that the network reset, and the text of a gRPC message."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
@@ -45,6 +46,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     FRAMING: ("how", "sender", "connection", "first_bytes", "second_bytes", "first_end_hex"),
     UNSYNCED: ("loss",),
     RESET: ("peer", "connection"),
+    PROTOBUF: ("frame", "method", "body_crc32", "text"),
     # programs
     "misbehaved": ("how", "what"),
     # consensus

@@ -24,8 +24,8 @@ CHUNK: Final = re.compile(rb"(?:\r\n)?(?:0\r\n\r\n|([0-9a-fA-F]{1,15})[^\r\n]*\r
 NOT_TEXT: Final = re.compile("[\0-\x08\x0e-\x1a\ufffd]")
 
 
-class _Span(NamedTuple):
-    """A part of a stream that ends before the offset `end`. `title` is the first line of an HTTP header."""
+class Span(NamedTuple):
+    """A part of a stream that ends before the offset `end`. `title` describes an HTTP header or a gRPC frame."""
 
     end: int
     kind: str
@@ -52,10 +52,13 @@ def describe_bytes(data: bytes) -> str:
     return escape_bytes(data[:TEXT_MAX]) + (f"… of {size}" if len(data) > TEXT_MAX else "")
 
 
-def describe_stream(segments: Sequence[bytes]) -> Iterator[str]:
-    """Yield a description of each segment of one direction of a connection. One with a dump has the role `binary`."""
+def describe_stream(segments: Sequence[bytes], frames: Sequence[Span] = ()) -> Iterator[str]:
+    """Yield a description of each segment of one direction of a connection. One with a dump has the role `binary`.
+
+    Without `frames`, the stream is read as HTTP as far as possible.
+    """
     stream = b"".join(segments)
-    spans = [*_http_spans(stream), _Span(len(stream), "other")]
+    spans = [*(frames or _http_spans(stream)), Span(len(stream), "other")]
     starts = [0, *(span.end for span in spans)]
     for begin, end in pairwise(accumulate(map(len, segments), initial=0)):
         parts, payloads = [], []
@@ -64,8 +67,8 @@ def describe_stream(segments: Sequence[bytes]) -> Iterator[str]:
             first, last = max(begin, start), min(end, span.end)
             share = f"bytes {first - start + 1}-{last - start} of {span.end - start}"
             is_split = (first, last) != (start, span.end)
-            if span.kind == "header":
-                parts.append(span.title + f" [header {share}]" * is_split)
+            if span.kind in {"header", "frame"}:
+                parts.append(span.title + f" [{span.kind} {share}]" * is_split)
             elif span.kind == "body" and first < last:
                 payloads.append(stream[first:last])
                 parts.append("body " * (not parts) + describe_bytes(stream[first:last]) + f" [{share}]" * is_split)
@@ -81,19 +84,19 @@ def with_binary_size(text: str, payloads: Sequence[bytes]) -> str:
     return next((Part(text, "binary", len(each)) for each in payloads if is_binary(each)), text)
 
 
-def _http_spans(stream: bytes) -> Iterator[_Span]:
+def _http_spans(stream: bytes) -> Iterator[Span]:
     """Yield the parts of the HTTP/1 messages with which the stream starts."""
     at = 0
     while head := HEAD.match(stream, at):
         at = head.end()
-        yield _Span(at, "header", escape((head[1] or head[2])[:TEXT_MAX].decode(errors="backslashreplace")))
+        yield Span(at, "header", escape((head[1] or head[2])[:TEXT_MAX].decode(errors="backslashreplace")))
         if CHUNKED.search(head[3]):
             while chunk := CHUNK.match(stream, at):
                 at = min(chunk.end() + int(chunk[1] or b"0", 16), len(stream))
-                yield from (_Span(chunk.end(), "marker"), _Span(at, "body"))
+                yield from (Span(chunk.end(), "marker"), Span(at, "body"))
                 if not chunk[1]:
                     break
         elif not (head[2] and HEAD.match(stream, at)):  # a response to HEAD has a length but no body
             length = LENGTH.search(head[3])
             at = min(at + int(length[1]), len(stream)) if length else len(stream) if head[2] else at
-            yield _Span(at, "body")
+            yield Span(at, "body")

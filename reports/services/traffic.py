@@ -13,6 +13,7 @@ from ...histories.errors import MalformedHistory
 from ...histories.trace import Note, Trace
 from ...histories.values import Value, thaw
 from ..text import truncate
+from .grpc_frames import GrpcFrames
 from .payloads import describe_bytes, describe_stream, with_binary_size
 
 LABEL_MAX: Final = 24
@@ -51,7 +52,7 @@ def read_transfers(trace: Trace) -> list[Transfer]:
             case "drop", (number, to, why) if number in by_message and by_message[number].arrived is None:
                 by_message[number].losses.append(f"{to} is down" if why == "its receiver is dead" else str(why))
     found = list(transfers.values())
-    _describe(found)
+    _describe(found, GrpcFrames(trace))
     return found
 
 
@@ -79,10 +80,10 @@ def _decode(body: Value, position: int) -> Segment:
         ) from error
 
 
-def _describe(transfers: list[Transfer]) -> None:
+def _describe(transfers: list[Transfer], grpc: GrpcFrames) -> None:
     accepted = {each.segment.connection for each in transfers if each.segment.kind == "synack"}
     opened_by = {each.segment.connection: each.sender for each in transfers if each.segment.kind == "syn"}
-    streams: dict[object, list[Transfer]] = defaultdict(list)
+    streams: dict[tuple[str, int, int], list[Transfer]] = defaultdict(list)
     for each in transfers:
         segment = each.segment
         match segment.kind:
@@ -93,6 +94,7 @@ def _describe(transfers: list[Transfer]) -> None:
                     f"UDP to port {segment.target}: {describe_bytes(segment.data)}", [segment.data]
                 )
             case "syn":
+                streams.setdefault((each.sender, segment.source, segment.connection), [])  # before the server's
                 each.text = f"connect to port {segment.target}"
             case "rst" if not segment.connection:
                 each.text = f"UDP port {segment.source} is closed"
@@ -100,6 +102,8 @@ def _describe(transfers: list[Transfer]) -> None:
                 each.text = "connection refused"
             case kind:
                 each.text = {"synack": "connection opened", "fin": "close", "rst": "connection reset"}[kind]
-    for stream in streams.values():
-        for each, text in zip(stream, describe_stream([each.segment.data for each in stream]), strict=True):
+    for (_, _, connection), stream in streams.items():
+        segments = [each.segment.data for each in stream]
+        frames = list(grpc.read(b"".join(segments), connection))
+        for each, text in zip(stream, describe_stream(segments, frames), strict=True):
             each.text = text

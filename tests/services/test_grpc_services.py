@@ -14,6 +14,7 @@ import pytest
 
 from upheld import UsageError
 from upheld.harness.plan import Fault, PlannedOperation
+from upheld.reports.services.traffic import read_transfers
 
 HERE = Path(__file__).parent
 service_runs = SimpleNamespace(**run_path(str(HERE.parent / "harness/services/service_runs.py")))
@@ -48,6 +49,14 @@ def test_observations_agree_with_real_grpcio(api, programs):
 def test_backoff_grows_to_two_minutes(programs):
     (delays,) = service_runs.results(evaluate(programs, "measure_backoff(14)"))
     assert list(delays) == pytest.approx([min(1.6**attempt, 120) for attempt in range(13)], rel=0.21)
+
+
+def test_messages_are_text_outside_the_digest(programs):
+    run = evaluate(programs, "get('x', 1)", trace="full")
+    texts = [each.text for each in read_transfers(run.evidence.trace)]
+    assert any(text.startswith('gRPC call 1 /Store/Get {key: "x" counter: 1}') for text in texts)
+    assert 'gRPC reply 1 OK {key: "x" counter: 1}' in texts
+    assert run.digest == evaluate(programs, "get('x', 1)").digest
 
 
 def partition(at_s):

@@ -1,14 +1,16 @@
 """The description of traffic, and the choice of entries for a brief account."""
 
 from base64 import b64encode
+from zlib import crc32
 
 import pytest
 
 from upheld import History, Plan
-from upheld.histories.trace import FRAMING, Note, Trace
+from upheld.histories.trace import FRAMING, PROTOBUF, Note, Trace
 from upheld.histories.values import Map
 from upheld.reports.services.account import Entry, build_account
 from upheld.reports.services.brief import select_entries
+from upheld.reports.services.grpc_frames import HELLO, GrpcFrames
 from upheld.reports.services.payloads import describe_stream
 
 PUT = b"PUT /x HTTP/1.1\r\nContent-Length: 2\r\n\r\n"
@@ -63,3 +65,28 @@ def test_heartbeats_do_not_displace_rare_messages():
     account = [Entry(time_ns=0, kind="data", machine="n1", to="n2", text=text) for text in texts]
     account.append(Entry(time_ns=1, kind="operation", machine="c0", text="calls get()", is_marked=True))
     assert select_entries(account) == [account[0], account[-1]]
+
+
+def test_other_faults_do_not_displace_a_crash():
+    trace = Trace([Note(0, "n1", "crash", ("fault",))])
+    [crash] = build_account(Plan(system="x"), History.of_events([]), trace, ())
+    faults = [Entry(time_ns=1, kind="fault", text="fault: pause")] * 50
+    read = Entry(time_ns=2, kind="operation", machine="c0", text="calls get()", is_marked=True)
+    assert crash in select_entries([crash, *faults, read])
+
+
+@pytest.mark.parametrize(
+    ("frame", "expected"),
+    [
+        (b'["call",1,"/S/Get",0.5,[],2]\nab', r'gRPC call 1 /S/Get {key: "\x1b"} timeout 0.5s'),
+        (b'["call",1,"/S/Put",null,[["k","v"]],2]\nab', "gRPC call 1 /S/Put 'ab' metadata [['k', 'v']]"),
+        (b'["status",1,"UNKNOWN","a\\nb",[],0]\n', r"gRPC reply 1 UNKNOWN a\nb"),
+        (b'["cancel",1,0]\n', "gRPC cancel 1"),
+        (b'["cut",9]\nab', r"""'["cut",9]\nab'"""),
+        (b'["invalid,0]\n', r"""'["invalid,0]\n'"""),
+    ],
+)
+def test_grpc_frames_are_escaped_text(frame, expected):
+    trace = Trace([Note(0, "c0", PROTOBUF, ("call", "/S/Get", crc32(b"ab"), 'key: "\x1b"'))])
+    frames = list(GrpcFrames(trace).read(HELLO + frame, 1))
+    assert list(describe_stream([HELLO, frame], frames)) == ["gRPC hello", expected]

@@ -8,7 +8,7 @@ exceptions and sync futures remain the real ones. The replacement has the same t
   `subchannel` connects with backoff, and `server` accepts calls. As in HTTP/2, concurrent calls share one TCP
   connection, but its frames are simpler (`wire`). `options` reads options and addresses.
 - The API runs the program's code: serializers, handlers and callbacks. `sync_channel` and `aio_channel` share `stubs`,
-  and `sync_server` and `aio_server` share `servicers`.
+  and `sync_server` and `aio_server` share `servicers`. `messages` records what they send, for reports.
 
 The API changes the core through `io_thread.post`, and may read its attributes at any time. The core holds no reference
 to a channel or server of the API, because grpcio closes those when the program drops them.

@@ -12,6 +12,7 @@ from grpc._cython import cygrpc
 
 from ..scheduler import step
 from .io_thread import post, post_to
+from .messages import record_message
 from .stubs import Channel, Method
 from .subchannel import ClientCall
 from .wire import Status, decode_metadata
@@ -107,6 +108,7 @@ class AioMethod(Method, aio.UnaryUnaryMultiCallable):
     def __call__(self, request: Any, **keywords: Any) -> AioCall:
         self.channel.require_open()
         body = _common.serialize(request, self.serializer)
+        record_message("call", self.name, request, body)
         # grpc.aio logs the error of a serializer, and sends an empty message.
         try:
             call = self._prepare(b"" if body is None else body, **keywords)

@@ -14,6 +14,7 @@ from grpc import StatusCode, _common, aio
 
 from ..errors import refusing
 from .io_thread import post, post_to
+from .messages import record_message
 from .options import ADVICE
 from .server import ServerCall
 from .servicers import LOGGER, BaseServer, Context, Handlers
@@ -106,6 +107,7 @@ async def _handle(handler: Any, context: Context, pool: Any) -> None:
         body = None
         if context.code() in (None, StatusCode.OK):
             body = _convert(response, handler.response_serializer)
+            record_message("status", context.call.method, response, body)
         context.finish(StatusCode.OK, body=b"" if body is None else body)
     except aio.AbortError:
         pass

@@ -13,6 +13,7 @@ from grpc import StatusCode, _channel, _common
 
 from ..scheduler import wait
 from .io_thread import Worker, post, run_callback
+from .messages import record_message
 from .stubs import Channel, Method
 from .subchannel import ClientCall
 from .wire import Status, decode_metadata
@@ -76,6 +77,7 @@ class SyncMethod(Method, grpc.UnaryUnaryMultiCallable):
 
     def _new_call(self, request: Any, *arguments: Any, **keywords: Any) -> ClientCall:
         _, body, error = _channel._start_unary_request(request, None, self.serializer)
+        record_message("call", self.name, request, body)
         if error is not None:
             raise error
         if self.channel.is_closed:

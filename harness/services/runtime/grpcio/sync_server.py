@@ -13,6 +13,7 @@ from grpc import StatusCode, _common
 
 from ..scheduler import step
 from .io_thread import Worker, post, run_callback
+from .messages import record_message
 from .server import ServerCall
 from .servicers import LOGGER, BaseServer, Context, Handlers
 from .wire import Status
@@ -89,6 +90,7 @@ def _handle(handler: Any, context: SyncContext) -> None:
         context.finish(StatusCode.UNKNOWN, details)
         return
     body = _common.serialize(response, handler.response_serializer)
+    record_message("status", context.call.method, response, body)
     if body is None:
         context.finish(StatusCode.INTERNAL, "Failed to serialize response!")
     else:
