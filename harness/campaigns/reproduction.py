@@ -36,7 +36,7 @@ from ..shrinking.failure import (
     recovery_ns,
 )
 from ..shrinking.links import message_outcomes
-from ..shrinking.services import SERVICE_STRATEGIES
+from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
 from ..shrinking.shrink import STRATEGIES, ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from .checking import apply_checker, depends_on_heal
@@ -98,7 +98,8 @@ class Reproduction:
         if self.failure_id and self.identify(run) != self.failure_id:
             return None
         retrace = partial(self.group.run, plan, trace="full")
-        return Failure(run, anomaly_time_ns(verdict, run), retrace=retrace, preconditions=self.preconditions)
+        counterexample = frozenset(each.invocation for each in verdict.anomaly.operations)
+        return Failure(run, anomaly_time_ns(verdict, run), retrace, self.preconditions, counterexample)
 
     def identify(self, run: Run) -> str:
         """Return the id of a run's failure among the compared claims, or "" if none is refuted."""
@@ -156,7 +157,8 @@ class Reproduction:
         is_limited = self.limits_work and not names_built_in(self.group.origin)
         work = WorkBudget(self._choose_weights(plan), WORK_MAX if is_limited else inf)
         search = ShrinkSearch(smallest, replace(reproduce, on_run=work.charge), REPLAYS_MAX, work=work)
-        failures = search.steps(SERVICE_STRATEGIES if plan.python else STRATEGIES)
+        for_services = SERVICE_STRATEGIES if self.limits_work else THOROUGH_SERVICE_STRATEGIES
+        failures = search.steps(for_services if plan.python else STRATEGIES)
         for failure in chain(failures, search.reduce_events() if reduces_events and not plan.python else ()):
             if failure is not smallest:
                 smallest, found_after = failure, search.replays

@@ -103,12 +103,14 @@ class Failure:
         at_ns: The time by which the anomaly is complete. The rest of the run is not needed.
         retrace: Repeats the run with a full trace, or None if that is not possible.
         preconditions: The preconditions that a smaller plan must keep.
+        counterexample: The invocation indices of the anomaly's operations.
     """
 
     run: Run
     at_ns: int
     retrace: Callable[[], Run] | None = None
     preconditions: Preconditions = NO_PRECONDITIONS
+    counterexample: frozenset[int] = frozenset()
 
     @property
     def plan(self) -> Plan:

@@ -1,6 +1,8 @@
 """The shrinking strategies for services, whose replays are slow and sensitive to timing.
 
-They first fix the times of all operations and faults, so that removing one does not move the others.
+They first try the counterexample alone. Then they fix the times of the operations, and of the faults that have no stable
+trigger, so that removing one does not move the others. A small plan gets only one more round, because repeating all
+passes would take most of the replays, mainly to change times.
 """
 
 from __future__ import annotations
@@ -9,23 +11,36 @@ from typing import Final
 
 from msgspec.structs import astuple, replace
 
-from ..plan import Fault, Phases, PlannedOperation
+from ..plan import Fault, Phases, Plan, PlannedOperation
+from .counterexample import has_stable_trigger, keep_counterexample, keep_one_trigger
 from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
-from .faults import list_started_faults
+from .faults import list_started_faults, remove_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
-from .smaller import truncate_run, use_observed_start_times
+from .smaller import (
+    merge_keys,
+    remove_clients,
+    remove_nodes,
+    remove_operations,
+    renumber_clients,
+    shorten_long_gaps,
+    truncate_run,
+    use_observed_start_times,
+)
 
 SEEDS_MAX: Final = 16
+
+SMALL_PLAN_OPERATIONS: Final = 3
 
 RANDOM_FAULTS: Final = frozenset({"loss", "delay", "reordering", "heavy-tail"})
 
 
 def use_observed_fault_times(failure: Failure) -> Proposals:
-    """Keep the faults that started, at their observed times. If that passes, remove one trigger at a time."""
+    """Keep the faults that started, and replace unstable triggers with times: all at once, or else one at a time."""
     plan = failure.plan
     started = list_started_faults(failure)
+    started |= {at: plan.faults[at] for at in started if has_stable_trigger(plan.faults[at])}
     if not any(fault.on for fault in plan.faults) or (yield with_faults(plan, started.values())):
         return
     for at, fault in started.items():
@@ -87,7 +102,13 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
     )
 
 
+def _is_small(plan: Plan) -> bool:
+    operations, faults = plan.size
+    return operations <= SMALL_PLAN_OPERATIONS and faults <= 1
+
+
 SERVICE_STRATEGIES: Final = (
+    Strategy((keep_counterexample, keep_one_trigger), (), is_done=_is_small),
     Strategy(
         (
             use_observed_start_times,
@@ -99,7 +120,28 @@ SERVICE_STRATEGIES: Final = (
             simplify_environment,
         ),
         (),
+        is_done=_is_small,
     ),
-    CHEAP_STRATEGIES[-1],
+    CHEAP_STRATEGIES[-1]._replace(is_done=_is_small),
+    Strategy(
+        (
+            simplify_environment,
+            truncate_run,
+            trigger_earlier,
+            shorten_long_gaps,
+            remove_faults,
+            remove_operations,
+            remove_clients,
+            remove_nodes,
+            simplify_faults,
+            merge_keys,
+            renumber_clients,
+        ),
+        (),
+        repeats=False,
+    ),
     Strategy((leave_time_to_finish,), (), is_required=True),
 )
+
+THOROUGH_SERVICE_STRATEGIES: Final = tuple(each._replace(is_done=None) for each in SERVICE_STRATEGIES)
+"""For `upheld shrink`, which has no limit on work."""

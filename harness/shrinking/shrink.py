@@ -73,12 +73,15 @@ Reproduce: TypeAlias = Callable[[Plan], Failure | None]
 class Strategy(NamedTuple):
     """Passes that repeat until none makes progress, and detours that are tried in order after that.
 
-    If `is_required` is set, the passes run even after the work has been spent.
+    If `is_required` is set, the passes run even after the work has been spent. They end early once the plan
+    `is_done`, and run only once unless `repeats` is set.
     """
 
     passes: tuple[Simplify, ...]
     detours: tuple[Simplify, ...]
     is_required: bool = False
+    is_done: Callable[[Plan], bool] | None = None
+    repeats: bool = True
 
 
 REMOVAL_PASSES: Final = (truncate_run, remove_faults, remove_overrides, remove_clients, remove_operations, remove_nodes)
@@ -234,8 +237,12 @@ class ShrinkSearch:
         while previous != self.failure.plan and not self.is_out_of_budget:
             previous = self.failure.plan
             for simplify in strategy.passes:
+                if strategy.is_done and strategy.is_done(self.failure.plan):
+                    return
                 for _ in self._run_pass(simplify):
                     yield self.failure
+            if not strategy.repeats:
+                return
 
     def _try_detours(self, strategy: Strategy) -> Generator[Failure, None, bool]:
         """Try the detours, and return whether one led to a smaller failure. An empty plan is already minimal."""

@@ -170,6 +170,15 @@ def shorten_idle_time(failure: Failure) -> Proposals:
     )
 
 
+def shorten_long_gaps(failure: Failure) -> Proposals:
+    """Shorten idle intervals only where that saves more than a quarter of the run, which takes few replays."""
+
+    def shorten(plan: Plan) -> Iterator[Plan]:
+        return _shorten_gaps(plan, max(MS, plan.phases.end_ns // 4))
+
+    yield from descend_greedily(failure.plan, shorten)
+
+
 def round_times(failure: Failure) -> Proposals:
     """Round start times up to 1 s, 100 ms, 10 ms or 1 ms, without changing the phases."""
     for unit_ns in UNITS_NS:
@@ -188,11 +197,11 @@ def _gaps(plan: Plan) -> Iterator[tuple[int, int]]:
     yield from pairwise(sorted(times))
 
 
-def _shorten_gaps(plan: Plan) -> Iterator[Plan]:
+def _shorten_gaps(plan: Plan, by_min_ns: int = MS) -> Iterator[Plan]:
     """Yield plans with one gap removed or halved, longest gap first."""
     for after_ns, before_ns in sorted(_gaps(plan), key=lambda gap: gap[0] - gap[1]):
         for by_ns in (before_ns - after_ns, (before_ns - after_ns) // 2):
-            if by_ns >= MS:
+            if by_ns >= by_min_ns:
                 yield map_times(plan, _shift_earlier(after_ns, by_ns))
 
 
