@@ -45,6 +45,9 @@ from .store import EncodedRun, Store
 SLICE_S: Final = 0.5
 """The least duration of a slice of shrinking. It goes on until it has a smaller failure to return."""
 
+SERVICE_SLICE_REPLAYS: Final = 20
+"""The fewest replays in each slice of a service after the first. Saving a slice costs more than one of them."""
+
 _PAUSED: Final[dict[str, Iterator[ShrinkStep]]] = {}
 """The search that this process paused last, by its id."""
 
@@ -224,7 +227,10 @@ def shrink_slice(
     started_s = monotonic()
     step = next(each for each in steps if each.result.replays > replays or each.is_final)
     pause_s = monotonic() + max(SLICE_S, monotonic() - started_s)  # repeated work takes at most half of the time
-    while not step.is_final and (step.found_after <= replays or monotonic() < pause_s):
+    replays_min = replays + SERVICE_SLICE_REPLAYS if plan.python and replays else 0
+    while not step.is_final and (
+        step.found_after <= replays or monotonic() < pause_s or step.result.replays < replays_min
+    ):
         step = next(steps)
     if not step.is_final:
         _PAUSED[search_id] = steps
