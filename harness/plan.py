@@ -329,11 +329,14 @@ class Interpreter(msgspec.Struct, frozen=True):
         versions: The versions of Python and of the libraries with which the plan was saved.
         extended_sharing: Whether machines also share the packages whose import only appears to depend on the machine,
             such as numpy. Generated plans set it. An import takes virtual time, so older plans must run without it.
+        polled_warm_up: Whether the run that finds the shared packages polls the service, in place of starting it again
+            after longer and longer waits. Generated plans set it. The two may find different modules.
     """
 
     hash_seed: Annotated[int, msgspec.Meta(ge=0, lt=2**32)] = 0
     versions: dict[str, str] = {}
     extended_sharing: bool = False
+    polled_warm_up: bool = False
 
 
 class ScriptCheck(msgspec.Struct, frozen=True, omit_defaults=True):

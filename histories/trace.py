@@ -21,9 +21,10 @@ FRAMING: Final = "upheld.framing"
 UNSYNCED: Final = "upheld.unsynced"
 RESET: Final = "upheld.reset"
 INTERRUPTED: Final = "upheld.interrupted"
-SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET)
+PROTOBUF: Final = "upheld.protobuf"
+SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET, PROTOBUF)
 """The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, the
-change to a file that triggered a crash, and a connection that the network reset."""
+change to a file that triggered a crash, a connection that the network reset, and the text of a gRPC message."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
@@ -47,6 +48,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     UNSYNCED: ("loss",),
     INTERRUPTED: ("change",),
     RESET: ("peer", "connection"),
+    PROTOBUF: ("frame", "method", "body_crc32", "text"),
     # programs
     "misbehaved": ("how", "what"),
     # consensus

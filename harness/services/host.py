@@ -7,13 +7,12 @@ import os
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
-from ...histories.trace import Note
 from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Interpreter, Plan
@@ -32,7 +31,7 @@ SERVERS_MAX: Final = 4
 
 class _ThreadState(threading.local):
     def __init__(self) -> None:
-        self.servers: dict[tuple[ServiceHost, int, bool], ForkServer] = {}
+        self.servers: dict[tuple[ServiceHost, int, bool, bool], ForkServer] = {}
         self.run: ServiceRun
 
 
@@ -52,7 +51,6 @@ class ServiceHost:
         described: The service, if commands start its nodes.
         builds: The Go servers that those commands run.
         packages: The installed top-level packages that the warm-up imported.
-        calm_ports: For each number of nodes, the notes about ports in a run without faults (see `localhost`).
     """
 
     reference: str
@@ -63,7 +61,6 @@ class ServiceHost:
     described: Service | None = None
     builds: GoBuilds = field(default_factory=GoBuilds)
     packages: set[str] = field(default_factory=set)
-    calm_ports: dict[int, Sequence[Note]] = field(default_factory=dict)
 
     def node(self, context: Context) -> ServiceNode:
         node = CommandNode if self.described else ServiceNode
@@ -77,6 +74,11 @@ class ServiceHost:
         if self.described:
             client = SuiteCommandClient if self.is_strict else CommandClient
         return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
+
+    def prepare(self, python: Interpreter) -> None:
+        """Start and warm up the fork server, unless it is running."""
+        with self._server(python):
+            pass
 
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
@@ -117,7 +119,7 @@ class ServiceHost:
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:
         """Yield the fork server. After an exception, a request may be unfinished, so the server is ended."""
-        servers, key = _STATE.servers, (self, python.hash_seed, python.extended_sharing)
+        servers, key = _STATE.servers, (self, python.hash_seed, python.extended_sharing, python.polled_warm_up)
         try:
             if key not in servers:
                 if len(servers) == SERVERS_MAX:

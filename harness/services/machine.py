@@ -52,7 +52,8 @@ class Machine:
       `os.cpu_count()` is 4.
     - Installed packages are imported before the processes are forked (see docs/reference/services.md). Machines share no
       module state, and none survives a crash. Nothing is replaced in the process that runs the test.
-    - A crash is not reported to peers, and runs no `finally` block, `atexit` function or buffer flush. After a power
+    - A process that is killed or exits closes its connections, and its ports refuse new ones. A dead machine is silent.
+    - A crash runs no `finally` block, `atexit` function or buffer flush. After a power
       loss, a file has the contents of its last completed sync, or is empty, and names are as of the machine's last
       completed sync of any file. `torn` keeps all or none of the later changes to names. A real kernel writes unsynced
       changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the removal of its

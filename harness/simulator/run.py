@@ -221,6 +221,7 @@ class Simulator(PlanRunner[Plan, Run]):
 
     If an interrupt or a time limit ends a run, `on_stop` first receives a function that returns the run so far.
     `observers` are called on the inputs and effects of all nodes, by the name of the event. `probe` needs a full trace.
+    `on_begin` receives the kernel before the first event.
     """
 
     name = "simulator"
@@ -236,6 +237,7 @@ class Simulator(PlanRunner[Plan, Run]):
     observers: Mapping[str, Observer] = field(default_factory=dict)
     probe: Probe | None = None
     records_sends: bool = False
+    on_begin: Callable[[Kernel], None] | None = None
 
     def run(self, plan: Plan, /) -> Run:
         """Run `plan`, as `run_plan` does."""
@@ -260,6 +262,8 @@ class Simulator(PlanRunner[Plan, Run]):
                 kernel.observers = {**self.observers, "send": lambda kind, to: sends.append((kernel.now, to[0], kind))}
             if self.probe:
                 self.probe.begin(kernel)
+            if self.on_begin:
+                self.on_begin(kernel)
             simulation = Simulation(kernel, self.traced_messages)
             with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
                 try:

@@ -50,6 +50,7 @@ from .after_restart import add_delivery_after_restart
 from .background import QUIET_STYLES, draw_background
 from .calibration import Calibration, OnRun, calibrate
 from .draft import Draft
+from .file_changes import add_crashes_after_file_changes
 from .rounds import rounds
 from .syncs_in_flight import add_crashes_during_syncs
 
@@ -174,6 +175,7 @@ def draw_plan(
         if crosses_restarts and style not in {ROUNDS, *STORE_STYLES}:
             add_delivery_after_restart(draft)
             add_crashes_during_syncs(draft)
+            add_crashes_after_file_changes(draft)
         plan = draft.finish()
         return turn_taker.finish_styled(plan) if turn_taker else plan
 

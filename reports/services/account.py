@@ -16,7 +16,7 @@ from ...harness.plan import Plan
 from ...harness.services.debugging import format_time
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import FRAMING, OUTPUT, RESET, UNSYNCED, Trace
+from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, RESET, UNSYNCED, Trace
 from ...histories.values import to_json
 from ..faults import ShownFault
 from .payloads import escape_bytes
@@ -24,6 +24,12 @@ from .traffic import read_transfers
 
 LATE_NS: Final = 50_000_000
 """Data that takes longer than this gets a second entry when it arrives."""
+
+CRASH_TEXTS: Final = {
+    "kill": "crash: the process is killed, which closes its connections",
+    "halt": "crash: the machine is dead, and its peers are not told",
+    "power-loss": "power loss: unsynced writes may be lost",
+}
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,6 +45,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         is_marked: Whether it is an operation of the counterexample.
         is_invocation: Whether it is the start of an operation.
         is_setup: Whether it opens or closes a connection in the normal way.
+        is_crash: Whether it is a crash of any kind.
         is_exit: Whether it is a crash that no fault injected.
         binary_size: The number of bytes of the binary data that it shows, or 0.
     """
@@ -54,15 +61,15 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     is_marked: bool = False
     is_invocation: bool = False
     is_setup: bool = False
+    is_crash: bool = False
     is_exit: bool = False
     binary_size: int = 0
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
         fields = msgspec.to_builtins(self).items()
-        return {
-            name: value for name, value in fields if name not in {"is_invocation", "is_setup", "is_exit", "binary_size"}
-        }
+        internal = {"is_invocation", "is_setup", "is_crash", "is_exit", "binary_size"}
+        return {name: value for name, value in fields if name not in internal}
 
     @property
     def time(self) -> str:
@@ -94,7 +101,7 @@ def build_account(plan: Plan, history: History, trace: Trace, marked: Collection
     ranked = [
         *_faults(history),
         *_operations(history, trace, marked),
-        *_notes(trace, "power loss: unsynced writes may be lost" if is_power_loss else "crash: the process is killed"),
+        *_notes(trace, CRASH_TEXTS["power-loss" if is_power_loss else "halt"]),
         *_traffic(trace),
     ]
     return [entry for _, entry in sorted((((each.time_ns, rank), each) for rank, each in ranked), key=itemgetter(0))]
@@ -155,19 +162,21 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
             case kind, (str(loss),) if kind == UNSYNCED:  # it precedes the note of its crash
                 rank = next(at for at in range(position, len(trace)) if trace[at].kind != UNSYNCED) + 0.5
                 yield rank, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=loss)
+            case kind, (str(change),) if kind == INTERRUPTED:
+                text = f"the crash came right after it {change}"
+                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
             case "crash", (why,):
                 is_exit = why != "fault" and why not in FAULTS
-                text = f"crash: {why}" if is_exit else injected_crash
-                yield (
-                    position,
-                    Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text, is_exit=is_exit),
-                )
+                text = f"crash: {why}" if is_exit else CRASH_TEXTS.get(str(note.fields.get("cause")), injected_crash)
+                entry = Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+                yield position, replace(entry, is_crash=True, is_exit=is_exit)
             case "restart", _:
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
 
 
 def _traffic(trace: Trace) -> Ranked:
     numbers = {0: 0}
+    crashes = {(note.node, note.time) for note in trace.of_kind("crash")}
     for each in read_transfers(trace):
         entry = Entry(
             time_ns=trace[each.sent].time,
@@ -178,7 +187,8 @@ def _traffic(trace: Trace) -> Ranked:
             connection=numbers.setdefault(each.segment.connection, len(numbers)) or None,
             arrived_ns=None if each.arrived is None else trace[each.arrived].time,
             losses=tuple(each.losses),
-            is_setup=each.segment.kind in {"syn", "synack", "fin"},
+            is_setup=each.segment.kind in {"syn", "synack", "fin"}
+            and (each.sender, trace[each.sent].time) not in crashes,
             binary_size=subject_of(each.text, "binary") or 0,
         )
         yield each.sent, entry

@@ -28,7 +28,6 @@ from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
-from ..versions import versions_of
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
@@ -228,7 +227,7 @@ class Planner:
         return omitted_actions(self._model, self._actions, "set the service's `actions`")
 
     def _interpreter(self) -> Interpreter:
-        return Interpreter(self._service.hash_seed, versions_of(frozenset(self._host.packages)), extended_sharing=True)
+        return self.measurer.interpreter()
 
     def _draw_operations(
         self,
@@ -278,7 +277,9 @@ class Planner:
 
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
-        return replace(plan, python=python, disk_revision=1, whole_writes=not self._service.split_writes)
+        return replace(
+            plan, python=python, disk_revision=1, machine_revision=1, whole_writes=not self._service.split_writes
+        )
 
 
 def fault_settings(profile: str, seed: int) -> dict[str, bool]:

@@ -18,6 +18,7 @@ from ...timing import PlanningWorkload
 from ..definition import Service
 from .measurement import Measurer
 from .planner import Planner, fault_settings
+from .turns import Request
 
 TIME_SCALE: Final = "time_scale_ns"
 """The setting that holds the time scale of the service. A suite treats it as one of the service's timeouts."""
@@ -63,6 +64,7 @@ class SuitePlanner(Planner):
         clients: int,
         begin_ns: int = 0,
         moments: Sequence[int] = (),  # noqa: ARG002  # samples have no faults
+        requests: Sequence[Request] = (),  # noqa: ARG002
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=plan.node_ids,

@@ -66,7 +66,7 @@ def test_show_lists_the_account_in_order(upheld, saved):
         "PUT /x",
         r"| stored <b>[red]\x1b[2J",
         "200 OK",
-        "crash: the process is killed",
+        "crash: the machine is dead",
         "restarts",
         'get("x") -> null',
     ]
