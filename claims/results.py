@@ -91,7 +91,7 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
         at_risk: The sum of the antecedent over the conclusive runs.
         operations: The number of operations checked.
         series: The outcome (`upheld`, `refuted`, `undecided` or `vacuous`) and operation count of the first runs.
-        faults: How often each fault kind fired.
+        faults: How often each fault kind fired. For a service, each segment that a fault hit counts.
         faults_injected: For a service, the number of faults of each kind, however many segments each of them hit.
         ok_during_faults: For a service, the number of operations of the conclusive runs that began and succeeded
             within a fault. None for other systems, and if no run was conclusive.

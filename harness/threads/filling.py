@@ -1,11 +1,12 @@
 """Tests races on a full object, such as those in the eviction of a cache.
 
 Each method is called in a long sequence, with a new key every time. A *threshold* is a number of calls after which the
-next one does something new: it reaches other code, raises or blocks. So no capacity has to be declared or guessed, and
-an object without one costs only the sequences.
+next one does something new: it reaches other code, raises, blocks or returns False. So no capacity has to be declared
+or guessed, and an object without one costs only the sequences.
 
-At each threshold, the call that crosses it races with one other call. Every run has to fill a new object, so the few
-schedules with one preemption are enumerated. Random schedules would need many more runs.
+At each threshold, the call that crosses it races with one other call, which adds an entry too or uses the oldest key.
+Every run has to fill a new object, so the few schedules with one preemption are enumerated, without stalls.
+Random schedules would need many more runs.
 """
 
 from __future__ import annotations
