@@ -28,6 +28,7 @@ def add_crashes_after_file_changes(draft: Draft) -> None:
             on = Occurrence(node, f"file_change:{kind}", rng.logarithmic(1, CHANGES_MAX))
             kill = Fault(fault="crash", cause="kill", on=on, undo_after_ns=0)
             draft.faults.append(kill)
-            # This finds a recovery that serves what it read without syncing it.
+            # This finds a recovery that serves what it read without syncing it. The next such change is usually
+            # the last moment before a sync would hide that.
             if plan.settings.get("power_loss") and (kind == "write" or rng.happens(1, 2)):
-                draft.faults.append(replace(kill, cause="power-loss", after_ns=draft.duration_ns(0.5, 4)))
+                draft.faults.append(replace(kill, cause="power-loss", on=replace(on, k=on.k + 1)))
