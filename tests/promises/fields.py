@@ -16,7 +16,7 @@ from typing import Any, Final, NamedTuple
 NAMED_BY_DATA: Final = {
     "anomalies", "bounds", "calls", "faults", "findings", "operations", "tiers", "undecided", "unproven", "verdicts",
     "consequences", "items", "notes", "selections", "synced", "timers", "unsynced",
-    "checks", "missing", "outcomes", "results",
+    "checks", "faults_injected", "missing", "outcomes", "results",
 }  # fmt: skip
 """Objects whose members are called as data says."""
 
