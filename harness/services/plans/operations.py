@@ -168,7 +168,7 @@ def _draw_requested_steps(
         if reads[request.subject] and not request.is_write:
             calls = [client.choice(reads[request.subject][-RECENT_WRITES:])]
         else:
-            calls = _draw_step(workload, client, is_write=request.is_write)
+            calls = _draw_step(workload, client, is_write=request.is_write or _is_drained(workload, planned))
         for call in calls:
             is_write = call.action in workload.write_actions
             is_preparation = request.is_write and not is_write
@@ -177,6 +177,14 @@ def _draw_requested_steps(
             if is_write and has_reads:
                 reads[request.subject] += workload.reads_of(call)
     return planned
+
+
+def _is_drained(workload: Workload, planned: Sequence[PlannedOperation]) -> bool:
+    """Return whether these operations may leave a container empty, so that a removal would show little, or block."""
+    if not isinstance(workload, ContainerWorkload):
+        return False
+    additions = sum(each.action in workload.write_actions for each in planned)
+    return additions <= len(planned) - additions
 
 
 def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:

@@ -97,6 +97,12 @@ def test_faults_and_requests_stay_within_what_the_service_allows(draw, faults):
         assert {each.node for each in plan.operations} == {"n1", "n2"}
 
 
+def test_removals_do_not_outnumber_additions(draw):
+    for plan in draw(model="queue"):
+        actions = [each.action for each in plan.operations if each.at_ns < plan.phases.final_ns]
+        assert 0 < actions.count("dequeue") <= actions.count("enqueue")
+
+
 def test_timeouts_follow_the_latency(draw):
     for plan in draw(timing=TIMING._replace(latency_ns=3 * SECOND)):
         assert min(each.timeout_ns for each in plan.operations) >= 6 * SECOND
