@@ -101,6 +101,7 @@ def build_for_service(
     has_experiment = suite.name in CAP_SUITES and "partition" in system.budget.faults and max(system.sizes) > 1
     system = replace(system, variants={"reference": variant}, experiment=EXPERIMENT if has_experiment else None)
     planner.measurer.tested_system = system
+    planner.measurer.has_pinned_clients = suite.name == "available-store"
     return system, tuple(_for_service(claim, service) for claim in with_exception_claim(claims))
 
 

@@ -70,6 +70,7 @@ class Measurer:
 
     Attributes:
         tested_system: The system with whose calibrations the measurements are kept.
+        has_pinned_clients: Whether its claims assume that a client stays at one node, which that of a probe does not.
     """
 
     def __init__(
@@ -87,6 +88,7 @@ class Measurer:
         self._draw_operations = draw_operations
         self._with_environment = with_environment
         self.tested_system = system
+        self.has_pinned_clients = False
         self._python = Interpreter(service.hash_seed, extended_sharing=True, polled_warm_up=True)
         # These plans have the recovery deadline in their timeouts or settings, so it cannot be measured later.
         self._is_patient = bool(host.is_strict or service.must_finish or service.must_recover)
@@ -181,7 +183,8 @@ class Measurer:
         )
 
     def _has_failed(self, probe: Probe, run: Run) -> bool:
-        return self._check is not None and self._check(run, is_valid_workload=probe.renews_values)
+        is_valid_workload = probe.renews_values and not self.has_pinned_clients
+        return self._check is not None and self._check(run, is_valid_workload=is_valid_workload)
 
     def _find(self, plan: Plan) -> _Measurement | None:
         """Return the measurement of a plan's size whose settings are closest. Drawing a plan changes some of them."""
