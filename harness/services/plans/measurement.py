@@ -94,6 +94,7 @@ class Measurer:
         self._is_patient = bool(host.is_strict or service.must_finish or service.must_recover)
         self._started: dict[str, Probe] = {}  # by the warm-ups
         self._check: CheckProbe | None = None
+        self._checked_key = ""
 
     def interpreter(self) -> Interpreter:
         """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
@@ -115,13 +116,19 @@ class Measurer:
             yield
         finally:
             self._check = None
+            self._checked_key = ""
 
     def timing(self, plan: Plan) -> ServiceTiming:
         """Return the timing of the service with the size and the settings of this plan."""
         empty = self._empty_plan(plan.nodes, plan.settings, self._python)
         known = known_calibrations(self.tested_system)
         key = _key("timing", empty)
-        if self._check or key not in known or not known[key].is_complete:
+        if self._check:  # drawing one plan may ask several times
+            is_known = key == self._checked_key
+            self._checked_key = key
+        else:
+            is_known = key in known and known[key].is_complete
+        if not is_known:
             known[key] = self._measure(empty, is_patient=self._is_patient)
         measured: _Measurement = known[key]
         self._host.packages.update(measured.packages)
