@@ -136,10 +136,7 @@ class Measurer:
 
     def calm_ports(self, run: Run) -> Sequence[Note]:
         """Return the notes about ports without faults that are needed to interpret those of this run."""
-        measured = self._find(run.plan)
-        if measured is None:  # the plan is a saved one
-            self.timing(run.plan)
-            return self.calm_ports(run)
+        measured = self._measurement_for(run.plan)
         if measured.has_all_ports or not has_dialed_in_vain(
             [*measured.ports, *run.evidence.diagnostics], run.plan.node_ids
         ):
@@ -152,9 +149,11 @@ class Measurer:
 
     def with_full_deadline(self, plan: Plan) -> Plan:
         """Return the plan with a later recovery deadline, if restarted nodes refuse requests for long."""
-        measured = self._find(plan)
-        if measured is None or self._is_patient or self._service.time_scale:
+        if self._is_patient or self._service.time_scale:
             return plan
+        if plan.python is None or not plan.python.polled_warm_up:  # the phases of an older plan include that time
+            return plan
+        measured = self._measurement_for(plan)
         scale_ns = measure_once(
             known_calibrations(self.tested_system),
             _key("full recovery", measured.plan),
@@ -193,7 +192,7 @@ class Measurer:
         is_valid_workload = probe.renews_values and not self.has_pinned_clients
         return self._check is not None and self._check(run, is_valid_workload=is_valid_workload)
 
-    def _find(self, plan: Plan) -> _Measurement | None:
+    def _measurement_for(self, plan: Plan) -> _Measurement:
         """Return the measurement of a plan's size whose settings are closest. Drawing a plan changes some of them."""
 
         def closeness(measured: _Measurement) -> int:
@@ -202,7 +201,12 @@ class Measurer:
 
         known = known_calibrations(self.tested_system).values()
         same_size = [each for each in known if isinstance(each, _Measurement) and each.plan.nodes == plan.nodes]
-        return max(same_size, key=closeness, default=None)
+        if same_size:
+            return max(same_size, key=closeness)
+        # The plan is a saved one. The settings that drawing has added, such as `power_loss`, would change the probes.
+        declared = {*self._service.settings, *self.tested_system.variant(plan.variant).ranges}
+        self.timing(replace(plan, settings={name: value for name, value in plan.settings.items() if name in declared}))
+        return self._measurement_for(plan)
 
     def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
         phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)

@@ -4,11 +4,15 @@ from pathlib import Path
 
 import pytest
 
+from upheld import Upheld
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.probe_checks import check_probes
+from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
 from upheld.harness.services.plans.opening import OPENING_EVERY
+from upheld.harness.styles.calibration import known_calibrations
+from upheld.impl.node import MS, SECOND
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
@@ -30,3 +34,26 @@ def test_a_probe_that_changes_replicas_refutes_no_session_guarantee():
 def test_a_seed_with_the_opening_checks_each_probe_once():
     group = first_group("probed_stores.py:STALE")
     assert len(check_probes(group, group.claims, OPENING_EVERY - 1).failing) == 1
+
+
+def run_slow_restart(group, **settings):
+    plan = Plan(
+        system=group.system.name,
+        nodes=2,
+        settings={"n2_restart_s": 15, **settings},
+        python=group.measurer.interpreter(),
+        operations=(
+            PlannedOperation(0, 100 * MS, "put", "x", 1, "n2"),
+            PlannedOperation(0, 4 * SECOND, "get", "x", None, "n2"),
+        ),
+        faults=(Fault(fault="crash", nodes=("n2",), at_ns=500 * MS),),
+        phases=Phases(SECOND, 3 * SECOND, 4 * SECOND, 6 * SECOND),
+    )
+    return group.run(plan)
+
+
+def test_a_saved_plan_gets_the_full_deadline_before_any_measurement():
+    group = first_group("probed_stores.py:LOADING")
+    known_calibrations(group.system).clear()
+    (prop,) = group.properties
+    assert isinstance(group.decide(prop, run_slow_restart(group))[1], Upheld)
