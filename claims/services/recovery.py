@@ -24,6 +24,7 @@ from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clien
 from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
+from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -49,7 +50,10 @@ def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     if heal_ns is None or quiet_ns is None or quiet_ns <= heal_ns:
         return None
     settings: Any = evidence.history.header.extra.get("settings", {})
-    bound_ns = max(DEADLINE_FACTOR * (quiet_ns - heal_ns), settings.get(RECOVERY_BOUND, 0))
+    measured_ns = settings.get(RECOVERY_BOUND, 0)
+    if not isinstance(measured_ns, int):
+        raise UsageError(f"the setting {RECOVERY_BOUND} must be a whole number of nanoseconds, got {measured_ns!r:.60}")
+    bound_ns = max(DEADLINE_FACTOR * (quiet_ns - heal_ns), measured_ns)
     return Deadline(checker, heal_ns, bound_ns, quiet_ns - heal_ns, timeline)
 
 

@@ -4,12 +4,13 @@ from pathlib import Path
 
 import pytest
 
-from upheld import Upheld
+from upheld import Upheld, UpheldError
 from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.probe_checks import check_probes
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
+from upheld.harness.services.plans.measurement import RECOVERY_BOUND
 from upheld.harness.services.plans.opening import OPENING_EVERY
 from upheld.harness.styles.calibration import known_calibrations
 from upheld.impl.node import MS, SECOND
@@ -57,3 +58,10 @@ def test_a_saved_plan_gets_the_full_deadline_before_any_measurement():
     known_calibrations(group.system).clear()
     (prop,) = group.properties
     assert isinstance(group.decide(prop, run_slow_restart(group))[1], Upheld)
+
+
+def test_an_invalid_recovery_bound_is_an_error():
+    group = first_group("probed_stores.py:LOADING")
+    (prop,) = group.properties
+    with pytest.raises(UpheldError, match=f"the setting {RECOVERY_BOUND} must be"):
+        group.check(prop, run_slow_restart(group, **{RECOVERY_BOUND: "30s"}))
