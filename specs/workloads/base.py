@@ -172,6 +172,10 @@ class Workload:
         succeeded = {read for read in distinct if client.insist(read).is_ok}
         return sum(write.is_ok and not (reads and succeeded.issuperset(reads)) for write, reads in writes)
 
+    def without_redundant_reads(self, reads: list[Call]) -> list[Call]:
+        """Return those of the final reads that a plan needs in order to cover the same writes."""
+        return reads
+
     def may_have_written(self, attempt: Attempt) -> bool:
         """Return whether the attempt is a write that was not rejected."""
         if attempt.call.action not in self.write_actions or attempt.outcome is Kind.FAIL:

@@ -128,5 +128,4 @@ def planned_final_reads(workload: Workload, calls: Sequence[Call]) -> list[Call]
     """Return reads that cover the writes among `calls`, whichever of them take effect."""
     planner = _Planner(0, 1, lambda _: 0)
     workload.read_back(planner, [Attempt(call, Kind.INFO) for call in calls])
-    reads = [attempt.call for attempt in planner.attempts]
-    return [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+    return workload.without_redundant_reads([attempt.call for attempt in planner.attempts])

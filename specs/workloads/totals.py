@@ -120,6 +120,9 @@ class SetWorkload(Workload):
         reads = (Call(self._query, write.key, write.argument), Call("read", write.key))
         return [read for read in reads if read.action in self.actions]
 
+    def without_redundant_reads(self, reads: list[Call]) -> list[Call]:
+        return [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+
     def short_argument(self, action: str, number: int) -> Value:
         return None if action == "read" else SHORT_ELEMENTS[number % len(SHORT_ELEMENTS)]
 

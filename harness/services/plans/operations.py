@@ -350,7 +350,6 @@ def _final_reads(
         lambda call: Attempt(call, Kind.OK, -1) if next(numbers) < FINAL_READS_MAX else Attempt(call, Kind.FAIL),
     )
     workload.read_back(reader, attempts)
-    reads = [each.call for each in reader.attempts] or [each.call for each in attempts[-1:]]
-    reads = [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+    reads = workload.without_redundant_reads([each.call for each in reader.attempts or attempts[-1:]])
     clients = {read: number % stage.clients for number, read in enumerate(reads)}
     yield from (plan_call(clients[read], stage.final_ns, read, node) for read in reads for node in nodes)

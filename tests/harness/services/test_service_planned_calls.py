@@ -1,0 +1,48 @@
+"""The calls that the plans of a service make for models other than a key-value store."""
+
+from upheld.harness.randomness import SeededRng, stream
+from upheld.harness.services.plans.operations import draw_operations
+from upheld.harness.system import Stage
+from upheld.impl.node import SECOND
+from upheld.specs.objects.registry import MODELS
+
+STAGE = Stage(
+    nodes=("n1",),
+    clients=2,
+    begin_ns=0,
+    heal_ns=SECOND,
+    quiet_ns=2 * SECOND,
+    final_ns=3 * SECOND,
+    settings={},
+    intensity=20,
+)
+
+
+class Members:
+    actions = frozenset({"join", "has", "size"})
+
+    def initial(self):
+        return frozenset()
+
+    def step(self, state, call):
+        if call.action == "join":
+            yield state | {call.argument}, None
+        elif call.action == "has":
+            yield state, call.argument in state
+        else:
+            yield state, len(state)
+
+
+def draw(model, **options):
+    return draw_operations(model, model.actions, STAGE, SeededRng(stream(0, "calls")), (), **options)
+
+
+def test_a_size_does_not_replace_the_final_lookups():
+    operations = draw(Members())
+    joined = {each.argument for each in operations if each.action == "join"}
+    assert joined
+    assert joined == {each.argument for each in operations if each.action == "has" and each.at_ns == STAGE.final_ns}
+
+
+def test_a_read_of_a_whole_set_replaces_the_final_lookups():
+    assert {each.action for each in draw(MODELS["set"]()) if each.at_ns == STAGE.final_ns} == {"read"}
