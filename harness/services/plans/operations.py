@@ -154,15 +154,13 @@ def _draw_requested_steps(
 ) -> list[PlannedOperation]:
     """Return the operations for the requests. A read looks for a recent write of its subject, if the model allows."""
     brief_ns = min(each.timeout_ns for each in requests)
+    if isinstance(workload, LockWorkload):  # a lock that is held through an outage may rightly expire
+        return list(_requested_lock_steps(workload, requests, brief_ns // 2))
     has_reads = type(workload).reads_of is not Workload.reads_of
     reads: defaultdict[int, list[Call]] = defaultdict(list)
     planned: list[PlannedOperation] = []
     for request in requests:
         client = clients[request.client]
-        if isinstance(workload, LockWorkload):  # a lock that is held through an outage may rightly expire
-            step = _lock_step(workload, request.client, request.at_ns, brief_ns // 2, request.node)
-            planned += [replace(each, timeout_ns=request.timeout_ns) for each in step]
-            continue
         if not isinstance(workload, TransactionWorkload):  # a transaction needs several keys
             client.round_key = f"k{request.subject}"
         if reads[request.subject] and not request.is_write:
@@ -185,6 +183,16 @@ def _is_drained(workload: Workload, planned: Sequence[PlannedOperation]) -> bool
         return False
     additions = sum(each.action in workload.write_actions for each in planned)
     return additions <= len(planned) - additions
+
+
+def _requested_lock_steps(workload: Workload, requests: Sequence[Request], hold_ns: int) -> Iterator[PlannedOperation]:
+    """Yield a step for each request whose client holds nothing. A holder would wait for itself, and keep the lock."""
+    released_ns: dict[int, int] = {}
+    for request in requests:
+        if request.at_ns >= released_ns.get(request.client, 0):
+            released_ns[request.client] = request.at_ns + hold_ns
+            for each in _lock_step(workload, request.client, request.at_ns, hold_ns, request.node):
+                yield replace(each, timeout_ns=request.timeout_ns)
 
 
 def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:

@@ -2,8 +2,9 @@
 
 from upheld.harness.randomness import SeededRng, stream
 from upheld.harness.services.plans.operations import draw_operations
+from upheld.harness.services.plans.turns import Request
 from upheld.harness.system import Stage
-from upheld.impl.node import SECOND
+from upheld.impl.node import MS, SECOND
 from upheld.specs.objects.registry import MODELS
 
 STAGE = Stage(
@@ -46,3 +47,10 @@ def test_a_size_does_not_replace_the_final_lookups():
 
 def test_a_read_of_a_whole_set_replaces_the_final_lookups():
     assert {each.action for each in draw(MODELS["set"]()) if each.at_ns == STAGE.final_ns} == {"read"}
+
+
+def test_a_holder_does_not_acquire_again_in_a_turn():
+    requests = [Request(at_ms * MS, 0, "n1", is_write=False, subject=0, timeout_ns=10 * MS) for at_ms in (0, 0, 1, 20)]
+    early = [each for each in draw(MODELS["mutex"](), requests=requests) if each.at_ns < STAGE.heal_ns]
+    early.sort(key=lambda each: each.at_ns)
+    assert [each.action for each in early] == ["acquire", "release"] * 2
