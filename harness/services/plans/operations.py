@@ -198,8 +198,10 @@ def _requested_lock_steps(workload: Workload, requests: Sequence[Request], hold_
 def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:
     """Return a step up to its last write, or one without a write. If the workload has no such step, return any."""
     first = len(client.attempts)
+    estimates = vars(workload).copy()
     for _ in range(STEP_DRAWS_MAX):
         del client.attempts[first:]
+        vars(workload).update(estimates)  # a discarded append must not count toward the length of a log
         workload.step(client)
         attempts = client.attempts[first:]
         has_write = any(map(workload.may_have_written, attempts))

@@ -54,3 +54,8 @@ def test_a_holder_does_not_acquire_again_in_a_turn():
     early = [each for each in draw(MODELS["mutex"](), requests=requests) if each.at_ns < STAGE.heal_ns]
     early.sort(key=lambda each: each.at_ns)
     assert [each.action for each in early] == ["acquire", "release"] * 2
+
+
+def test_the_timed_reads_of_a_log_stay_near_its_end():
+    requests = [Request(at * MS, 0, "n1", is_write=at < 3, subject=0, timeout_ns=MS) for at in range(30)]
+    assert max(each.argument for each in draw(MODELS["log"](), requests=requests) if each.action == "read") == 3
