@@ -7,7 +7,7 @@ The default is the bugs of all stores but etcd. Each command has one worker and 
 disk faults too, and so does `correct-disks`. Go servers are built beforehand.
 
 result  found, missed (the command passed), capped, or undecided. For a correct store: passed or FALSE ALARM.
-run     The run in which the first failure was announced.
+run     The run in which the first failure was announced, or `extra` for a probe, calibration or rounds.
 found   The CPU seconds of all processes until then.
 end     The same until the command ended. Without --shrink, it is ended at the announcement.
 
@@ -52,8 +52,8 @@ class Store:
         file: The file with its services, relative to the checkout.
         bugs: The bugs that get the default faults.
         sync_bugs: The bugs that also get disk faults.
-        variable: The environment variable that tells the file the bug. It is empty for the correct store.
-        services: The name of the service for each bug, or for "", if it is not SERVICE.
+        service: The name of the service. The environment variable BUG tells it the bug.
+        services: The name for each bug that has a service of its own.
         has_own_faults: Whether the services keep the faults that the file gives them.
         is_built: Whether the first command compiles the server.
     """
@@ -61,7 +61,7 @@ class Store:
     file: str
     bugs: Collection[str] = ()
     sync_bugs: Collection[str] = ()
-    variable: str = "BUG"
+    service: str = "SERVICE"
     services: Mapping[str, str] = field(default_factory=dict)
     has_own_faults: bool = False
     is_built: bool = False
@@ -85,10 +85,28 @@ STORES = {
         },
         is_built=True,
     ),
+    "quorum": Store(
+        "benchmarks/lib/held_out/store_services.py",
+        service="QUORUM",
+        bugs=["background-read-repair", "sloppy-quorum", "refusal-after-write"],
+        sync_bugs=["periodic-sync", "append-after-torn-tail"],
+    ),
+    "backup": Store(
+        "benchmarks/lib/held_out/store_services.py",
+        service="PRIMARY_BACKUP",
+        bugs=[
+            "unconfirmed-read",
+            "stale-promotion",
+            "unfenced-primary",
+            "truncate-to-watermark",
+            "retry-after-lost-reply",
+        ],
+    ),
     "etcd": Store(
         "examples/go_servers/etcd_service.py",
         sync_bugs=["lost-write"],
-        services={"": "CURRENT", "lost-write": "OLD"},
+        service="CURRENT",
+        services={"lost-write": "OLD"},
         has_own_faults=True,
         is_built=True,
     ),
@@ -136,7 +154,7 @@ def describe_saved_plan(folder: Path) -> str:
 def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: argparse.Namespace) -> tuple[str, str]:
     """Run one command, and return its result and the rest of its row."""
     planted = "" if bug in {CORRECT, CORRECT_DISKS} else bug
-    service = f"{CHECKOUT / store.file}:{store.services.get(planted, 'SERVICE')}"
+    service = f"{CHECKOUT / store.file}:{store.services.get(planted, store.service)}"
     command = [sys.executable, "-m", "upheld", "run", service, "--jobs=1", f"--seed={seed}"]
     if not store.has_own_faults:
         command += ["--faults", WITH_DISK_FAULTS if bug in {*store.sync_bugs, CORRECT_DISKS} else DEFAULT_FAULTS]
@@ -144,7 +162,7 @@ def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: arg
         command.append(f"--runs={options.runs}")
     if store.is_built:
         build_server(checkout, service)
-    environment = {**build_environment(checkout), store.variable: planted}
+    environment = {**build_environment(checkout), "BUG": planted}
     with TemporaryDirectory() as scratch:
         folder = Path(scratch)
         watched = watch_command(command, folder, options.cpu_max, environment, stops_early=not options.shrink)
@@ -157,7 +175,7 @@ def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: arg
     if options.shrink and watched.status is None:
         plan += " (capped while shrinking)"
     number = re.search(r"refuted in run ([\d,]+)", watched.messages)
-    return result, f"{number[1] if number else 'probe':>6}{watched.announced_s:8.1f}{watched.end_s:8.1f}  {plan}"
+    return result, f"{number[1] if number else 'extra':>6}{watched.announced_s:8.1f}{watched.end_s:8.1f}  {plan}"
 
 
 def parse_options() -> argparse.Namespace:
