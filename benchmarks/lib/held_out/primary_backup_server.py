@@ -131,7 +131,7 @@ class Node:
         """Serve clients and peers, checkpoint the watermark, and start a failover when the primary is silent."""
         async with await listen(self.address, ("get", "put", "cas"), self.on_client, self.on_peer):
             while True:
-                timeout = random.uniform(FAILOVER_TIMEOUT_MIN, FAILOVER_TIMEOUT_MAX)  # noqa: S311
+                timeout = random.uniform(FAILOVER_TIMEOUT_MIN, FAILOVER_TIMEOUT_MAX)
                 started = time.monotonic()
                 while (remaining := max(started, self.last_contact) + timeout - time.monotonic()) > 0:
                     await asyncio.sleep(min(remaining + 0.001, HEARTBEAT_INTERVAL))
