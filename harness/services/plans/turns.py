@@ -4,7 +4,8 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 
 1. The *victims*, a minority, drop out during a write. Its client waits until they are back.
 2. Once the other nodes have had time to replace them, clients read there, which shows a lost write.
-3. Clients write at those nodes and then read at the victims, which shows stale state.
+3. Clients write at those nodes and then read at the victims, which shows stale state. In some turns, the outage goes on
+   while that read waits, because a node may answer alone only after its requests to its peers have timed out.
 4. The victims return. The next turn follows at once, while they are still behind, or after a rest.
 
 Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so some are left
@@ -110,7 +111,8 @@ class Turns:
         step_ns = self.step_ns
         first_subject = self._subject
         replaced_ns = cut_ns + 2 * self._latency_ns + self._scale_ns * rng.between(*FAILOVER_PERCENT) // 100
-        end_ns = replaced_ns + 3 * step_ns
+        wait_ns = replaced_ns - cut_ns if rng.happens(1, TURNS_PER_RUN) else 0
+        end_ns = replaced_ns + 3 * step_ns + wait_ns
         shape = self._add_outage(victims, others, cut_ns, end_ns)
         rest_ns = 0
         if is_last:
@@ -127,6 +129,9 @@ class Turns:
             self._read(others, replaced_ns)
             if rng.happens(5, 6):
                 self._write(others, replaced_ns + step_ns, until_ns=end_ns)
+        if wait_ns:
+            self._request(victims, replaced_ns + 2 * step_ns, timeout_ns=wait_ns)
+            self._request(others, end_ns - step_ns, subject=first_subject)
         self._read(victims, end_ns - step_ns)
         for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
             self._request(others, replaced_ns + step_ns, subject=subject)
@@ -232,12 +237,19 @@ class Turns:
         self._request(nodes, at_ns, is_write=True, until_ns=until_ns)
 
     def _request(
-        self, nodes: Sequence[str], at_ns: int, *, is_write: bool = False, until_ns: int = 0, subject: int | None = None
+        self,
+        nodes: Sequence[str],
+        at_ns: int,
+        *,
+        is_write: bool = False,
+        until_ns: int = 0,
+        timeout_ns: int = 0,
+        subject: int | None = None,
     ) -> None:
         """Add a request at each node. One that may wait until a given time has another client than the brief ones."""
         if subject is None:
             subject = self._subject
-        timeout_ns = max(self.step_ns, until_ns - at_ns)
+        timeout_ns = max(timeout_ns, self.step_ns, until_ns - at_ns)
         if nodes != self._victims:  # the others should answer, but may first wait for a missing peer
             timeout_ns = max(timeout_ns, self._scale_ns // 2)
         # If clients contact none of the nodes, they may reach them through a front end.

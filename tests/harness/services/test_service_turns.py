@@ -78,6 +78,18 @@ def test_some_requests_wait_out_an_outage_and_others_follow_the_failover(draw, o
     assert following >= 20
 
 
+def test_some_reads_at_a_victim_wait_for_a_time_scale_after_the_failover(draw):
+    assert any(
+        each.action == "get"
+        and each.node in outage.nodes
+        and each.timeout_ns > TIMING.scale_ns
+        and TIMING.scale_ns < each.at_ns - outage.at_ns < outage.undo_after_ns - TIMING.scale_ns
+        for plan in draw(faults="crash")
+        for outage in long_outages(plan)
+        for each in plan.operations
+    )
+
+
 def test_written_values_are_unique_and_the_final_reads_cover_them(draw):
     for plan in draw():
         puts = [each for each in plan.operations if each.action == "put" and not each.probe]
