@@ -70,6 +70,7 @@ class Measurer:
 
     Attributes:
         tested_system: The system with whose calibrations the measurements are kept.
+        has_pinned_clients: Whether its claims assume that a client stays at one node, which that of a probe does not.
     """
 
     def __init__(
@@ -87,11 +88,13 @@ class Measurer:
         self._draw_operations = draw_operations
         self._with_environment = with_environment
         self.tested_system = system
+        self.has_pinned_clients = False
         self._python = Interpreter(service.hash_seed, extended_sharing=True, polled_warm_up=True)
         # These plans have the recovery deadline in their timeouts or settings, so it cannot be measured later.
         self._is_patient = bool(host.is_strict or service.must_finish or service.must_recover)
         self._started: dict[str, Probe] = {}  # by the warm-ups
         self._check: CheckProbe | None = None
+        self._checked_key = ""
 
     def interpreter(self) -> Interpreter:
         """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
@@ -113,13 +116,19 @@ class Measurer:
             yield
         finally:
             self._check = None
+            self._checked_key = ""
 
     def timing(self, plan: Plan) -> ServiceTiming:
         """Return the timing of the service with the size and the settings of this plan."""
         empty = self._empty_plan(plan.nodes, plan.settings, self._python)
         known = known_calibrations(self.tested_system)
         key = _key("timing", empty)
-        if self._check or key not in known or not known[key].is_complete:
+        if self._check:  # drawing one plan may ask several times
+            is_known = key == self._checked_key
+            self._checked_key = key
+        else:
+            is_known = key in known and known[key].is_complete
+        if not is_known:
             known[key] = self._measure(empty, is_patient=self._is_patient)
         measured: _Measurement = known[key]
         self._host.packages.update(measured.packages)
@@ -127,10 +136,7 @@ class Measurer:
 
     def calm_ports(self, run: Run) -> Sequence[Note]:
         """Return the notes about ports without faults that are needed to interpret those of this run."""
-        measured = self._find(run.plan)
-        if measured is None:  # the plan is a saved one
-            self.timing(run.plan)
-            return self.calm_ports(run)
+        measured = self._measurement_for(run.plan)
         if measured.has_all_ports or not has_dialed_in_vain(
             [*measured.ports, *run.evidence.diagnostics], run.plan.node_ids
         ):
@@ -143,9 +149,11 @@ class Measurer:
 
     def with_full_deadline(self, plan: Plan) -> Plan:
         """Return the plan with a later recovery deadline, if restarted nodes refuse requests for long."""
-        measured = self._find(plan)
-        if measured is None or self._is_patient or self._service.time_scale:
+        if self._is_patient or self._service.time_scale:
             return plan
+        if plan.python is None or not plan.python.polled_warm_up:  # the phases of an older plan include that time
+            return plan
+        measured = self._measurement_for(plan)
         scale_ns = measure_once(
             known_calibrations(self.tested_system),
             _key("full recovery", measured.plan),
@@ -181,9 +189,10 @@ class Measurer:
         )
 
     def _has_failed(self, probe: Probe, run: Run) -> bool:
-        return self._check is not None and self._check(run, is_valid_workload=probe.renews_values)
+        is_valid_workload = probe.renews_values and not self.has_pinned_clients
+        return self._check is not None and self._check(run, is_valid_workload=is_valid_workload)
 
-    def _find(self, plan: Plan) -> _Measurement | None:
+    def _measurement_for(self, plan: Plan) -> _Measurement:
         """Return the measurement of a plan's size whose settings are closest. Drawing a plan changes some of them."""
 
         def closeness(measured: _Measurement) -> int:
@@ -192,7 +201,12 @@ class Measurer:
 
         known = known_calibrations(self.tested_system).values()
         same_size = [each for each in known if isinstance(each, _Measurement) and each.plan.nodes == plan.nodes]
-        return max(same_size, key=closeness, default=None)
+        if same_size:
+            return max(same_size, key=closeness)
+        # The plan is a saved one. The settings that drawing has added, such as `power_loss`, would change the probes.
+        declared = {*self._service.settings, *self.tested_system.variant(plan.variant).ranges}
+        self.timing(replace(plan, settings={name: value for name, value in plan.settings.items() if name in declared}))
+        return self._measurement_for(plan)
 
     def _empty_plan(self, nodes: int, settings: Mapping[str, Any], python: Interpreter) -> Plan:
         phases = Phases(3 * SECOND, 5 * SECOND, 6 * SECOND)

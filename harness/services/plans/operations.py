@@ -154,21 +154,19 @@ def _draw_requested_steps(
 ) -> list[PlannedOperation]:
     """Return the operations for the requests. A read looks for a recent write of its subject, if the model allows."""
     brief_ns = min(each.timeout_ns for each in requests)
+    if isinstance(workload, LockWorkload):  # a lock that is held through an outage may rightly expire
+        return list(_requested_lock_steps(workload, requests, brief_ns // 2))
     has_reads = type(workload).reads_of is not Workload.reads_of
     reads: defaultdict[int, list[Call]] = defaultdict(list)
     planned: list[PlannedOperation] = []
     for request in requests:
         client = clients[request.client]
-        if isinstance(workload, LockWorkload):  # a lock that is held through an outage may rightly expire
-            step = _lock_step(workload, request.client, request.at_ns, brief_ns // 2, request.node)
-            planned += [replace(each, timeout_ns=request.timeout_ns) for each in step]
-            continue
         if not isinstance(workload, TransactionWorkload):  # a transaction needs several keys
             client.round_key = f"k{request.subject}"
         if reads[request.subject] and not request.is_write:
             calls = [client.choice(reads[request.subject][-RECENT_WRITES:])]
         else:
-            calls = _draw_step(workload, client, is_write=request.is_write)
+            calls = _draw_step(workload, client, is_write=request.is_write or _is_drained(workload, planned))
         for call in calls:
             is_write = call.action in workload.write_actions
             is_preparation = request.is_write and not is_write
@@ -179,11 +177,31 @@ def _draw_requested_steps(
     return planned
 
 
+def _is_drained(workload: Workload, planned: Sequence[PlannedOperation]) -> bool:
+    """Return whether these operations may leave a container empty, so that a removal would show little, or block."""
+    if not isinstance(workload, ContainerWorkload):
+        return False
+    additions = sum(each.action in workload.write_actions for each in planned)
+    return additions <= len(planned) - additions
+
+
+def _requested_lock_steps(workload: Workload, requests: Sequence[Request], hold_ns: int) -> Iterator[PlannedOperation]:
+    """Yield a step for each request whose client holds nothing. A holder would wait for itself, and keep the lock."""
+    released_ns: dict[int, int] = {}
+    for request in requests:
+        if request.at_ns >= released_ns.get(request.client, 0):
+            released_ns[request.client] = request.at_ns + hold_ns
+            for each in _lock_step(workload, request.client, request.at_ns, hold_ns, request.node):
+                yield replace(each, timeout_ns=request.timeout_ns)
+
+
 def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:
     """Return a step up to its last write, or one without a write. If the workload has no such step, return any."""
     first = len(client.attempts)
+    estimates = vars(workload).copy()
     for _ in range(STEP_DRAWS_MAX):
         del client.attempts[first:]
+        vars(workload).update(estimates)  # a discarded append must not count toward the length of a log
         workload.step(client)
         attempts = client.attempts[first:]
         has_write = any(map(workload.may_have_written, attempts))
@@ -342,7 +360,6 @@ def _final_reads(
         lambda call: Attempt(call, Kind.OK, -1) if next(numbers) < FINAL_READS_MAX else Attempt(call, Kind.FAIL),
     )
     workload.read_back(reader, attempts)
-    reads = [each.call for each in reader.attempts] or [each.call for each in attempts[-1:]]
-    reads = [read for read in reads if read.argument is None] or reads  # a read of everything is enough
+    reads = workload.without_redundant_reads([each.call for each in reader.attempts or attempts[-1:]])
     clients = {read: number % stage.clients for number, read in enumerate(reads)}
     yield from (plan_call(clients[read], stage.final_ns, read, node) for read in reads for node in nodes)

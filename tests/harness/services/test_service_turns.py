@@ -78,6 +78,18 @@ def test_some_requests_wait_out_an_outage_and_others_follow_the_failover(draw, o
     assert following >= 20
 
 
+def test_some_reads_at_a_victim_wait_for_a_time_scale_after_the_failover(draw):
+    assert any(
+        each.action == "get"
+        and each.node in outage.nodes
+        and each.timeout_ns > TIMING.scale_ns
+        and TIMING.scale_ns < each.at_ns - outage.at_ns < outage.undo_after_ns - TIMING.scale_ns
+        for plan in draw(faults="crash")
+        for outage in long_outages(plan)
+        for each in plan.operations
+    )
+
+
 def test_written_values_are_unique_and_the_final_reads_cover_them(draw):
     for plan in draw():
         puts = [each for each in plan.operations if each.action == "put" and not each.probe]
@@ -95,6 +107,12 @@ def test_faults_and_requests_stay_within_what_the_service_allows(draw, faults):
         assert len(crashed) <= 1
         assert "n1" not in crashed
         assert {each.node for each in plan.operations} == {"n1", "n2"}
+
+
+def test_removals_do_not_outnumber_additions(draw):
+    for plan in draw(model="queue"):
+        actions = [each.action for each in plan.operations if each.at_ns < plan.phases.final_ns]
+        assert 0 < actions.count("dequeue") <= actions.count("enqueue")
 
 
 def test_timeouts_follow_the_latency(draw):
