@@ -182,7 +182,8 @@ def assert_check_agrees(upheld, *command):
 @pytest.mark.slow
 @pytest.mark.linux("simulates a service")
 def test_check_agrees_with_the_claim_of_a_service(upheld):
-    assert_check_agrees(upheld, "run", DOCUMENTED / "file_store.py", "--faults", "power-loss", "--runs", 8)
+    # Both outcomes are needed. Any power loss refutes this store, but a crash does so only after a truncation.
+    assert_check_agrees(upheld, "run", DOCUMENTED / "file_store.py", "--faults", "crash", "--runs", 8)
 
 
 @pytest.mark.slow
