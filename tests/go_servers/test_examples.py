@@ -89,8 +89,10 @@ def test_the_lost_write_of_old_etcd_is_shrunk_and_repeats(tmp_path):
     failure = run(f"{ETCD}:OLD", "--runs", 100)["failures"][0]
     assert failure["seed"] < 100
     assert failure["plan_operations"] <= 4
+    assert failure["plan_faults"] == 1
     assert "lost unsynced writes" in command("show", "latest").stdout
-    assert "\n".join(failure["story"][:4]) in (EXAMPLES.parents[1] / "README.md").read_text(encoding="utf-8")
+    counterexample, _, _ = "\n".join(failure["story"]).partition("Faults during")
+    assert f"```text\n{counterexample}```" in (EXAMPLES.parents[1] / "README.md").read_text(encoding="utf-8")
     assert "GOVERSION" in json.loads(Path(failure["plan"]).read_text())["expect"]["toolchain"]
 
     def repeat(number):
