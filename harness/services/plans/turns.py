@@ -30,11 +30,12 @@ FAILOVER_PERCENT: Final = (120, 160)
 """The time that the other nodes get to replace the victims, in percent of the time scale."""
 
 OUTAGE_WEIGHTS: Final = {"partition": 12, "crash": 3, "pause": 1}
-PARTITION_WEIGHTS: Final = {"complete": 11, "unconfirmed": 6, "forwarded": 3, "one-way": 1, "one-peer": 1}
+PARTITION_WEIGHTS: Final = {"complete": 11, "idle": 5, "unconfirmed": 5, "forwarded": 2, "one-way": 1, "one-peer": 1}
 """The shapes of a partition. With `complete`, only the victims have their last writes.
 
 With `unconfirmed`, their input is cut first, so the peers get a write but cannot confirm it. With `forwarded`, their
-output is held before that, so the same happens to a write that a peer passes on to them.
+output is held before that, so the same happens to a write that a peer passes on to them. With `idle`, they get
+no write at all, because one that cannot commit may block their reads or make them step down.
 """
 
 REREAD_MAX: Final = 3
@@ -163,7 +164,7 @@ class Turns:
             self._add(Fault(fault="pause", nodes=victims), cut_ns, end_ns)
         elif kind == "crash":
             self._crash(victims, cut_ns, end_ns)
-            if self._rng.happens(1, 2):  # then only the disks have the last write
+            if self._rng.happens(3, 4):  # then only the disks have the last write
                 self._crash(others, cut_ns, cut_ns)
         elif others:
             return self._isolate(victims, others, cut_ns, end_ns)
@@ -217,7 +218,7 @@ class Turns:
         if shape == "crash" or rng.happens(1, 5):
             write_ns -= rng.below(2 * self._latency_ns)
         # A second write would often hide what becomes of one that is in doubt.
-        if shape != "forwarded":
+        if shape not in {"forwarded", "idle"}:
             self._write(victims, write_ns, until_ns=until_ns)
         if shape in {"forwarded", "crash"} or (shape != "unconfirmed" and rng.happens(1, 3)):
             self._write(others, write_ns, until_ns=cut_ns + self._scale_ns * FAILOVER_PERCENT[0] // 100)

@@ -90,6 +90,15 @@ def test_some_reads_at_a_victim_wait_for_a_time_scale_after_the_failover(draw):
     )
 
 
+def test_some_isolated_nodes_get_only_reads(draw):
+    def actions_at_victims(plan, outage):
+        span = range(outage.at_ns - 10 * TIMING.latency_ns, outage.at_ns + outage.undo_after_ns)
+        return {each.action for each in plan.operations if each.node in outage.sides[1] and each.at_ns in span}
+
+    plans = draw(faults="partition")
+    assert {"get"} in [actions_at_victims(plan, each) for plan in plans for each in long_outages(plan) if each.sides]
+
+
 def test_written_values_are_unique_and_the_final_reads_cover_them(draw):
     for plan in draw():
         puts = [each for each in plan.operations if each.action == "put" and not each.probe]
