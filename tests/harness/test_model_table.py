@@ -129,11 +129,15 @@ def test_stress(row, monkeypatch):
 
 
 @pytest.mark.linux("runs simulated services")
+@pytest.mark.usefixtures("one_process")
 @pytest.mark.parametrize("row", select_rows("service"))
 def test_service(row, upheld, tmp_path):
     file = tmp_path / "served_store.py"
     file.write_text(SERVICE_FILE.format(folder=str(FOLDER), title=row.title))
-    result = upheld("run", file, "--runs", 10, "--keep-going", "--no-shrink", "--jobs", 1)
+    for runs in (10,) if row.is_correct else (1, 10):  # the first run refutes most stores, and needs no calibration
+        result = upheld("run", file, "--runs", runs, "--keep-going", "--no-shrink", "--jobs", 1)
+        if result.status in {1, 2}:
+            break
     if row.behavior in {"refuses cas", "aborts writes"}:  # a service must first show that each action works
         assert result.status == 2
         assert "never succeeded without faults" in result.err
