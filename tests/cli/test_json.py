@@ -37,7 +37,7 @@ FAILURE = {
 }  # fmt: skip
 GROUP = {
     "system", "variant", "mutants", "workload", "profile", "settings", "runs", "asked", "cut_short", "completed", "unproven",
-    "faults", "spared", "findings", "extended_for", "extended_to", "sizes",
+    "faults", "faults_injected", "spared", "findings", "extended_for", "extended_to", "sizes",
 }  # fmt: skip
 KEPT = {
     "system", "run", "folder", "variant", "mutants", "seed", "operations", "faults", "verdicts", "anomalies", "is_running", "sometimes",

@@ -10,7 +10,7 @@ import dataclasses
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
-from typing import Any, Final, NamedTuple, Protocol
+from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -18,6 +18,7 @@ from ....histories.errors import UsageError
 from ....histories.event import Kind
 from ....histories.trace import Note
 from ....impl.node import SECOND
+from ...campaigns.measurer import CheckProbe
 from ...commands.addresses import parse_addresses
 from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import SeededRng
@@ -34,13 +35,6 @@ from .samples import can_repeat_freely, choose_samples
 
 RECOVERY_BOUND: Final = "recovery_bound_ns"
 """The setting that holds the time from the heal to the recovery deadline, if the phases of the plan give too little."""
-
-
-class CheckProbe(Protocol):
-    """Checks the probe runs for a campaign."""
-
-    def __call__(self, run: Run, *, is_valid_workload: bool) -> bool:
-        """Return whether a probe has failed. Unless its operations are a valid workload, its history shows nothing."""
 
 
 class _Measurement(NamedTuple):

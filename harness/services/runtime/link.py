@@ -67,11 +67,6 @@ class Link:
         self.locate_caller: Callable[[], list[str]] | None = None
         self.effects: list[channel.Entry] = []
 
-    @property
-    def is_machine(self) -> bool:
-        """Whether this process is a machine, and not the simulator or the fork server."""
-        return bool(self.name)
-
     def emit(self, *effect: Any) -> None:
         """Queue an effect, which the simulator applies when all threads wait."""
         self.effects.append(effect)

@@ -16,7 +16,7 @@ from typing import Any, NoReturn
 
 from ...commands.addresses import parse_addresses
 from ...commands.server import REFUSED
-from ..definition import cluster_of, is_async
+from ..definition import OptionChecks, cluster_of, is_async
 from ..machine import ADMIN, Machine, ServiceCall
 from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
@@ -29,6 +29,7 @@ def run_role(reference: str) -> NoReturn:
     """Import the service at `origin:NAME`, and run this machine's part of it."""
     machine = Machine(name=LINK.name, nodes=LINK.nodes, folder=Path(LINK.folder), settings=LINK.settings)
     client = _Client(machine)
+    OptionChecks.are_enabled = False
     try:
         service = _load(reference)
         if cluster := cluster_of(service):
