@@ -198,7 +198,11 @@ def test_sqlite_is_as_durable_as_its_manual_says(check, name, expect):
 def test_the_first_screen_shows_errors_and_untried_faults(upheld):
     result = upheld("run", f"{FILE}:SUPERVISED", "--engine", "inline")
     assert result.status == 0
-    for text in ("exception: ConnectionRefusedError", "ended with ValueError at small_stores.py", "power-loss, clocks"):
+    for text in (
+        "exception: ConnectionRefusedError",
+        "ended with ValueError at small_stores.py",
+        "power-loss, torn, clocks",
+    ):
         assert text in result.out
 
 
