@@ -7,6 +7,7 @@ make the runs and decide when there are enough:
   `executors`, which can run them in other processes.
 - `saved_plans` tries the saved failures before any seed, and `nearby` searches the plans near one that now passes.
 - `timed_search` shares the time of `--search-for` among campaigns.
+- `probe_checks` checks the runs with which a `measurer` measures a service, also before any seed.
 - `run_group.RunGroup.decide` checks a run, and extends it if it is too short for a verdict.
 - `requirements` lists what a claim lacks for a pass. That list decides both when to stop and the verdict.
 
