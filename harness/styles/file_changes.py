@@ -15,6 +15,10 @@ ODDS: Final = {"truncate": 2, "remove": 2, "rename": 3, "create": 4, "write": 4}
 CHANGES_MAX: Final = 16
 """A crash follows one of a node's first so many changes of a kind."""
 
+SERIES_KILLS: Final = 6
+SERIES_GAP_MAX: Final = 5
+"""The most changes from one kill of a series to the next."""
+
 
 def add_crashes_after_file_changes(draft: Draft) -> None:
     """Kill each node after a change. A power loss would usually undo the change, so it may only follow later."""
@@ -32,3 +36,16 @@ def add_crashes_after_file_changes(draft: Draft) -> None:
             # the last moment before a sync would hide that.
             if plan.settings.get("power_loss") and (kind == "write" or rng.happens(1, 2)):
                 draft.faults.append(replace(kill, cause="power-loss", on=replace(on, k=on.k + 1)))
+    # A single node has no replication to test, so all its plans can spend their time on restarts.
+    if draft.crashable and (plan.style == "between-syncs" or plan.nodes == 1):
+        _add_series(draft, rng.choice(draft.crashable))
+
+
+def _add_series(draft: Draft, node: str) -> None:
+    """Kill one node every few changes. Often only one step of one action is unsafe, and a single kill misses it."""
+    # The changes that initialize the files occur only once, so consecutive seeds begin at consecutive ones.
+    change = 1 + draft.plan.seed % CHANGES_MAX
+    for _ in range(SERIES_KILLS):
+        on = Occurrence(node, "file_change", change)
+        draft.faults.append(Fault(fault="crash", cause="kill", on=on, undo_after_ns=0))
+        change += draft.rng.between(1, SERIES_GAP_MAX)

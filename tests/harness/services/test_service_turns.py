@@ -150,3 +150,12 @@ def test_a_seed_with_the_opening_keeps_its_style(draw):
     for plan in plans:
         filled_ns = max(each.at_ns for each in plan.operations if each.key == "f1")
         assert min(each.at_ns for each in plan.faults) > filled_ns
+
+
+def test_consecutive_seeds_kill_a_single_node_at_each_of_its_first_changes_to_files(draw):
+    series = [
+        [each.on.k for each in plan.faults if each.on and each.on.event == "file_change"]
+        for plan in draw(nodes=1, seeds=range(9))
+    ]
+    assert sorted(map(min, series)) == list(range(1, 10))
+    assert all(len(set(changes)) > 3 for changes in series)
