@@ -108,10 +108,15 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     def replay(cls, path: Path, options: ReplayOptions, /) -> ReplayResult:
         """Run the plan with a full trace, check its claims, and save the new run. Then search nearby plans."""
         registry = open_plan_registry(path, options)
+        python = read_plan(path).python
+        # The system is loaded first, because it may add folders of packages to the import path.
+        changes = ", ".join(version_changes(python.versions if python else {}))
+        if changes:
+            options.warn(f"the replay may differ, because the run was saved with {ascii(changes)[1:-1]}")
         require_finishes(path, partial(_replay_in_worker, path, options.store, options.modules), options.warn)
         result = replay(path, registry)
         plan, store = result.run.plan, Store(options.store)
-        if plan.python and any(version_changes(plan.python.versions)):
+        if changes:
             result = replace(result, is_same_code=False)
         system, origin = registry.system(plan.system), registry.origin_of(plan.system)
         _explain_program_replay(result, system, origin, options)
@@ -166,9 +171,6 @@ class ServicesWorld(SimulatorWorld):
         plan = read_plan(path)
         if unsupported := {each.fault for each in plan.faults} - cls.faults:
             raise UsageError(f"{path}: cannot inject {min(unsupported)!r} into a service; remove it from the plan")
-        changes = ", ".join(version_changes(plan.python.versions if plan.python else {}))
-        if changes:
-            options.warn(f"the replay may differ, because the run was saved with {ascii(changes)[1:-1]}")
         try:
             return super().replay(path, options)
         finally:
