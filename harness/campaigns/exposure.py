@@ -15,7 +15,9 @@ from ..simulator.run import Run
 
 def count_injected_faults(run: Run) -> dict[str, int]:
     """Count the faults that began, by kind. A property of the links or disks counts once if it had an effect."""
-    began = Counter(run.plan.faults[index].fault for index in run.began_ns)
+    faults = [run.plan.faults[index] for index in run.began_ns]
+    began = Counter(each.fault for each in faults)
+    began.update(each.cause for each in faults if each.cause == "power-loss")  # these are crashes too
     return dict.fromkeys(run.fired, 1) | dict(began)
 
 

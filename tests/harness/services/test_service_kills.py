@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from service_runs import SECOND, results
 
 from upheld import Budget, Fault, Plan, System, UsageError, Variant, run_plan
+from upheld.harness.campaigns.exposure import count_injected_faults
 from upheld.harness.faults.crash_causes import with_crash_causes
 from upheld.harness.plan import Disk, Interpreter, Occurrence, Phases, PlannedOperation, parse_plan, write_plan
 from upheld.harness.services.host import ServiceHost
@@ -186,3 +187,8 @@ def test_each_crash_of_a_service_gets_a_cause():
 def test_changes_without_a_write_call_have_their_time():
     result = service_runs.run("file_ages.py", "measure", disk_revision=1, machine_revision=1)
     assert results(result) == [(30, 20, 10)]
+
+
+def test_power_losses_have_their_own_count():
+    result = run("idle", RESTART, replace(RESTART, cause="power-loss", at_ns=2 * SECOND))
+    assert count_injected_faults(result) == {"crash": 2, "power-loss": 1}
