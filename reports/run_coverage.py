@@ -41,7 +41,10 @@ def _tested_lines(rows: Sequence[ClaimResult]) -> Iterator[str]:
         best = max((row for row in measured if row.system == system), key=lambda row: row.ok_during_faults or 0)
         label = f"tested for {best.id}" if len(rows) > 1 else "tested"
         operations = counted(best.ok_during_faults or 0, "operation")
-        yield f"{label}: {counted(best.runs, 'conclusive run')}, in which {operations} succeeded during faults"
+        line = f"{label}: {counted(best.runs, 'conclusive run')}, in which {operations} succeeded during faults"
+        if best.faults_injected and not best.ok_during_faults:  # a single node serves nothing while it is down
+            line += f" ({format_counts(best.faults_injected)})"
+        yield line
 
 
 def describe_faults(result: ClaimResult | GroupResult) -> str:

@@ -7,7 +7,7 @@ from upheld.claims.suite_runs import SuiteResult
 from upheld.histories.coverage import Coverage, CoverageEntry
 from upheld.reports.conformance import render_suite
 from upheld.reports.distinct import render_distinct_run
-from upheld.reports.run_coverage import extra_run_lines
+from upheld.reports.run_coverage import extra_run_lines, first_screen_lines
 from upheld.testing.campaign import format_failure
 from upheld.testing.keywords import render_text
 
@@ -103,3 +103,9 @@ def test_a_marked_test_leaves_remarks_out_only_after_a_failure(verdict):
 def test_extra_runs_have_one_reason():
     extended = group(runs=20, extended_to="try every kind of fault")
     assert extra_run_lines([extended], 5) == ["Made 20 runs, to try every kind of fault."]
+
+
+@pytest.mark.parametrize(("succeeded", "ending"), [(0, "(crash \N{MULTIPLICATION SIGN}7)"), (3, "during faults")])
+def test_a_pass_counts_its_faults_if_no_operation_succeeded_during_them(succeeded, ending):
+    upheld = row("upheld", ok_during_faults=succeeded, faults_injected={"crash": 7})
+    assert first_screen_lines([upheld])[0].endswith(ending)
