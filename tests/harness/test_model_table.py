@@ -138,7 +138,8 @@ def test_service(row, upheld, tmp_path):
         result = upheld("run", file, "--runs", runs, "--keep-going", "--no-shrink", "--jobs", 1)
         if result.status in {1, 2}:
             break
-    if row.behavior in {"refuses cas", "aborts writes"}:  # a service must first show that each action works
+    # A service must first show that each action works.
+    if row.behavior in {"refuses cas", "aborts writes"} or row.title == "blocking-queue loses every write":
         assert result.status == 2
         assert "never succeeded without faults" in result.err
         return

@@ -123,10 +123,10 @@ def draw_operations(
     attempts = [attempt for client in clients for attempt in client.attempts]
     if opening:
         attempts += [Attempt(each.call, Kind.INFO) for each in opening.calls]
-    planned = [
-        *(each for each in planned if each.at_ns <= stage.quiet_ns),
-        *_final_reads(workload, attempts, stage, rng),
-    ]
+    planned = [each for each in planned if each.at_ns <= stage.quiet_ns]
+    if isinstance(workload_for(model, actions), BlockingQueueWorkload):
+        planned += _refill(workload, clients[0], stage)
+    planned += _final_reads(workload, attempts, stage, rng)
     return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
 
 
@@ -342,6 +342,14 @@ def _lock_step(workload: Workload, client: int, at_ns: int, hold_ns: int, node: 
     acquire = PlannedOperation(client, at_ns, "acquire", None, owner, node)
     release = replace(acquire, action="release", at_ns=at_ns + hold_ns, undoes="" if owner else "acquire")
     return [each for each in (acquire, release) if each.action in workload.actions]
+
+
+def _refill(workload: Workload, client: _Collector, stage: Stage) -> Iterator[PlannedOperation]:
+    """Yield calls that leave an element for the final reads, because none of them succeeds on an empty blocking queue."""
+    for node in _final_nodes(stage):
+        first = len(client.attempts)
+        workload.closing(client)
+        yield from (plan_call(0, stage.final_ns, each.call, node) for each in client.attempts[first:])
 
 
 def _final_reads(
