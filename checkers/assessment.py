@@ -19,7 +19,7 @@ from .inference import InferenceResult
 from .inference.named_checkers import NAMED_CHECKERS
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
-from .verdict import Refuted, Undecided, Verdict, describe, truth_of, undecided_on
+from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -132,7 +132,8 @@ class Assessment:
     frontier_checks: tuple[ConsistencyCheck, ConsistencyCheck] | None = None
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
     @property
     def model_verdicts(self) -> list[ModelVerdict]:

@@ -26,7 +26,7 @@ from .isolation.levels import CAUSAL, LEVELS, STRICT
 from .linearizability import Linearizable
 from .linearizability.observed import effects_of
 from .reads_from.relation import READS, WRITES, Outside
-from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, truth_of, undecided_on
+from .verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous, undecided_on
 
 if TYPE_CHECKING:
     from .isolation.decision import IsolationCheck
@@ -65,7 +65,8 @@ class ModelVerdict(NamedTuple):
     implied_by: str
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
 
 @dataclass(kw_only=True)

@@ -1,6 +1,6 @@
 """The verdicts of checkers: Upheld, Refuted and Undecided, each with its evidence.
 
-Converting a verdict to bool raises TypeError, so that an undecided verdict cannot be mistaken for a pass:
+An upheld verdict is true, and converting any other to bool raises (see `histories.truth`). To branch, match it:
 
     match Linearizable(Register()).check(history):
         case Upheld(witness): ...
@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
-from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, TypeVar, cast
 
 from msgspec import structs
 
@@ -58,16 +58,21 @@ class Finding:
     coverage: Coverage = field(default_factory=Coverage, compare=False)
     advice: tuple[Advice, ...] = field(default=(), compare=False, repr=False)
 
-    def __bool__(self) -> NoReturn:
-        raise TypeError(f"a verdict is not a bool: match it against Upheld, Refuted and Undecided\n{self}")
+    def __bool__(self) -> bool:
+        __tracebackhide__ = True
+        name = verdict_name(cast("Verdict", self))
+        return require_upheld(name, *self._detail_lines(), self._headline(), *self.notes)
 
-    def __str__(self) -> str:
+    def _headline(self) -> str:
         subject = f"{self.checker} of {self.model}" if self.model else self.checker
         operation_count = (
             f"{self.operations:,} operation{'' if self.operations == 1 else 's'}" if self.operations else ""
         )
         head = ", ".join(filter(None, (subject, operation_count)))
-        lines = [f"{type(self).__name__}{': ' if head else ''}{head}", *self._detail_lines(), *self.notes]
+        return f"{type(self).__name__}{': ' if head else ''}{head}"
+
+    def __str__(self) -> str:
+        lines = [self._headline(), *self._detail_lines(), *self.notes]
         if isinstance(self, Upheld):
             lines += [line for line in describe_omitted(self.coverage) if line not in self.notes]
         return "\n    ".join(line for text in lines for line in text.split("\n"))
@@ -347,11 +352,6 @@ VERDICT_NAMES: Mapping[type[Finding], str] = {Upheld: "upheld", Refuted: "refute
 def verdict_name(verdict: Verdict) -> str:
     """Return `upheld`, `refuted` or `undecided`."""
     return VERDICT_NAMES[type(verdict)]
-
-
-def truth_of(verdict: Verdict) -> bool:
-    """Return the truth value of a result that holds `verdict`: True if it is upheld. Otherwise raise `TypeError`."""
-    return isinstance(verdict, Upheld) or require_upheld(verdict_name(verdict), str(verdict))
 
 
 def is_vacuous(verdict: Verdict) -> bool:

@@ -11,7 +11,7 @@ import msgspec
 from ..checkers.verdict import Refuted, Undecided, Verdict, most_severe_name
 from ..harness.campaigns.failures import with_hints
 from ..harness.campaigns.handler_errors import find_fatal_error
-from ..harness.campaigns.nearby import NearbyResult, let_clients_finish, name_replay, overall_verdict
+from ..harness.campaigns.nearby import NearbyResult, explain_nearby, let_clients_finish, name_replay, overall_verdict
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import RunGroup
@@ -34,7 +34,7 @@ from .claim import Trials
 from .groups import run_groups
 from .outcomes import result_of_replay
 from .registry import Registry, load
-from .results import ClaimResult
+from .results import ClaimResult, explain_claims
 from .run_coverage import error_entries
 from .scripts.checking import recheck_script, script_claim
 
@@ -78,7 +78,11 @@ class ReplayResult(msgspec.Struct, frozen=True, kw_only=True):
         return [row.id for row in self.results if row.kind == "sometimes" and row.verdict == "upheld"]
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        details = [*explain_claims(self.results, self.verdict), *explain_nearby(self.nearby)]
+        if self.differs:
+            details.append("the run differs from the saved one, although the code is unchanged")
+        return require_upheld(self.verdict, *details)
 
     @property
     def cited_run(self) -> Run:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 import msgspec
@@ -155,15 +155,24 @@ class ClaimResult(msgspec.Struct, frozen=True, kw_only=True):
     coverage: Coverage = NO_COVERAGE
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict, self.id, self.reason, *self.story)
+        __tracebackhide__ = True
+        return require_upheld(self.verdict, *explain_claims([self], self.verdict))
+
+
+def explain_claims(rows: Iterable[ClaimResult], verdict: str) -> Iterator[str]:
+    """Yield the violation or the reason of each claim that has this verdict, followed by its id and replay command."""
+    for row in rows:
+        if row.verdict == verdict:
+            yield from (*row.story, row.reason, f"{row.id}: {verdict}", row.replay or "")
 
 
 class ClaimResults(list[ClaimResult]):
     """A list of results that passes `assert` only if it is not empty and all of them are upheld."""
 
     def __bool__(self) -> bool:
-        failing = [f"{row.id}: {row.verdict}" for row in self if row.verdict != "upheld"]
-        return require_upheld(most_severe_name(row.verdict for row in self), *failing)
+        __tracebackhide__ = True
+        verdict = most_severe_name(row.verdict for row in self)
+        return require_upheld(verdict, *explain_claims(self, verdict))
 
 
 class GroupResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -265,13 +274,16 @@ class SystemResult(msgspec.Struct, frozen=True, kw_only=True):
     exceptions: list[ExceptionResult] = []
 
     def __bool__(self) -> bool:
+        __tracebackhide__ = True
         required = [row for row in self.claims if row.required]
         # Other variants are expected to fail when they are tested beside the reference.
         references = [row for row in required if row.variant == "reference"]
-        verdicts = [row.verdict for row in references or required or self.claims]
-        if any(each.is_undecided for each in self.not_applicable):
+        deciding = references or required or self.claims
+        verdicts = [row.verdict for row in deciding]
+        if untested := [each.reason for each in self.not_applicable if each.is_undecided]:
             verdicts.append("undecided")
-        return require_upheld(most_severe_name(verdicts))
+        verdict = most_severe_name(verdicts)
+        return require_upheld(verdict, *explain_claims(deciding, verdict), *untested)
 
 
 def result_of_group(campaign: Campaign, cut_short: str) -> GroupResult:

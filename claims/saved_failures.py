@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ..checkers.verdict import Refuted, Undecided, Upheld, verdict_name
-from ..harness.campaigns.nearby import NearbyResult, is_replay_name
+from ..harness.campaigns.nearby import NearbyResult, explain_nearby, is_replay_name
 from ..harness.campaigns.store import Store, classify_run
 from ..harness.world import PLAN_FILES, ReplayOptions, SavedRun, load_world
 from ..histories.errors import UpheldError, UsageError
@@ -44,7 +44,8 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
     is_witness: bool = False
 
     def __bool__(self) -> bool:
-        return require_upheld(self.outcome, self.reason)
+        __tracebackhide__ = True
+        return require_upheld(self.outcome, self.reason, *explain_nearby(self.nearby))
 
 
 def verdict_of_replay(result: Any) -> str:

@@ -20,7 +20,7 @@ from .code_coverage import CodeCoverage
 from .conformance.exceptions import exception_claim
 from .conformance.suite import TIERS, SuiteClaim, tier_of
 from .registry import Registry, load
-from .results import ClaimResult, DistinctResult, ExceptionResult, GroupResult
+from .results import ClaimResult, DistinctResult, ExceptionResult, GroupResult, explain_claims
 from .verification import check_fault_budget, verify_claims
 
 
@@ -68,7 +68,9 @@ class SuiteResult(msgspec.Struct, frozen=True, kw_only=True):
     exceptions: list[ExceptionResult] = []
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        untested = [each.reason for each in self.not_applicable if each.is_undecided]
+        return require_upheld(self.verdict, *explain_claims(self.claims, self.verdict), *untested)
 
 
 def run_suite(

@@ -15,6 +15,7 @@ from types import FrameType
 from typing import Final, NamedTuple
 
 from ..histories.errors import NondeterministicRun, UpheldError, UsageError, occasion_of
+from ..histories.truth import UndecidedError
 from .ownership import PACKAGE, display_path, library_name, owner
 from .time_limits import Stop
 
@@ -49,13 +50,13 @@ def is_allocation_failure(error: BaseException | None) -> bool:
 def is_programming_error(error: BaseException, factory: object) -> bool:
     """Return whether an exception in the node or client that `factory` created is a mistake in the user's code.
 
-    That is true of Python's own exceptions, such as `TypeError`, and of a subclass of `AssertionError`. Another exception
-    class of the user's, `SystemExit` and a panic are ways to crash on purpose.
+    That is true of Python's own exceptions, such as `TypeError`, of `UndecidedError`, and of a subclass of `AssertionError`.
+    Another exception class of the user's, `SystemExit` and a panic are ways to crash on purpose.
     """
     package = _package_of(type(error))
     is_pythons = isinstance(error, Exception) and (package in sys.stdlib_module_names or package == "msgspec")
     is_users = locate(error) is not None or _package_of(factory) not in OWN_PACKAGES
-    return is_users and (is_pythons or isinstance(error, AssertionError))
+    return is_users and (is_pythons or isinstance(error, AssertionError | UndecidedError))
 
 
 def _package_of(definition: object) -> str:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import inspect
 from collections.abc import Awaitable, Iterator, Mapping
 
+from ..histories.truth import RefutedError, UndecidedError
+
 
 def why_no_truth_value(result: object) -> str:
     """Return why a result cannot stand for true or false, as a phrase that follows the function's name, or "".
@@ -23,6 +25,8 @@ def why_no_truth_value(result: object) -> str:
         return problem
     try:
         bool(result)
+    except (RefutedError, UndecidedError) as error:
+        return f"returned a result that is not upheld; return True or False instead: {error}"
     except Exception:  # noqa: BLE001  # `__bool__` may raise anything
         return f"returned {describe_type(result)}, which is neither true nor false; use all(...) or any(...)"
     return ""

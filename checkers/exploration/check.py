@@ -9,7 +9,7 @@ from typing import Any, Final
 from ...specs.protocols.initial import TooManyInitialStates
 from ...specs.protocols.rules import Rules, SpecStep, rules_of
 from ...usercode.time_limits import TimeUp, time_limit
-from ..verdict import Refuted, Undecided, Upheld, Verdict, truth_of
+from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .coverage import remarks_on, remarks_on_skipped
 from .explore import ExplorationResult, ProgressCallback, explore
 from .goals import check_goals, skip_goals
@@ -70,7 +70,8 @@ class PropertyResult:
     deadlock: Behavior | None = None
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
 
 NOT_SAFE: Final = "liveness is checked only if the invariants are upheld"

@@ -11,7 +11,7 @@ from ...histories.coverage import Coverage, CoverageEntry
 from ...histories.text import counted
 from ...specs.protocols.rules import Goal, Rules
 from ...usercode.time_limits import TimeUp, time_limit
-from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields, truth_of
+from ..verdict import Anomaly, Undecided, Verdict, conclude, finding_fields
 from .fair_cycles import FairCycles
 from .graph import Graph, TooManyStates, build_graph
 from .itf import to_itf
@@ -34,7 +34,8 @@ class GoalResult(NamedTuple):
     run: dict[str, Any] | None = None
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
 
 def check_goals(rules: Rules, *, states_max: int | None = None, timeout_s: float | None = None) -> Iterator[GoalResult]:

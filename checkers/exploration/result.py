@@ -71,12 +71,14 @@ class ExplorationResult:
         return not (has_property and any(self.fired.values()))
 
     def __bool__(self) -> bool:
+        __tracebackhide__ = True
         if self.run is not None:
-            return require_upheld("refuted", self.broken)
-        is_complete = self.runs is None and not self.cut_short
-        if is_complete and not self.is_vacuous:
-            return True
-        return require_upheld("undecided", "invariant_verdict(rules, result) gives the reason")
+            return require_upheld(
+                "refuted", "a deadlock is reachable" if self.broken == DEADLOCK else f"{self.broken} is violated"
+            )
+        if self.cut_short or self.runs is not None:
+            return require_upheld("undecided", self.cut_short or "a simulation does not visit all states")
+        return not self.is_vacuous or require_upheld("undecided", "there is no invariant, or no action was enabled")
 
     @property
     def never_fired(self) -> list[str]:

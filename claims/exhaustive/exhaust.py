@@ -27,7 +27,7 @@ from ..action_coverage import action_entries, field_entries
 from ..claim import Claim
 from ..outcomes import result_of_verdict
 from ..registry import load
-from ..results import ClaimResult
+from ..results import ClaimResult, explain_claims
 from .counterexample import check_schedule, save_counterexample, save_schedule_error
 from .scoping import SearchProblem, trials_of
 from .stored import SearchedCode, StoredSearch
@@ -85,7 +85,8 @@ class ExhaustResult(msgspec.Struct, frozen=True, kw_only=True):
     notes: list[str]
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        return require_upheld(self.verdict, *explain_claims(self.claims, self.verdict))
 
     @property
     def verdict(self) -> str:

@@ -22,7 +22,6 @@ from ...harness.system import System
 from ...harness.world import ReplayOptions, World
 from ...histories.errors import UsageError
 from ...histories.steps import StepRecord
-from ...histories.truth import require_upheld
 from ...usercode.ownership import display_path
 from ..outcomes import result_of_replay
 from ..registry import load
@@ -55,7 +54,8 @@ class ScheduleReplayResult(NamedTuple):
     skipped: tuple[int, ...]
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.replayed)
 
     @property
     def verdict(self) -> str:

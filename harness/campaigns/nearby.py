@@ -86,7 +86,8 @@ class NearbyResult(msgspec.Struct, frozen=True, kw_only=True):
     replay: str | None = None
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        return require_upheld(self.verdict, *explain_nearby(self))
 
     def saved_by(self, save: Callable[[], Path], options: ReplayOptions) -> NearbyResult:
         """Call `save`, which returns the folder of a run, and return the result with its paths."""
@@ -138,6 +139,11 @@ def search_nearby(
     if not passed:
         return replace(result, verdict="undecided", reason="none of them could have failed"), None
     return result, None
+
+
+def explain_nearby(result: NearbyResult | None) -> tuple[str, ...]:
+    """Return the violation that a search found, or the reason why it is undecided."""
+    return () if result is None else (*result.story, result.reason)
 
 
 def overall_verdict(exact: Sequence[Verdict], name: str, nearby: NearbyResult | None) -> str:

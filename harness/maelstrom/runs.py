@@ -16,7 +16,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.maelstrom import find_protocol_violation, with_availability
 from ...checkers.step_limits import check_with_recheck
-from ...checkers.verdict import Refuted, Undecided, Verdict, describe, truth_of, without_advice
+from ...checkers.verdict import Refuted, Undecided, Verdict, describe, without_advice
 from ...histories.event import PHASES, Kind
 from ...histories.files import write_history
 from ...histories.history import History, HistoryBuilder
@@ -54,7 +54,8 @@ class ProgramRun:
     started_ns: int | None = None
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
     @property
     def program(self) -> Program:

@@ -23,6 +23,7 @@ from ..campaigns.nearby import (
     PROCESS_BUDGET,
     Attempt,
     NearbyResult,
+    explain_nearby,
     let_clients_finish,
     name_nearby_run,
     name_replay,
@@ -88,7 +89,10 @@ class MaelstromResult:
     nearby: NearbyResult | None = None
 
     def __bool__(self) -> bool:
-        return require_upheld(self.verdict)
+        __tracebackhide__ = True
+        if self.verdict == verdict_name(self.checked.verdict):
+            return bool(self.checked)
+        return require_upheld(self.verdict, *explain_nearby(self.nearby))
 
     @property
     def verdict(self) -> str:

@@ -18,7 +18,7 @@ from typing import Any, Final, Literal
 
 import msgspec
 
-from ...checkers.verdict import Refuted, Verdict, describe, truth_of
+from ...checkers.verdict import Refuted, Verdict, describe
 from ...histories.columnar.matching import READS
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Kind
@@ -65,7 +65,8 @@ class SpecTestResult:
     folder: Path | None = None
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as `upheld spec test --json` prints it."""

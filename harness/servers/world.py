@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import msgspec
 
-from ...checkers.verdict import Refuted, Verdict, truth_of
+from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
 from ...histories.history import History
 from ...specs.objects.registry import MODELS
@@ -82,7 +82,8 @@ class ServersResult:
     config: ClusterConfig
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
 
 class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):

@@ -16,7 +16,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question
 from ...checkers.coverage import add_entries
 from ...checkers.isolation.phenomena import Occurrence, find_phenomena
-from ...checkers.verdict import Refuted, Upheld, Verdict, most_severe_name, verdict_name
+from ...checkers.verdict import Refuted, Upheld, Verdict, most_severe
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError, no_such
 from ...histories.files import read_history
@@ -66,7 +66,10 @@ class SqlResult:
     folder: Path
 
     def __bool__(self) -> bool:
-        return require_upheld(most_severe_name(map(verdict_name, self.verdicts)))
+        __tracebackhide__ = True
+        if not self.verdicts:
+            return require_upheld("undecided", "no isolation level was checked")
+        return bool(most_severe(self.verdicts, Upheld()))
 
 
 class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):

@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous, truth_of
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...histories.text import counted
 from .control.choices import script_of
 from .coverage import Coverage
@@ -42,7 +42,8 @@ class RerunResult(NamedTuple):
     is_outdated: bool = False
 
     def __bool__(self) -> bool:
-        return truth_of(self.result.verdict)
+        __tracebackhide__ = True
+        return bool(self.result.verdict)
 
 
 def run_schedule(testbed: Testbed, plan: StressPlan) -> CheckedRun:

@@ -31,7 +31,8 @@ class Conclusion(msgspec.Struct, frozen=True):
     because: str
 
     def __bool__(self) -> bool:
-        return require_upheld(self.word)
+        __tracebackhide__ = True
+        return require_upheld(self.word, f"{self.because} is {self.word}")
 
 
 class Contradiction(AssertionError):

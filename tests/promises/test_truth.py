@@ -13,12 +13,15 @@ from typing import Any
 import pytest
 from surface import PUBLIC, resolve
 
-from upheld import Anomaly, Refuted, Undecided, Upheld, Verdict
+from upheld import Anomaly, Refuted, RefutedError, Undecided, UndecidedError, Upheld, Verdict
+from upheld.checkers.consistency import ModelVerdict
 from upheld.checkers.exploration import Simulation, explore, invariant_verdict, simulate
 from upheld.checkers.verdict import verdict_name
 from upheld.claims.applicability import NotApplicable
 from upheld.claims.results import ClaimResult, ClaimResults, SystemResult
 from upheld.specs.protocols import action, invariant, rules_of
+from upheld.usercode.blame import is_programming_error
+from upheld.usercode.predicates import why_no_truth_value
 
 COMMAND_RESULTS = (
     "checkers.exploration.check.PropertyResult",
@@ -86,7 +89,7 @@ def result_types() -> list[type]:
 
 def row(verdict: str, *, variant: str = "reference", required: bool = True) -> ClaimResult:
     about = {"id": "a.b", "chapter": "", "system": "", "kind": "always", "statement": ""}
-    return ClaimResult(**about, variant=variant, verdict=verdict, required=required)
+    return ClaimResult(**about, variant=variant, verdict=verdict, required=required, reason="why")
 
 
 def asserted(result: object) -> str:
@@ -94,7 +97,7 @@ def asserted(result: object) -> str:
     try:
         assert result
     except TypeError as error:
-        return str(error).removeprefix("the result is ").partition(",")[0]
+        return {RefutedError: "refuted", UndecidedError: "undecided"}[type(error)]
     return "upheld"
 
 
@@ -103,7 +106,7 @@ def test_every_result_type_has_a_truth_value(result_types: list[type]) -> None:
     assert [kind for kind in result_types if not hasattr(kind, "__bool__")] == []
 
 
-@pytest.mark.parametrize("verdict", [Upheld(), Refuted(Anomaly("lost", "lost")), Undecided("late")], ids=verdict_name)
+@pytest.mark.parametrize("verdict", [Upheld(), Refuted(Anomaly("lost", "why")), Undecided("why")], ids=verdict_name)
 def test_only_an_upheld_result_is_true(result_types: list[type], verdict: Verdict) -> None:
     name = verdict_name(verdict)
     others = (
@@ -112,12 +115,46 @@ def test_only_an_upheld_result_is_true(result_types: list[type], verdict: Verdic
         "specs.consistency.lattice.Conclusion",
     )
     for kind in (*result_types, *(pydoc.locate(f"upheld.{each}") for each in others)):
-        stub = type("Stub", (SimpleNamespace,), {"__bool__": kind.__bool__})
-        result = stub(id="", reason="", story=(), not_applicable=[], claims=[row(name)], verdicts=[Upheld(), verdict])
+        stub = type("Stub", (SimpleNamespace,), {"__bool__": kind.__bool__, "__str__": lambda _: "why"})
+        result = stub(
+            id="", reason="why", story=(), not_applicable=[], claims=[row(name)], verdicts=[Upheld(), verdict]
+        )
         result.outcome = result.word = name
         result.result = SimpleNamespace(verdict=verdict)
         result.verdict = name if fields_of(kind).get("verdict") == "str" else verdict
+        result.results = result.claims
+        result.nearby = result.replay = result.differs = None
+        result.because = "why"
+        result.checked = result.replayed = ModelVerdict(verdict, "")
         assert asserted(result) == name, kind
+        if name != "upheld":
+            assert_failure_is_plain(result)
+
+
+def assert_failure_is_plain(result: object) -> None:
+    """Assert that the error begins with the violation or the reason, and that pytest shows only this frame."""
+    with pytest.raises(TypeError, match=r"^why") as failure:
+        bool(result)
+    assert [entry.name for entry in failure.traceback.filter(failure)] == ["assert_failure_is_plain"]
+
+
+def test_only_a_refuted_verdict_fails_an_assertion() -> None:
+    assert Upheld()
+    for verdict in (Refuted(Anomaly("lost", "why")), Undecided("why")):
+        assert asserted(verdict) == verdict_name(verdict)
+        assert_failure_is_plain(verdict)
+    assert issubclass(RefutedError, AssertionError)
+    assert not issubclass(UndecidedError, AssertionError)
+
+
+@pytest.mark.parametrize("verdict", [Refuted(Anomaly("lost", "why")), Undecided("why")], ids=verdict_name)
+def test_a_failing_verdict_in_the_code_under_test(verdict: Verdict) -> None:
+    assert why_no_truth_value(verdict).startswith("returned a result that is not upheld")
+    try:
+        bool(verdict)
+    except TypeError as error:
+        raised = error
+    assert is_programming_error(raised, Unchecked)
 
 
 @pytest.mark.parametrize(

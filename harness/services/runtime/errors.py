@@ -95,7 +95,8 @@ def find_assertion(error: BaseException | None) -> AssertionError | None:
 def expects(frame: FrameType, error: AssertionError) -> bool:
     """Return whether the function names the error's class, or is a validator, whose assertions pydantic catches."""
     caller = str(frame.f_back.f_globals.get("__name__")) if frame.f_back else ""
-    classes = [each for each in type(error).__mro__ if issubclass(each, AssertionError)]
+    # A `RefutedError` can also be caught as a `TypeError`.
+    classes = [each for each in type(error).__mro__ if issubclass(each, AssertionError | TypeError)]
     return caller.partition(".")[0] == "pydantic" or names_any(frame, classes)
 
 

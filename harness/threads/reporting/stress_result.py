@@ -8,7 +8,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ....checkers.verdict import Refuted, Upheld, Verdict, truth_of
+from ....checkers.verdict import Refuted, Upheld, Verdict
 from ....histories.errors import UsageError
 from ....histories.history import History
 from ....usercode.naming import source_of
@@ -50,7 +50,8 @@ class StressResult:
     import_paths: Sequence[Path] = ()
 
     def __bool__(self) -> bool:
-        return truth_of(self.verdict)
+        __tracebackhide__ = True
+        return bool(self.verdict)
 
     def as_test(self, *, factory: object = None) -> str:
         """Return the source of a pytest module that fails for as long as the calls of this failure can fail.

@@ -241,9 +241,10 @@ def test_an_ok_read_without_a_value_is_malformed() -> None:
         check_linearizability(parse("0 invoke read\n0 ok read"), Register())
 
 
-def test_a_verdict_is_no_bool() -> None:
-    with pytest.raises(TypeError, match="not a bool"):
-        bool(check_linearizability(parse("0 invoke read\n0 ok read null"), Register()))
+def test_a_verdict_can_be_asserted() -> None:
+    assert check_linearizability(parse("0 invoke read\n0 ok read null"), Register())
+    with pytest.raises(AssertionError, match="the result is refuted"):
+        bool(check_linearizability(parse("0 invoke read\n0 ok read 7"), Register()))
 
 
 # --- what the header says
