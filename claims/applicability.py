@@ -1,4 +1,4 @@
-"""Which claims of a conformance suite apply to an implementation.
+"""Decides which claims apply to an implementation, for campaigns and scripts alike.
 
 A claim that needs a feature says so itself. Whether the nodes record the notes that a claim needs is shown by the first
 runs of its campaign.
@@ -16,8 +16,9 @@ from ..harness.campaigns.campaign import Campaign
 from ..harness.campaigns.notes import FOLLOWER_COMMITS
 from ..harness.campaigns.requirements import find_shortfalls
 from ..histories.text import counted
-from .claim import Claim
+from .claim import Claim, Trials
 from .conformance.suite import SuiteClaim, tier_of
+from .registry import Registry
 
 NOTES_UNKNOWN: Final = (
     "its notes may be missing because the first runs were killed or had a known failure; fix that first"
@@ -72,9 +73,25 @@ class NotApplicable(msgspec.Struct, frozen=True, kw_only=True):
     observed: str = ""
 
 
-def lacks_feature(claim: Claim) -> bool:
-    """Return whether a claim is known not to apply before any run."""
-    return isinstance(claim, SuiteClaim) and bool(claim.not_applicable)
+def claims_about_runs(registry: Registry, system: str, variant: str, among: Sequence[Claim] = ()) -> list[Claim]:
+    """Return the claims that runs of a variant test, out of `among` or else out of all claims of the system."""
+    claims = [claim for claim in among or registry.claims_of(system) if registry.is_about(claim, variant)]
+    return [claim for claim in claims if isinstance(claim.by, Trials) and claim.by.system == system]
+
+
+def applies_to(claim: Claim, nodes: int | None, faults: str | None = None) -> bool:
+    """Return whether a claim applies to runs with this cluster size and these faults. None stands for the claim's own.
+
+    A claim about a single node does not apply to five, nor a claim about fault-free runs to runs with faults.
+    """
+    assert isinstance(claim.by, Trials)
+    is_calm = claim.by.faults == "calm" and faults not in {None, "calm"}
+    return not is_calm and nodes in {None, claim.by.nodes or nodes}
+
+
+def why_not_applicable(claim: Claim) -> str:
+    """Return what would enable a claim that is known not to apply before any run, such as a feature, or else ""."""
+    return claim.not_applicable if isinstance(claim, SuiteClaim) else ""
 
 
 def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) -> dict[str, NotApplicable]:
@@ -82,8 +99,8 @@ def find_not_applicable(claims: Sequence[Claim], campaigns: Sequence[Campaign]) 
     found = {}
     for claim in claims:
         untested = partial(NotApplicable, id=claim.id, statement=claim.statement, tier=tier_of(claim))
-        if isinstance(claim, SuiteClaim) and claim.not_applicable:
-            found[claim.id] = untested(reason=claim.not_applicable)
+        if reason := why_not_applicable(claim):
+            found[claim.id] = untested(reason=reason)
         for campaign in campaigns:
             if isinstance(claim, SuiteClaim) and claim.without_runs and _has_only_vacuous_runs(claim, campaign):
                 found[claim.id] = untested(reason=claim.without_runs)

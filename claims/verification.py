@@ -27,7 +27,7 @@ from ..harness.swarm import kinds_within
 from ..harness.system import System
 from ..histories.acceptance import describe_unmatched, gaps_of
 from ..histories.errors import UsageError
-from .applicability import find_not_applicable, lacks_feature
+from .applicability import applies_to, claims_about_runs, find_not_applicable, why_not_applicable
 from .claim import Claim, Trials
 from .conformance.exceptions import exception_claim
 from .conformance.timers import check_timers, has_elections
@@ -79,7 +79,7 @@ def verify_claims(
         NondeterministicRun: A system is not deterministic.
         UsageError: None of `options.faults` is within the fault budget of a system.
     """
-    by_variant = _with_premises([each for each in claims if not lacks_feature(each)], variants, registry)
+    by_variant = _with_premises([each for each in claims if not why_not_applicable(each)], variants, registry)
     exceptions = exception_claim(claims) if groups_failures else None
     everywhere = [exceptions.id] if exceptions else []
     groups = [
@@ -236,10 +236,7 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     """
     system = registry.system(name)
     system.variant(options.variant, options.mutants)
-    applicable = [
-        claim for claim in claims or registry.claims_of(system.name) if registry.is_about(claim, options.variant)
-    ]
-    checked = [claim for claim in applicable if isinstance(claim.by, Trials) and claim.by.system == system.name]
+    checked = claims_about_runs(registry, system.name, options.variant, claims)
     if checked and (others := [claim.id for claim in claims if claim not in checked]):
         raise UsageError(
             f"{others[0]} does not apply to runs of {system.name} {options.variant}; see `upheld list claims`"
@@ -247,26 +244,16 @@ def run_system(name: str, registry: Registry, options: Options, claims: Sequence
     if not checked:
         raise UsageError(f"no claim applies to runs of {system.name} {options.variant}; see `upheld list claims`")
     if not claims:
-        checked = [claim for claim in checked if _applies_to(claim, options)] or checked
+        checked = [claim for claim in checked if applies_to(claim, options.nodes, options.faults)] or checked
     check_fault_budget(system, options)
     options = replace(options, records_lines=True)
-    tested = [claim for claim in checked if not lacks_feature(claim)]
+    tested = [claim for claim in checked if not why_not_applicable(claim)]
     groups = [with_state_coverage(group, registry, options) for group in run_groups(tested, registry, options)]
     if not groups:
         return SystemResult(claims=[], groups=[], not_applicable=list(find_not_applicable(checked, ()).values()))
     outcomes = _run_campaigns({options.variant: tested}, groups, choose_run_policy(options), registry, options)
     result = outcomes.summarize(checked, [options.variant])
     return structs.replace(result, states=state_coverage(outcomes.campaigns, registry))
-
-
-def _applies_to(claim: Claim, options: Options) -> bool:
-    """Return whether a claim applies to runs with this cluster size and these faults.
-
-    A claim about a single node does not apply to five, nor a claim about fault-free runs to runs with faults.
-    """
-    assert isinstance(claim.by, Trials)
-    is_calm = claim.by.faults == "calm" and options.faults not in {None, "calm"}
-    return not is_calm and options.nodes in {None, claim.by.nodes or options.nodes}
 
 
 def check_fault_budget(system: System, options: Options) -> None:

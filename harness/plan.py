@@ -356,17 +356,19 @@ class ScriptCheck(msgspec.Struct, frozen=True, omit_defaults=True):
 class Script(msgspec.Struct, frozen=True, omit_defaults=True):
     """Marks a plan that a test made step by step (`simulator.driver`). Such a run differs from others in three ways.
 
-    - It ends at `end_ns` as the test left it, without a heal or any later phase.
+    - It ends at `end_ns` as the test left it, and has only the phases that the test began.
     - The client of an operation is beside the operation's `node`, so a partition treats it as that node.
     - Processes are numbered in the order in which they appear, because the number of clients was not known.
 
     Attributes:
         events: The number of simulator events that the test caused. It raises the event limit of a replay.
         checks: The checks that a replay repeats, in order.
+        phases: The name and start time of each phase after the first. They only mark the history, and end no fault.
     """
 
     events: Annotated[int, msgspec.Meta(ge=0)] = 0
     checks: tuple[ScriptCheck, ...] = ()
+    phases: tuple[tuple[str, Annotated[int, msgspec.Meta(ge=0)]], ...] = ()
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):

@@ -93,7 +93,8 @@ class ClusterMachine(RuleBasedStateMachine):
     Attributes:
         system, suite, nodes, seed, variant, mutants, settings, timeout, determinism, validate_calls: As for
             `SimulatedCluster`. A file is relative to the module of the class.
-        checks: The consistency models or claims to check. Default: the system's safety claims.
+        checks: The consistency models or claims to check. Default: the system's claims. If one of them may need
+            final reads, each example ends with `SimulatedCluster.finish`.
         model: As for `SimulatedCluster.check`.
         faults: Which of partition, crash and pause to inject. Default: those that the system's budget allows.
         cluster: The cluster of the current example.
@@ -154,6 +155,9 @@ class ClusterMachine(RuleBasedStateMachine):
         self._steps = -1
         self._calls: list[tuple[str, StartedCall]] = []
         self._outer_error = sys.exc_info()[1]
+        self._is_torn_down = False
+        # Hypothesis has no hook after `teardown`, so this is the only place to notice an override that skips the check.
+        vars(self)["teardown"] = self._require_teardown
 
     @classmethod
     def run(cls, settings: hypothesis.settings | None = None) -> None:
@@ -264,8 +268,17 @@ class ClusterMachine(RuleBasedStateMachine):
 
     # --- the verdict
 
+    def _require_teardown(self) -> None:
+        type(self).teardown(self)
+        if not self._is_torn_down and sys.exc_info()[1] in (None, self._outer_error):
+            track(None)
+            raise AssertionError(
+                f"{type(self).__name__} is undecided: nothing was checked; its teardown must call super().teardown()"
+            )
+
     def teardown(self) -> None:
         """Wait for the started calls, and check the run. A subclass that overrides this must call it."""
+        self._is_torn_down = True
         error = sys.exc_info()[1]
         if error is not None and error is not self._outer_error:  # a rule has failed, or Hypothesis ends the example
             self._keep_if_final(error)
@@ -278,6 +291,9 @@ class ClusterMachine(RuleBasedStateMachine):
 
     def _check(self) -> None:
         result = self.cluster.check(*as_names(self.checks), model=self.model)
+        if result.needs_finish and result.verdict != "refuted":
+            self.cluster.finish()
+            result = self.cluster.check(*as_names(self.checks), model=self.model)
         tally = _tally.get()
         if tally is not None:
             tally.called.update(action for action, _ in self._calls)

@@ -7,7 +7,7 @@ plan every action that its claims cover, so a sample of their operations shows w
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Final
 
@@ -16,9 +16,10 @@ from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.client_session import resolve
 from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
-from ...histories.values import Value, freeze, normalize_numbers, thaw
+from ...histories.values import Value, freeze, identity, normalize_numbers, thaw, to_json
 from ...impl.node import SECOND
 from .caching import memoize
+from .updates import writes_of
 
 SAMPLED_RUNS: Final = 24
 """The number of runs drawn from each workload. A run may leave out some actions."""
@@ -135,6 +136,34 @@ def _planned_actions(workload: Workload, stage: Stage) -> frozenset[str]:
     return frozenset(each.action for each in sample_operations([workload], stage))
 
 
+def find_unplanned_repeat(workload: Workload, plan: Plan) -> str:
+    """Return, as JSON, a value that a plan writes twice to a key although the workload keeps it unique, or ""."""
+    repeats = _repeated_values(plan.operations)
+    if not repeats or not plans_calls(workload, plan):
+        return ""
+    planned = _repeated_fields(workload, stage_of(plan))
+    return next((to_json(value) for field, value in repeats.items() if field not in planned), "")
+
+
+@memoize
+def _repeated_fields(workload: Workload, stage: Stage) -> set[Hashable]:
+    return {field for run in _sample_runs(workload, stage) for field in _repeated_values(run)}
+
+
+def _repeated_values(operations: Iterable[PlannedOperation]) -> dict[Hashable, Value]:
+    """Return a value that a key receives twice, by action and position in the argument. A name may repeat, and a price not."""
+    seen: set[Hashable] = set()
+    repeats: dict[Hashable, Value] = {}
+    for operation in operations:
+        for key, written in writes_of(operation):
+            for position, value in enumerate(written if isinstance(written, tuple) else [written]):
+                write = identity((key, position, value))
+                if value is not None and write in seen:
+                    repeats[operation.action, position] = value
+                seen.add(write)
+    return repeats
+
+
 def _kinds_of(operations: Iterable[PlannedOperation]) -> set[Value]:
     kinds: set[Value] = set()
     for operation in operations:
@@ -161,8 +190,13 @@ def stage_of(plan: Plan) -> Stage:
 def sample_operations(workloads: Iterable[Workload], stage: Stage) -> Iterator[PlannedOperation]:
     """Yield the operations of some runs of each workload."""
     for workload in workloads:
-        for seed in range(SAMPLED_RUNS):
-            yield from workload.operations(stage, SeededRng(stream(seed, "actions")))
+        for run in _sample_runs(workload, stage):
+            yield from run
+
+
+def _sample_runs(workload: Workload, stage: Stage) -> Iterator[Sequence[PlannedOperation]]:
+    for seed in range(SAMPLED_RUNS):
+        yield workload.operations(stage, SeededRng(stream(seed, "actions")))
 
 
 def _describe(name: str, samples: Sequence[PlannedOperation]) -> Action:

@@ -159,12 +159,17 @@ def campaign_settings(system: System, variant: str, nodes: int) -> Mapping[str, 
 @memoize
 def _complete_settings(system: System, variant: str, nodes: int, given: Mapping[str, Any]) -> dict[str, Any]:
     """Add the defaults, and the settings that only a generated plan has, such as quorums that depend on the size."""
-    implementation = system.variant(variant)
-    settings = {**implementation.settings, **given}
-    workload = next(iter(implementation.workloads), None)
+    settings = {**system.variant(variant).settings, **given}
+    generated = campaign_plan(system, variant, nodes, settings)
+    return settings if generated is None else {**generated.settings, **settings}
+
+
+@memoize
+def campaign_plan(system: System, variant: str, nodes: int, settings: Mapping[str, Any]) -> Plan | None:
+    """Return the first plan of a campaign of the main workload without faults, or None if there is no workload."""
+    workload = next(iter(system.variant(variant).workloads), None)
     if workload is None:
-        return settings
-    generated = generate_plan(
+        return None
+    return generate_plan(
         system, variant=variant, workload=workload, profile="calm", seed=0, nodes=nodes, settings=settings
     )
-    return {**generated.settings, **settings}

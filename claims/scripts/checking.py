@@ -1,24 +1,22 @@
 """Checks the run of a script. `SimulatedCluster.check` and `upheld replay` both do so here.
 
-A script has no heal and no final reads, and its faults are arbitrary. So of a system's claims, only the *safety claims*
-apply by default: those of the kind *always* that its campaigns test under all usual faults, with the settings of the script.
+A name stands for a consistency model (`consistency`) or for some claims (`selection`, `claim_checks`). This module
+combines their verdicts, and withholds the pass of a script that has put nothing at risk.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Final
 
 from msgspec.structs import replace
 
-from ...checkers.assess import assess
-from ...checkers.effects import REGISTER_EFFECTS, Effects
+from ...checkers.convergence.final_reads import FinalReads
+from ...checkers.effects import REGISTER_EFFECTS
 from ...checkers.evidence import vacuity_reason
-from ...checkers.linearizability.observed import effects_of
-from ...checkers.staleness.decision import MODEL_OF, UNITS
+from ...checkers.runs.unread import describe_unread, find_unread
 from ...checkers.verdict import (
     Anomaly,
     Refuted,
@@ -30,38 +28,25 @@ from ...checkers.verdict import (
     verdict_name,
     without_advice,
 )
-from ...harness.campaigns.checking import apply_checker, count_at_risk
-from ...harness.campaigns.notes import missing_kinds, recorded_kinds
-from ...harness.faults import kinds_of
 from ...harness.plan import Plan, ScriptCheck
 from ...harness.simulator.driver import NodeRaised
 from ...harness.simulator.run import Run
 from ...harness.system import System
-from ...histories.errors import MalformedHistory, UsageError
-from ...histories.event import MISSING, PHASES, Event, Kind, Operation
+from ...histories.event import MISSING, Kind, Operation
 from ...histories.evidence import Evidence
-from ...histories.history import History
 from ...histories.truth import require_upheld
-from ...specs.consistency.lattice import family
-from ...specs.consistency.models import MODELS
-from ...specs.model import Model
-from ..claim import Claim, Trials, ids_matching
-from ..conformance.exceptions import exception_claim
-from ..conformance.suite import needed_notes
+from ..claim import Claim, Trials
 from ..registry import Registry
-from .actions import plans_all_calls, plans_calls, unplanned_actions
-from .arguments import campaign_settings
-from .sessions import why_no_session_at_risk
-from .updates import CALL_EFFECTS, why_no_update
+from .actions import plans_calls
+from .claim_checks import check_claim
+from .consistency import check_consistency, check_convergence, consistency_named
+from .ending import Ending
+from .selection import select_claims, untested_settings
+from .updates import calls_of, why_no_update, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
 """The names of the verdicts that come from none of a script's checks."""
-
-NOT_AT_RISK: Final = (
-    "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
-    'the final reads of a campaign; check a consistency model, as in check("linearizable"), or run a campaign'
-)
 
 
 @dataclass(frozen=True, repr=False)
@@ -73,11 +58,13 @@ class ClusterCheckResult:
         deciding: Those that determine the result. A claim that the script never put at risk is left out if another
             claim of the same check was at risk.
         left_out: The claims of the system about which a check without names says nothing.
+        needs_finish: Whether `SimulatedCluster.finish` may put a further claim or model of the check at risk.
     """
 
     verdicts: Mapping[str, Verdict]
     deciding: Mapping[str, Verdict]
     left_out: tuple[str, ...] = ()
+    needs_finish: bool = False
 
     @property
     def verdict(self) -> str:
@@ -128,17 +115,31 @@ def check_script(
         plan: The script.
         evidence: Its history and trace.
         registry: The registry of its system.
-        names: The consistency models and claims, or "" for the safety claims.
+        names: The consistency models and claims, or "" for the default claims.
         model: The name of the object model, or "".
 
     Raises:
-        UsageError: A name is neither a consistency model nor a safety claim.
+        UsageError: A name is neither a consistency model nor a claim that a script can check.
     """
     verdicts: dict[str, Verdict] = {}
     deciding: dict[str, Verdict] = {}
     left_out: list[str] = []
+    ending = Ending(plan, registry.system(plan.system))
+    evidence = ending.without_outdated_phases(evidence)
+    is_finished = ending.is_reached(evidence)
+    has_updates = any(each.outcome is not Kind.FAIL and writes_of(each) for each in calls_of(evidence))
+    needs_finish = False
     for name in names:
-        checked = _run_check(name, model, plan, evidence, registry)
+        consistency = consistency_named(name)
+        is_convergence = consistency.startswith("eventual")
+        if is_convergence:
+            checked = {name: check_convergence(consistency, model, evidence, ending)}
+        elif consistency:
+            checked = {name: check_consistency(consistency, model, evidence, ending.system)}
+        else:
+            checked = _check_claims(name, plan, evidence, registry, is_finished=is_finished)
+        if has_updates and not is_finished and (is_convergence or not consistency):
+            needs_finish |= any(map(is_vacuous, checked.values()))
         found = {each: _without_options(verdict) for each, verdict in checked.items()}
         conclusive = {each: verdict for each, verdict in found.items() if not is_vacuous(verdict)}
         verdicts |= found
@@ -149,7 +150,7 @@ def check_script(
     if evidence.raised:
         anomaly = Anomaly("exception", (str(NodeRaised(evidence.raised[0][1])),))
         verdicts[NO_EXCEPTIONS] = deciding[NO_EXCEPTIONS] = Refuted(anomaly, checker=NO_EXCEPTIONS)
-    return ClusterCheckResult(verdicts, deciding, tuple(left_out))
+    return ClusterCheckResult(verdicts, deciding, tuple(left_out), needs_finish)
 
 
 def _without_options(verdict: Verdict) -> Verdict:
@@ -157,24 +158,27 @@ def _without_options(verdict: Verdict) -> Verdict:
     return without_advice(verdict, *(each.option for each in verdict.advice))
 
 
-def _run_check(name: str, model: str, plan: Plan, evidence: Evidence, registry: Registry) -> dict[str, Verdict]:
-    """Return the verdicts of one check, by consistency model or claim."""
+def _check_claims(
+    name: str, plan: Plan, evidence: Evidence, registry: Registry, *, is_finished: bool
+) -> dict[str, Verdict]:
+    """Return the verdicts on the claims with this name, or on the default claims for ""."""
     system = registry.system(plan.system)
-    calls = _calls(evidence)
-    if consistency := _consistency_named(name):
-        return {name: _check_consistency(consistency, model, evidence, system)}
-    claims = _select_claims(name, plan, registry)
+    calls = calls_of(evidence)
+    claims = select_claims(name, plan, registry)
     if name:
-        return {claim.id: _check_claim(claim, plan, evidence, registry) for claim in claims}
-    established = [claim for claim in claims if not _untested_settings(claim, plan, system)]
+        return {claim.id: check_claim(claim, plan, evidence, system, is_finished=is_finished) for claim in claims}
+    established = [claim for claim in claims if not untested_settings(claim, plan, system)]
     if not established:
-        settings = min((_untested_settings(claim, plan, system) for claim in claims), key=len)
+        settings = min((untested_settings(claim, plan, system) for claim in claims), key=len)
         reason = (
             f"no campaign tests the safety claims of {plan.system} with {', '.join(settings)}; "
             'name a claim or a consistency model, as in check("linearizable")'
         )
         return {SCRIPT: Undecided(reason, checker=SCRIPT)}
-    verdicts = {claim.id: _check_claim(claim, plan, evidence, registry) for claim in established}
+    verdicts = {claim.id: check_claim(claim, plan, evidence, system, is_finished=is_finished) for claim in established}
+    finals = FinalReads(evidence.history)
+    if is_finished and not why_no_update(calls) and (failed := find_unread([each for each in calls if each in finals])):
+        verdicts[SCRIPT] = Undecided(f"after all faults had ended, {describe_unread(failed)}", checker=SCRIPT)
     # Claims about the nodes' notes would pass a system that has done nothing, or whose answers nobody has seen.
     unread = "" if any(map(_has_read, calls)) else vacuity_reason(calls)
     unexamined = _why_calls_unexamined(established, verdicts, plan, system)
@@ -240,7 +244,7 @@ def recheck_script(run: Run, registry: Registry) -> dict[str, Verdict]:
 def _run_at(check: ScriptCheck, run: Run) -> tuple[Plan, Evidence]:
     """Return the plan and the evidence as they were at a check. If changed code is slower, wait for its calls."""
     operations = tuple(each for each in run.plan.operations if each.at_ns <= check.at_ns)
-    completions = sorted(each.completed_ns for each in _calls(run.evidence) if each.completed_ns is not None)
+    completions = sorted(each.completed_ns for each in calls_of(run.evidence) if each.completed_ns is not None)
     end_ns = max([check.at_ns, *completions[: len(operations)]])
     history = run.evidence.history
     trace = run.evidence.trace
@@ -256,185 +260,3 @@ def script_claim(name: str, plan: Plan) -> Claim:
     statements = {NO_EXCEPTIONS: "No node raises an exception.", SCRIPT: "The script passes."}
     by = Trials(lambda _: Undecided("only a script checks it"), system=plan.system, workload="", faults="")
     return Claim(id=name, statement=statements.get(name, f"The history satisfies {name}."), by=by)
-
-
-def _consistency_named(name: str) -> str:
-    """Return the consistency model or family with this id or last part, such as `read-your-writes`, or ""."""
-    try:
-        members = family(name)
-    except UsageError:
-        return next((each for each in MODELS if each.endswith(f".{name}")), "")
-    return members[0] if len(members) == 1 else name
-
-
-def _calls(evidence: Evidence) -> list[Operation]:
-    return [each for each in evidence.history.operations if isinstance(each.process, int)]
-
-
-def _check_consistency(name: str, model: str, evidence: Evidence, system: System) -> Verdict:
-    """Check with the named model, or else with the system's own if it has all actions, or else with an inferred one."""
-    calls = _calls(evidence)
-    if not any(each.outcome is Kind.OK for each in calls):
-        return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
-    if model or system.experiment is None:
-        return _check_with_model(name, model or None, evidence.history)
-    own = system.experiment.model
-    others = sorted({each.action for each in calls}.difference(own.actions))
-    if not others:
-        return _check_with_model(name, own, evidence.history)
-    with suppress(MalformedHistory):  # the names of the actions suggested a model with other results
-        verdict = _check_with_model(name, None, evidence.history)
-        if verdict.model or is_vacuous(verdict) or not isinstance(verdict, Undecided):
-            return verdict
-    reason = (
-        f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}; "
-        "call check() without a name to check its claims"
-    )
-    return Undecided(reason, checker=name)
-
-
-def _check_with_model(name: str, model: Model[Any] | str | None, history: History) -> Verdict:
-    """Return the verdict on a consistency model. It is upheld only if the script put it at risk."""
-    assessment = assess(history, model=model, consistency=name)
-    verdict = assessment.verdict
-    if not isinstance(verdict, Upheld) and not is_vacuous(verdict):
-        return verdict
-    check = assessment.models
-    calls = check.history.operations
-    effects: Effects = CALL_EFFECTS
-    if check.model is not None and all(each.action in check.model.actions for each in calls):
-        effects = effects_of(check.model, check.history) or CALL_EFFECTS
-    reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
-    if reason:
-        return Undecided(reason, is_vacuous=True, checker=name)
-    return _withhold_unbounded(name, verdict)
-
-
-def _withhold_unbounded(name: str, verdict: Verdict) -> Verdict:
-    """Withhold the pass of a staleness model if a read was stale. Some bound fits even the loss of all data."""
-    for measure, model in MODEL_OF.items():
-        unit = UNITS[measure]
-        strictest = 1 if measure == "k" else 0
-        least = verdict.evidence.get(unit, strictest)
-        if name == model and isinstance(verdict, Upheld) and least != strictest:
-            reason = (
-                f"the reads are stale by {unit}={least}, and this model sets no limit; "
-                f'compare the evidence["{unit}"] of its verdict with your own'
-            )
-            return Undecided(reason, evidence=verdict.evidence, checker=name)
-    return verdict
-
-
-def _select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
-    """Return the claims with this name, or the safety claims for ""."""
-    claims = {
-        claim.id: claim
-        for claim in registry.claims_of(plan.system)
-        if claim.kind == "always" and isinstance(claim.by, Trials)
-    }
-    if name:
-        named = [claims[each] for each in ids_matching(name, claims)]
-        if fitting := [claim for claim in named if not _unmet_needs(claim, plan)]:
-            return fitting
-        if named:
-            raise UsageError(f"{named[0].id} needs a cluster with {' and '.join(_unmet_needs(named[0], plan))}")
-        raise UsageError(
-            f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
-            f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
-        )
-    system = registry.system(plan.system)
-    if selected := [claim for claim in claims.values() if _is_safety_claim(claim, plan, system)]:
-        return selected
-    raise UsageError(f'{plan.system} has no safety claims; name a consistency model, as in check("linearizable")')
-
-
-def _unmet_needs(claim: Claim, plan: Plan) -> list[str]:
-    """Return the size and the settings that a claim fixes and a script lacks, as arguments of the cluster."""
-    assert isinstance(claim.by, Trials)
-    needs = []
-    if claim.by.nodes not in {None, plan.nodes}:
-        needs.append(f"nodes={claim.by.nodes}")
-    settings = {name: value for name, value in claim.by.settings.items() if plan.settings.get(name) != value}
-    if settings:
-        needs.append(f"settings={settings}")
-    return needs
-
-
-def _untested_settings(claim: Claim, plan: Plan, system: System) -> list[str]:
-    """Return the settings of a script that the campaigns of a claim do not use, as in `r=1`."""
-    assert isinstance(claim.by, Trials)
-    fixed = {name: [value] for name, value in claim.by.settings.items()}
-    used = {**campaign_settings(system, plan.variant, plan.nodes), **fixed}
-    return [f"{name}={plan.settings.get(name)!r}" for name in used if plan.settings.get(name) not in used[name]]
-
-
-def _is_safety_claim(claim: Claim, plan: Plan, system: System) -> bool:
-    by = claim.by
-    assert isinstance(by, Trials)
-    if not (claim.required and plan.variant in claim.variants and by.nodes in {None, plan.nodes}):
-        return False
-    if by.faults == "storm":
-        return True
-    # A claim with its own workload or with fewer faults assumes something, such as a node that stays reachable.
-    main_workload = next(iter(system.variant(plan.variant).workloads), "")
-    tolerated = system.budget.faults & {"crash", "partition"}
-    return by.workload == main_workload and tolerated.issubset(kinds_of(by.faults))
-
-
-def _check_claim(claim: Claim, plan: Plan, evidence: Evidence, registry: Registry) -> Verdict:
-    """Return the verdict on a claim. It is upheld only if the script put it at risk."""
-    assert isinstance(claim.by, Trials)
-    if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
-        return _vacuous(claim, f"the nodes recorded no note {' or '.join(missing)}")
-    workload = registry.system(plan.system).variant(plan.variant).workloads.get(claim.by.workload)
-    try:
-        verdict = apply_checker(claim.id, claim.by.checker, evidence)
-    except MalformedHistory:
-        if workload is None or plans_all_calls(workload, plan):
-            raise
-        return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
-    if isinstance(verdict, Refuted):
-        return verdict
-    reason = _why_not_at_risk(claim, evidence)
-    # A checker that has reached a limit stays undecided, so that no other claim can carry the pass.
-    has_finished = isinstance(verdict, Upheld) or is_vacuous(verdict)
-    if not reason and has_finished and workload is not None and (others := unplanned_actions(workload, plan)):
-        reason = (
-            f"its workload {claim.by.workload} never calls {', '.join(sorted(others))}, so its checker may have ignored "
-            "those calls; check it before them, or add them to the workload"
-        )
-    if not reason and is_vacuous(verdict):
-        reason = NOT_AT_RISK  # the checker's own reason assumes a campaign or a command
-    if not reason and isinstance(verdict, Undecided) and _waits_for_the_end(claim, verdict, evidence):
-        reason = f"it needs the last phases of a campaign's run: {verdict.reason}"
-    return _vacuous(claim, reason) if reason else verdict
-
-
-def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:
-    """Return why a run that does not refute a claim says nothing about it, or ""."""
-    calls = _calls(evidence)
-    # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
-    if calls and not any(each.outcome is Kind.OK for each in calls):
-        return vacuity_reason(calls)
-    if claim.antecedent is None and (reason := why_no_update(calls)):
-        return reason
-    if exception_claim([claim]):
-        return "no node raised an exception, which alone proves nothing"
-    return "" if count_at_risk(claim.id, claim.antecedent, evidence) else NOT_AT_RISK
-
-
-def _vacuous(claim: Claim, reason: str) -> Undecided:
-    return Undecided(reason, is_vacuous=True, checker=claim.id)
-
-
-def _waits_for_the_end(claim: Claim, verdict: Undecided, evidence: Evidence) -> bool:
-    """Return whether a claim is undecided for want of the last phases. If so, adding them changes its verdict or reason."""
-    assert isinstance(claim.by, Trials)
-    if verdict.until_ns:
-        return True
-    history = evidence.history
-    end_ns = max(history[-1].time or 0, evidence.trace[-1].time)
-    phases = [Event(process=PHASES, kind=Kind.INFO, action=name, time=end_ns) for name in ("heal", "quiet", "final")]
-    ended = replace(evidence, history=History.of_events([*history, *phases], header=history.header))
-    other = apply_checker(claim.id, claim.by.checker, ended)
-    return not isinstance(other, Undecided) or other.reason != verdict.reason

@@ -26,10 +26,12 @@ from ...histories.trace import Trace
 from ...impl.node import SECOND
 from ...platforms import shell
 from ...usercode.ownership import display_path
+from ..conformance.stores.availability import ATTEMPTS
 from .actions import Action, actions_of, bind_call, freeze_all
 from .arguments import empty_plan, locate_system, to_ns, to_timeout_ns
 from .calls import StartedCall
 from .checking import ClusterCheckResult, check_script
+from .ending import Ending
 from .faults import InjectedFault, build_fault
 from .saving import save_script
 from .tracking import is_tracking, track
@@ -154,10 +156,13 @@ class SimulatedCluster:
                 f"the client {client!r} is still waiting for {self._last_calls[name]}; "
                 "wait for that call, or use another client"
             )
-        number = self._client_numbers.setdefault(name, len(self._client_numbers))
-        operation = PlannedOperation(number, 0, action, key, argument, node, timeout_ns)
+        return self._invoke(name, PlannedOperation(0, 0, action, key, argument, node, timeout_ns))
+
+    def _invoke(self, name: Hashable, operation: PlannedOperation) -> StartedCall:
+        """Begin an operation as the client with this name."""
+        operation = replace(operation, client=self._client_numbers.setdefault(name, len(self._client_numbers)))
         call = self._last_calls[name] = StartedCall(operation, self._wait_for)
-        self._places[name] = node
+        self._places[name] = operation.node
         self._step().invoke(operation, call.complete)
         return call
 
@@ -386,13 +391,42 @@ class SimulatedCluster:
 
     # --- checking and saving
 
+    def finish(self) -> None:
+        """End the run as a campaign does, so that `check` can decide convergence and durability.
+
+        End all faults, restart the crashed nodes, wait for the started calls and the system's recovery time, and read each
+        updated key at each node. A read that fails raises nothing. After another fault or update, finish again.
+        """
+        driver = self._step()
+        for number in list(driver.active):
+            driver.end_fault(number)
+        self.restart()
+        driver.begin_phase("heal")
+        driver.finish_operations()
+        driver.begin_phase("quiet")
+        ending = Ending(driver.plan, self.system)
+        driver.advance(driver.now + ending.quiet_ns)
+        driver.begin_phase("final")
+        # A read that is cut off before the recovery bound would say nothing about the node.
+        timeout_ns = max(ending.plan.client_timeout_ns, ending.quiet_ns)
+        for read in ending.plan_reads(self.history):
+            driver.advance(driver.now + read.at_ns)
+            for node in self.nodes:
+                self._read_with_retries(replace(read, node=node, timeout_ns=timeout_ns))
+
+    def _read_with_retries(self, read: PlannedOperation) -> None:
+        for _ in range(ATTEMPTS):
+            if self._invoke(self._idle_client(read.node), read).wait().outcome == "ok":
+                return
+
     def check(self, *names: str, model: str = "") -> ClusterCheckResult:
         """Wait for the started calls, and check the run so far. Use it as in `assert cluster.check()`.
 
         The result is upheld only if each name is, and if no node has raised an exception.
 
         Args:
-            names: Consistency models such as "linearizable", or claims of the system. Default: its safety claims.
+            names: Consistency models such as "linearizable", or claims of the system. Default: its safety claims
+                and, after `finish`, those about convergence, durability and recovery.
             model: The name of the object model for a consistency model. Default: the system's own, or an inferred one.
         """
         if not all(isinstance(each, str) for each in (*names, model)):

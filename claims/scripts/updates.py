@@ -12,8 +12,10 @@ from typing import Final
 from ...checkers.effects import REGISTER_EFFECTS, ActionEffects, Effects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.grouping import group_by
+from ...harness.plan import PlannedOperation
 from ...histories.event import Kind, Missing, Operation
-from ...histories.values import identity
+from ...histories.evidence import Evidence
+from ...histories.values import Value, freeze, identity
 
 OTHER_UPDATES: Final = ("append", "create", "insert", "post", "propose", "reply", "send", "set", "transfer", "update")
 OTHER_READS: Final = ("get-local", "learn", "list", "locate", "range", "search")
@@ -48,3 +50,21 @@ def _has_changed_result(calls: Sequence[Operation]) -> bool:
         if len(results) > 1:
             return True
     return False
+
+
+def calls_of(evidence: Evidence) -> list[Operation]:
+    """Return the operations of the clients, without those of the operator."""
+    return [each for each in evidence.history.operations if isinstance(each.process, int)]
+
+
+def writes_of(call: Operation | PlannedOperation) -> list[tuple[Value, Value]]:
+    """Return the keys and values that a call may write. Any action that is not known as a read may write its argument."""
+    key = freeze(call.key)
+    argument = freeze(call.argument)
+    if call.action == "txn" and isinstance(argument, tuple):
+        return [
+            (step[1], step[2]) for step in argument if isinstance(step, tuple) and len(step) == 3 and step[0] != "r"
+        ]
+    if call.action == "cas" and isinstance(argument, tuple) and argument:
+        return [(key, argument[-1])]
+    return [] if call.action in CALL_EFFECTS.observations else [(key, argument)]

@@ -102,6 +102,7 @@ class Driver:
         self._operations: list[PlannedOperation] = []
         self._faults: list[Fault] = []
         self._joins: list[Fault] = []
+        self._phases: list[tuple[str, int]] = []
         self.active: dict[int, Fault] = {}
         self.leader: str | None = None
         self._leader_term: object = None
@@ -130,7 +131,7 @@ class Driver:
             operations=tuple(self._operations),
             faults=tuple(self._faults),
             phases=Phases(end_ns, end_ns, end_ns, end_ns),
-            script=Script(events=self._events),
+            script=Script(events=self._events, phases=tuple(self._phases)),
         )
 
     @property
@@ -181,6 +182,12 @@ class Driver:
             assert fault.at_ns is not None
             self._faults[number] = replace(fault, undo_after_ns=at_ns - fault.at_ns)
             self._simulation.nemesis.schedule_end(at_ns, number)
+
+    def begin_phase(self, name: str) -> None:
+        """Record in the history that a phase begins now."""
+        with self._input() as at_ns:
+            self._phases.append((name, at_ns))
+            self._simulation.schedule_phase(name, at_ns)
 
     def advance(self, until_ns: int, is_done: Callable[[], object] = lambda: False) -> None:
         """Run until this time, or until `is_done`, which is called after each instant and may add inputs."""

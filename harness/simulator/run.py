@@ -78,6 +78,10 @@ class Simulation:
         """Schedule an operation of a script. A client is created at its first operation."""
         self._kernel.at(operation.at_ns, self._invoke, operation)
 
+    def schedule_phase(self, name: str, at_ns: int) -> None:
+        """Schedule the event that marks a phase of a script."""
+        self._kernel.at(at_ns, self._phase, name)
+
     def _invoke(self, operation: PlannedOperation, _: None) -> None:
         if operation.client in self._script_sessions:
             self._script_sessions[operation.client].add(operation)
@@ -96,6 +100,8 @@ class Simulation:
         if kernel.plan.script:
             for operation in kernel.plan.operations:
                 self.schedule_operation(operation)
+            for name, at_ns in kernel.plan.script.phases:
+                self.schedule_phase(name, at_ns)
         else:
             kernel.at(phases.heal_ns, self._heal)
             kernel.at(phases.quiet_ns, self._phase, "quiet")

@@ -1,4 +1,4 @@
-"""Stores for the suite linearizable-store, each with one flaw."""
+"""Stores for the suites linearizable-store and available-store, most with one flaw."""
 
 import random
 import time
@@ -96,3 +96,43 @@ class Floods(LazyPrimary):
 
     def on_timer(self, name, out):
         out.set_timer(name, 0)
+
+
+class SingleCopy(Forgets):
+    """Linearizable: only the first node serves requests, and it stores its writes."""
+
+    write = LazyPrimary.write
+
+
+class Entry(Message, frozen=True):
+    key: str
+    stamped: tuple[int, str, int]
+
+
+class Gossip(LazyPrimary):
+    """Convergent, but neither causal nor linearizable: each key has its own versions, and spreads in its own messages."""
+
+    def on_start(self, out):
+        out.set_timer("gossip", 500_000_000)
+
+    def on_timer(self, name, out):
+        for peer in self.context.peers:
+            for key, stamped in self.values.items():
+                out.send(peer, Entry(key, stamped))
+        self.on_start(out)
+
+    def on_message(self, sender, message, out):
+        held = self.values.get(message.key, (0, "", None))
+        match message:
+            case Get():
+                out.send(sender, Result(message.msg_id, held[2]))
+            case Put():
+                self.write(Update(message.key, (held[0] + 1, self.context.id, message.value)), out)
+                out.send(sender, Result(message.msg_id))
+            case Entry() if message.stamped > held:
+                self.write(Update(message.key, message.stamped), out)
+
+
+class Island(Gossip):
+    def on_start(self, out):
+        pass

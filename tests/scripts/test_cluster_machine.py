@@ -12,7 +12,17 @@ from pathlib import Path
 import pytest
 from hypothesis import Phase, settings
 from hypothesis.stateful import rule, run_state_machine_as_test
-from script_stores import Forgets, HidesWrites, LazyPrimary, Raises, RefusesAll, RefusesWrites
+from script_stores import (
+    Forgets,
+    Gossip,
+    HidesWrites,
+    Island,
+    LazyPrimary,
+    Raises,
+    RefusesAll,
+    RefusesWrites,
+    SingleCopy,
+)
 
 from upheld import NodeRaised, Undecided
 from upheld.claims.scripts import checking, tracking
@@ -57,7 +67,7 @@ def steps_of(failure: pytest.ExceptionInfo) -> list[str]:
     ],
 )
 def test_a_broken_system_is_refuted_in_five_steps(broken) -> None:
-    with pytest.raises(AssertionError, match=r"^refuted: .*linearizable") as failure:
+    with pytest.raises(AssertionError, match=r"(?m)^refuted: .*linearizable") as failure:
         broken.run(settings(QUICK, max_examples=300, stateful_step_count=20))
     assert 2 <= len(steps_of(failure)) <= 5
 
@@ -116,7 +126,6 @@ def test_an_exception_in_a_node_fails_the_example() -> None:
     [
         (RefusesAll, "no example could have been refuted"),
         (RefusesWrites, "no example could have been refuted"),
-        (HidesWrites, "no example could have been refuted"),
     ],
 )
 def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
@@ -126,23 +135,51 @@ def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
         refusing.TestCase().runTest()
 
 
+def test_a_store_that_refuses_the_final_reads_is_refuted() -> None:
+    with pytest.raises(AssertionError, match=r"^refuted: store\.available_after_heal"):
+        users(HidesWrites).run(UNSHRUNK)
+
+
 def test_a_check_that_is_never_conclusive_is_undecided() -> None:
-    never_crashes = users(LazyPrimary, checks=["linearizable", "store.durable"], faults=())
-    with pytest.raises(AssertionError, match=r"(?s)Machine is undecided: .*store\.durable"):
-        never_crashes.run(settings(UNSHRUNK, max_examples=5, stateful_step_count=1))
+    without_notes = users(LazyPrimary, checks=["linearizable", "store.version_order"], faults=())
+    with pytest.raises(AssertionError, match=r"(?s)Machine is undecided: .*store\.version_order"):
+        without_notes.run(settings(UNSHRUNK, max_examples=5, stateful_step_count=1))
+
+
+@pytest.mark.parametrize(
+    "run", [lambda cls: cls.run(UNSHRUNK), lambda cls: run_state_machine_as_test(cls, settings=UNSHRUNK)]
+)
+def test_a_teardown_that_skips_the_check_fails_the_test(run) -> None:
+    with pytest.raises(AssertionError, match=r"nothing was checked; .* super\(\)\.teardown"):
+        run(users(LazyPrimary, teardown=lambda _: None))
+
+
+@pytest.mark.parametrize(
+    ("checks", "correct", "broken"),
+    [
+        pytest.param("eventual", Gossip, Island, id="convergence"),
+        pytest.param((), Gossip, Island, id="claims of an available store"),
+        pytest.param("linearizable", SingleCopy, Gossip, id="linearizability"),
+    ],
+)
+def test_a_machine_separates_the_stores_with_and_without_a_property(checks, correct, broken) -> None:
+    suite = "linearizable-store" if checks == "linearizable" else "available-store"
+    machine(system=correct, suite=suite, checks=checks).run(settings(UNSHRUNK, max_examples=10))
+    with pytest.raises(AssertionError, match=f"^refuted: {checks or 'ap.converges'}"):
+        machine(system=broken, suite=suite, checks=checks).run(UNSHRUNK)
 
 
 @pytest.mark.parametrize(
     "run", [lambda cls: cls.run(UNSHRUNK), lambda cls: run_state_machine_as_test(cls, settings=UNSHRUNK)]
 )
 def test_a_check_that_reaches_a_limit_fails_the_test(monkeypatch, run) -> None:
-    original = checking._check_consistency
+    original = checking.check_consistency
 
     def limited(name, model, evidence, system):
         is_long = len(evidence.history.operations) > 1
         return Undecided("out of steps") if is_long else original(name, model, evidence, system)
 
-    monkeypatch.setattr(checking, "_check_consistency", limited)
+    monkeypatch.setattr(checking, "check_consistency", limited)
     with pytest.raises(AssertionError, match="out of steps"):
         run(users(LazyPrimary, checks="linearizable"))
 

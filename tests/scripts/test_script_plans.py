@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from script_stores import LazyPrimary, Raises
 
 from upheld import NodeRaised, NondeterministicRun, SimulatedCluster, run_plan
+from upheld.claims.conformance.catalog import suite_named
 from upheld.claims.scripts import tracking
 from upheld.claims.scripts.actions import sample_operations, stage_of
 from upheld.harness.plan import parse_plan, write_plan
@@ -31,6 +32,15 @@ OTHERS = (
     f"{SUITES / 'available_store.py'}@available-store",
     f"{SUITES / 'sharded_store.py'}@sharded-store",
 )
+STORE_SUITES = ("raft", "linearizable-store", "quorum-store", "available-store", "primary-backup", "sharded-store")
+REFERENCES = (
+    *GUIDE,
+    *(name for name in OTHERS if "@" not in name),  # the skeletons of the suites are incomplete
+    "multipaxos",
+    "txn-si",
+    "txn-rc",
+    *(f"{suite_named(name).reference}@{name}" for name in STORE_SUITES),
+)
 OTHER_FAULTS = {
     "loss": {"rate": 0.3},
     "delay": {"rate": 0.5, "amount": 0.02},
@@ -40,16 +50,29 @@ OTHER_FAULTS = {
 }
 
 
-def random_script(system: str, seed: int, *, stays_in_claims: bool = False) -> SimulatedCluster:
+def with_repeats(operations: list, rng: random.Random) -> list:
+    """Draw operations with replacement, and give each the key of some operation with the same action."""
+    return [
+        replace(each, key=rng.choice([other.key for other in operations if other.action == each.action]))
+        for each in rng.choices(operations, k=rng.randint(3, len(operations)))
+    ]
+
+
+def random_script(system: str, seed: int, *, stays_in_claims: bool = False, repeats: bool = False) -> SimulatedCluster:
     """Run overlapping calls between random faults. Within the claims, clients stay put and faults are in the budget."""
     rng = random.Random(seed)
     cluster = SimulatedCluster(system, seed=seed, timeout=0.4)
     budget = cluster.system.budget.faults
     workloads = cluster.system.variant("reference").workloads.values()
     named = {}
-    for operation in islice(sample_operations(workloads, stage_of(cluster.plan)), 14):
+    operations = list(islice(sample_operations(workloads, stage_of(cluster.plan)), 14))
+    if repeats:
+        operations = with_repeats(operations, rng)
+    # Under frequent faults, few repeated writes would both succeed.
+    calm_steps = ["none", "heal"] * (rng.choice([0, 4, 12]) if repeats else 0)
+    for operation in operations:
         node = rng.choice(cluster.nodes)
-        match rng.choice(["partition", "heal", "crash", "pause", "inject", "sleep", "none", "none"]):
+        match rng.choice(["partition", "heal", "crash", "pause", "inject", "sleep", "none", "none", *calm_steps]):
             case "partition":
                 cluster.partition(node)
             case "heal":
@@ -83,6 +106,8 @@ def random_script(system: str, seed: int, *, stays_in_claims: bool = False) -> S
 def test_a_random_script_replays_with_the_same_history_and_notes(system: str, size) -> None:
     for seed in range(size(10)):
         cluster = random_script(system, seed)
+        if seed == 0:
+            cluster.finish()
         evidence = run_plan(parse_plan(write_plan(cluster.plan)), cluster.system).evidence
         assert list(evidence.history) == list(cluster.history), seed
         assert evidence.history.header == cluster.history.header
@@ -95,6 +120,29 @@ def test_no_random_script_refutes_a_correct_system(system: str, size) -> None:
     for seed in range(size(15)):
         result = random_script(system, seed, stays_in_claims=True).check()
         assert result.verdict != "refuted", f"seed {seed}: {result}"
+
+
+def check_reference(seed: int) -> None:
+    """No script within the fault budget refutes a reference, with or without repeated values and the ending."""
+    turn, number = divmod(seed, len(REFERENCES))
+    cluster = random_script(REFERENCES[number], seed, stays_in_claims=True, repeats=turn % 3 != 2)
+    result = cluster.check()
+    assert result.verdict != "refuted", f"seed {seed}: {result}"
+    cluster.finish()
+    result = cluster.check()
+    assert result.verdict != "refuted", f"seed {seed}, finished: {result}"
+
+
+@pytest.mark.sampled
+@pytest.mark.parametrize("seed", range(len(REFERENCES)))
+def test_repeated_values_and_the_ending_refute_no_reference(seed: int) -> None:
+    check_reference(seed)
+
+
+@pytest.mark.long
+def test_two_thousand_scripts_refute_no_reference() -> None:
+    for seed in range(2_000):
+        check_reference(seed)
 
 
 def test_a_node_that_joins_replays_too() -> None:

@@ -216,7 +216,7 @@ def test_a_reason_is_about_a_script_and_not_a_campaign_or_command() -> None:
     cluster.crash("n1")
     cluster.restart()
     cluster.call("get", "x")
-    assert "the final reads of a campaign; check a consistency model" in str(cluster.check("durable"))
+    assert "the final reads of cluster.finish(); check a consistency model" in str(cluster.check("durable"))
     bank = SimulatedCluster("bank")
     bank.call("transfer", {"from": "a", "to": "b", "amount": 15})
     bank.call("read")

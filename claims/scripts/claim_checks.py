@@ -1,0 +1,107 @@
+"""Checks one claim on the run of a script, with the notes, checker and antecedent that a campaign uses."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...checkers.evidence import vacuity_reason
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from ...harness.campaigns.checking import apply_checker, count_at_risk
+from ...harness.campaigns.notes import missing_kinds, recorded_kinds
+from ...harness.plan import Plan
+from ...harness.system import System
+from ...histories.errors import MalformedHistory
+from ...histories.event import PHASES, Event, Kind
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ..applicability import why_not_applicable
+from ..claim import Claim, Trials
+from ..conformance.exceptions import exception_claim
+from ..conformance.suite import needed_notes
+from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
+from .ending import FINISH_FIRST
+from .updates import calls_of, why_no_update
+
+NOT_AT_RISK: Final = (
+    "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
+    'the final reads of cluster.finish(); check a consistency model, as in check("linearizable"), or run a campaign'
+)
+NOT_FINISHED: Final = f"it is about the time after all faults and updates; {FINISH_FIRST}"
+
+
+def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *, is_finished: bool) -> Verdict:
+    """Return the verdict on a claim. It is upheld only if the script put it at risk."""
+    assert isinstance(claim.by, Trials)
+    if remedy := why_not_applicable(claim):
+        return _vacuous(claim, f"it does not apply: {remedy}")
+    if claim.kind == "eventually" and not is_finished:
+        return _vacuous(claim, NOT_FINISHED)
+    if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
+        return _vacuous(claim, f"the nodes recorded no note {' or '.join(missing)}")
+    workload = system.variant(plan.variant).workloads.get(claim.by.workload)
+    try:
+        verdict = apply_checker(claim.id, claim.by.checker, evidence)
+    except MalformedHistory:
+        if workload is None or plans_all_calls(workload, plan):
+            raise
+        return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
+    if isinstance(verdict, Refuted):
+        # The checkers of consistency models test their own preconditions. Others may rely on their workload.
+        is_about_model = bool(verdict.consistency) or verdict.checker == "linearizability"
+        if workload is not None and not is_about_model and (value := find_unplanned_repeat(workload, plan)):
+            reason = (
+                f"its checker rejects the run, but may assume unique values: unlike the workload {claim.by.workload}, "
+                f"the script writes {value} twice; write distinct values, or check a consistency model"
+            )
+            return Undecided(reason, checker=claim.id)
+        return verdict
+    reason = _why_not_at_risk(claim, evidence)
+    # A checker that has reached a limit stays undecided, so that no other claim can carry the pass.
+    is_within_limits = isinstance(verdict, Upheld) or is_vacuous(verdict)
+    if not reason and is_within_limits and workload is not None and (others := unplanned_actions(workload, plan)):
+        reason = (
+            f"its workload {claim.by.workload} never calls {', '.join(sorted(others))}, so its checker may have ignored "
+            "those calls; check it before them, or add them to the workload"
+        )
+    if not reason and is_vacuous(verdict):
+        reason = NOT_AT_RISK  # the checker's own reason assumes a campaign or a command
+    if (
+        not reason
+        and not is_finished
+        and isinstance(verdict, Undecided)
+        and _waits_for_the_end(claim, verdict, evidence)
+    ):
+        reason = NOT_FINISHED
+    return _vacuous(claim, reason) if reason else verdict
+
+
+def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:
+    """Return why a run that does not refute a claim says nothing about it, or ""."""
+    calls = calls_of(evidence)
+    # Without calls, a script may still test a claim about the nodes' notes, such as one about elections.
+    if calls and not any(each.outcome is Kind.OK for each in calls):
+        return vacuity_reason(calls)
+    if claim.antecedent is None and (reason := why_no_update(calls)):
+        return reason
+    if exception_claim([claim]):
+        return "no node raised an exception, which alone proves nothing"
+    return "" if count_at_risk(claim.id, claim.antecedent, evidence) else NOT_AT_RISK
+
+
+def _vacuous(claim: Claim, reason: str) -> Undecided:
+    return Undecided(reason, is_vacuous=True, checker=claim.id)
+
+
+def _waits_for_the_end(claim: Claim, verdict: Undecided, evidence: Evidence) -> bool:
+    """Return whether a claim is undecided for want of the last phases. If so, adding them changes its verdict or reason."""
+    assert isinstance(claim.by, Trials)
+    if verdict.until_ns:
+        return True
+    history = evidence.history
+    end_ns = max(history[-1].time or 0, evidence.trace[-1].time)
+    phases = [Event(process=PHASES, kind=Kind.INFO, action=name, time=end_ns) for name in ("heal", "quiet", "final")]
+    ended = replace(evidence, history=History.of_events([*history, *phases], header=history.header))
+    other = apply_checker(claim.id, claim.by.checker, ended)
+    return not isinstance(other, Undecided) or other.reason != verdict.reason

@@ -1,0 +1,109 @@
+"""Checks the history of a script against a consistency model."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any
+
+from msgspec.structs import replace
+
+from ...checkers.assess import assess
+from ...checkers.convergence.final_reads import mark_settled_reads
+from ...checkers.effects import Effects
+from ...checkers.evidence import vacuity_reason
+from ...checkers.linearizability.observed import effects_of
+from ...checkers.staleness.decision import MODEL_OF, UNITS
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from ...harness.system import System
+from ...histories.errors import MalformedHistory, UsageError
+from ...histories.event import Kind
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...impl.node import SECOND
+from ...specs.consistency.lattice import family
+from ...specs.consistency.models import MODELS
+from ...specs.model import Model
+from .ending import FINISH_FIRST, Ending
+from .sessions import why_no_session_at_risk
+from .updates import CALL_EFFECTS, calls_of, why_no_update
+
+
+def consistency_named(name: str) -> str:
+    """Return the consistency model or family with this id or last part, such as `read-your-writes`, or ""."""
+    try:
+        members = family(name)
+    except UsageError:
+        return next((each for each in MODELS if each.endswith(f".{name}")), "")
+    return members[0] if len(members) == 1 else name
+
+
+def check_consistency(name: str, model: str, evidence: Evidence, system: System) -> Verdict:
+    """Check with the named model, or else with the system's own if it has all actions, or else with an inferred one."""
+    calls = calls_of(evidence)
+    if not any(each.outcome is Kind.OK for each in calls):
+        return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
+    if model or system.experiment is None:
+        return _check_with_model(name, model or None, evidence.history)
+    own = system.experiment.model
+    others = sorted({each.action for each in calls}.difference(own.actions))
+    if not others:
+        return _check_with_model(name, own, evidence.history)
+    with suppress(MalformedHistory):  # the names of the actions suggested a model with other results
+        verdict = _check_with_model(name, None, evidence.history)
+        if verdict.model or is_vacuous(verdict) or not isinstance(verdict, Undecided):
+            return verdict
+    reason = (
+        f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}; "
+        "call check() without a name to check its claims"
+    )
+    return Undecided(reason, checker=name)
+
+
+def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending) -> Verdict:
+    """Check a model of convergence on the final reads: those of `finish`, or else those that came late enough."""
+    history = evidence.history
+    is_finished = ending.is_reached(evidence)
+    if not is_finished:
+        history = mark_settled_reads(history, ending.recovery_ns)
+    verdict = check_consistency(name, model, replace(evidence, history=history), ending.system)
+    unread = ending.describe_unread(history)
+    if isinstance(verdict, Refuted) or not unread:
+        return verdict
+    if reason := why_no_update(calls_of(evidence)):
+        return Undecided(reason, is_vacuous=True, checker=name)
+    if is_finished:
+        return Undecided(unread, checker=name) if isinstance(verdict, Upheld) else verdict
+    reason = f"{unread} at least {ending.recovery_ns / SECOND:g} s after the last fault and update; {FINISH_FIRST}"
+    return Undecided(reason, is_vacuous=True, checker=name)
+
+
+def _check_with_model(name: str, model: Model[Any] | str | None, history: History) -> Verdict:
+    """Return the verdict on a consistency model. It is upheld only if the script put it at risk."""
+    assessment = assess(history, model=model, consistency=name)
+    verdict = assessment.verdict
+    if not isinstance(verdict, Upheld) and not is_vacuous(verdict):
+        return verdict
+    check = assessment.models
+    calls = check.history.operations
+    effects: Effects = CALL_EFFECTS
+    if check.model is not None and all(each.action in check.model.actions for each in calls):
+        effects = effects_of(check.model, check.history) or CALL_EFFECTS
+    reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
+    if reason:
+        return Undecided(reason, is_vacuous=True, checker=name)
+    return _withhold_unbounded(name, verdict)
+
+
+def _withhold_unbounded(name: str, verdict: Verdict) -> Verdict:
+    """Withhold the pass of a staleness model if a read was stale. Some bound fits even the loss of all data."""
+    for measure, model in MODEL_OF.items():
+        unit = UNITS[measure]
+        strictest = 1 if measure == "k" else 0
+        least = verdict.evidence.get(unit, strictest)
+        if name == model and isinstance(verdict, Upheld) and least != strictest:
+            reason = (
+                f"the reads are stale by {unit}={least}, and this model sets no limit; "
+                f'compare the evidence["{unit}"] of its verdict with your own'
+            )
+            return Undecided(reason, evidence=verdict.evidence, checker=name)
+    return verdict

@@ -1,0 +1,125 @@
+"""The ending of a script: the time that the nodes get to recover, and the final reads.
+
+A system declares neither, so both come from a plan of its campaign, whose final reads are given the script's keys. Nothing
+here depends on how the nodes run. `SimulatedCluster.finish` performs the ending as ordinary steps, and marks its phases.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...checkers.convergence.final_reads import FinalReads
+from ...checkers.convergence.quiescence import DECLARED
+from ...checkers.grouping import group_by
+from ...checkers.runs.timeline import FOREVER, Timeline
+from ...harness.plan import Plan, PlannedOperation
+from ...harness.swarm import RECOVERY_NS
+from ...harness.system import System
+from ...harness.timing import plan_delays
+from ...histories.event import PHASES, Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...histories.values import Value, freeze, identity, to_json
+from .arguments import campaign_plan
+from .updates import CALL_EFFECTS, calls_of, writes_of
+
+FINISH_FIRST: Final = "call cluster.finish() before the check"
+
+
+@dataclass(frozen=True)
+class Ending:
+    """The ending that a campaign would give to the script with this plan."""
+
+    plan: Plan
+    system: System
+
+    @property
+    def recovery_ns(self) -> int:
+        """The time after the last fault and update within which the replicas must converge."""
+        return int(self.plan.settings.get("recovery_ns") or RECOVERY_NS) + plan_delays(self.plan)["lingering_ns"]
+
+    @property
+    def quiet_ns(self) -> int:
+        """The length of the quiet phase."""
+        phases = self._campaign.phases
+        return max(self.recovery_ns, phases.final_ns - phases.heal_ns)
+
+    def plan_reads(self, history: History) -> Iterator[PlannedOperation]:
+        """Yield the reads to make at each node. Their `at_ns` is the pause before them, which allows for read repair."""
+        keys = self._updated_keys(history)
+        last_ns = self._campaign.phases.final_ns
+        for alike in group_by(self._campaign_reads, lambda read: (read.at_ns, read.action)).values():
+            first = alike[0]
+            if first.action == "txn" and keys:
+                reads = [replace(first, argument=tuple(("r", key, None) for key in keys))]
+            elif first.key is not None and keys:
+                reads = [replace(first, key=key) for key in keys]
+            else:
+                reads = list({identity(freeze((each.key, each.argument))): each for each in alike}.values())
+            for read in reads:
+                yield replace(read, at_ns=first.at_ns - last_ns)
+                last_ns = first.at_ns
+
+    def is_reached(self, evidence: Evidence) -> bool:
+        """Return whether the run is in a final phase, and has had no fault or update since that began."""
+        timeline = Timeline(evidence)
+        final = timeline.phases.get("final")
+        if final is None or timeline.events[-1].index > final.index:
+            return False
+        return all(self._is_read(call) for call in calls_of(evidence) if call.invocation > final.index)
+
+    def without_outdated_phases(self, evidence: Evidence) -> Evidence:
+        """Return the evidence without the endings after which the script went on. All events keep their indices."""
+        history = evidence.history
+        outdated = [event.index for event in history.of(PHASES) if event.action != "storm"]
+        if self.is_reached(evidence):
+            outdated = outdated[: -len(DECLARED)]
+        if not outdated:
+            return evidence
+        events = [replace(event, action="storm") if event.index in outdated else event for event in history]
+        return replace(evidence, history=History.of_events(events, header=history.header))
+
+    def describe_unread(self, history: History) -> str:
+        """Name a node that has answered no final read of an updated key, or return "" if there is none."""
+        finals = FinalReads(history)
+        answered = {(each.node, each.key) for each in history.operations if each.outcome is Kind.OK and each in finals}
+        joined = [fault.joins for fault in self.plan.faults if fault.joins]
+        removed = Timeline(Evidence(history)).removed
+        for key in self._updated_keys(history) or [None]:
+            for node in (*self.plan.node_ids, *joined):
+                if node not in removed and answered.isdisjoint([(node, key), (node, None)]):
+                    return f"{node} answered no final read" + ("" if key is None else f" of {to_json(key)}")
+        return ""
+
+    def _updated_keys(self, history: History) -> list[Value]:
+        updates = [each for each in history.operations if each.outcome is not Kind.FAIL and not self._is_read(each)]
+        return list(dict.fromkeys(key for update in updates for key, _ in writes_of(update) if key is not None))
+
+    def _is_read(self, call: Operation) -> bool:
+        """Return whether a call is a standard read, or has the custom action of a final read."""
+        return not writes_of(call) or any(read.action == call.action != "txn" for read in self._campaign_reads)
+
+    @cached_property
+    def _campaign(self) -> Plan:
+        plan = self.plan
+        return campaign_plan(self.system, plan.variant, plan.nodes, plan.settings) or Plan(system=plan.system)
+
+    @cached_property
+    def _campaign_reads(self) -> list[PlannedOperation]:
+        """The final reads of the campaign, in order. Its final phase may go on with writes that probe availability."""
+        final_ns = self._campaign.phases.final_ns
+        final = [each for each in self._campaign.operations if each.at_ns >= final_ns and not each.probe]
+        probes_ns = min((each.at_ns for each in final if self._is_known_update(each)), default=FOREVER)
+        early = [each for each in final if each.at_ns == final_ns or each.at_ns < probes_ns]
+        return sorted((each for each in early if not self._is_known_update(each)), key=lambda read: read.at_ns)
+
+    def _is_known_update(self, operation: PlannedOperation) -> bool:
+        if not writes_of(operation):
+            return False
+        is_read = self.system.variant(self.plan.variant).is_read
+        return not is_read(operation) if is_read else operation.action in {*CALL_EFFECTS.updates, "cas", "txn"}
