@@ -93,7 +93,9 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
 
 def _confirm_violations(assessment: Assessment, history: History, question: Question) -> Assessment:
     """Return an assessment whose violations survive earlier starts, and whose passes do not need them."""
-    lists_violation = assessment.includes_frontier and assessment.models.frontier().refuted
+    variants = {*question.ids} - {*question.required}
+    lists_others = assessment.includes_frontier or (variants and not assessment.contradiction)
+    lists_violation = lists_others and assessment.models.frontier().refuted
     if not assessment.has_violation and not lists_violation:
         return assessment
     doubt = structs.replace(logger_entry(history), treatment="unchecked")
@@ -103,6 +105,10 @@ def _confirm_violations(assessment: Assessment, history: History, question: Ques
         return assessment
     assessment.frontier_checks = relaxed.frontier_checks = (relaxed.models, assessment.models)
     if not assessment.has_violation:
+        for name in variants:  # with the coverage of the first check, a violation would be undecided
+            if isinstance(confirmed := relaxed.models.found.get(name), Refuted):
+                coverage = relaxed.coverage.with_entries(confirmed.coverage)
+                assessment.models.found[name] = replace(confirmed, coverage=coverage)
         return assessment
     if _count_upheld(relaxed) > _count_upheld(assessment):  # earlier starts must not give another model a pass
         relaxed.coverage = relaxed.coverage.with_entries([structs.replace(doubt, ambiguous_events=())])
@@ -114,8 +120,8 @@ def _count_upheld(assessment: Assessment) -> int:
 
 
 def _assess_as_timed(history: History, question: Question) -> Assessment:
-    others = [name for name in question.ids if not _is_convergence(name)]
-    is_mixed = 0 < len(others) < len(question.ids)
+    others = [name for name in question.required if not _is_convergence(name)]
+    is_mixed = 0 < len(others) < len(question.required)
     assessor = _Assessor(history, replace(question, consistency=",".join(others)) if is_mixed else question)
     assessment = assessor.run()
     if is_mixed:
@@ -204,7 +210,7 @@ class Consistent:
 
     Attributes:
         model: A model id such as `register.regular`, or a family such as `session` to check all its members. See
-            `upheld list consistency`.
+            `upheld list consistency`. `causal` requires causal memory or causal convergence, and `causal.*` all variants.
     """
 
     model: str

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal, cast
 
 from ..histories.coverage import Coverage
 from ..histories.errors import UsageError, no_such
 from ..histories.header import REQUIRED_CONSISTENCY, Header
+from ..specs.consistency.causal_name import CAUSAL, required_models, upgrade_names
 from ..specs.consistency.lattice import family
 from ..specs.model import Model
 from ..specs.objects import CasRegister, KeyValue, Register
 from ..specs.objects.registry import model_named
+from .causal_rule import decide_causal
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
 from .coverage import with_coverage
 from .inference import InferenceResult
@@ -86,10 +88,14 @@ class Question:
             model_named(self.model)
 
     @property
+    def required(self) -> tuple[str, ...]:
+        """The consistency models that must hold: ids, or `causal`."""
+        return required_models(LINEARIZABLE if self.consistency is None else self.consistency)
+
+    @property
     def ids(self) -> tuple[str, ...]:
-        """The ids of the requested consistency models, without duplicates."""
-        names = (LINEARIZABLE if self.consistency is None else self.consistency).split(",")
-        return tuple(dict.fromkeys(model for name in names for model in family(name.strip())))
+        """The ids of the consistency models to check, without duplicates. For `causal`, these are all its variants."""
+        return tuple(dict.fromkeys(model for name in self.required for model in family(name)))
 
 
 def with_required_consistency(question: Question, header: Header) -> Question:
@@ -97,7 +103,13 @@ def with_required_consistency(question: Question, header: Header) -> Question:
     required = header.extra.get(REQUIRED_CONSISTENCY)
     if required is None or question.consistency or question.condition:
         return question
-    return replace(question, consistency=str(required))
+    names = str(required) if header.extra.get("causal_revision") else upgrade_names(str(required))
+    return replace(question, consistency=names)
+
+
+def required_entries(report: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """Return the verdicts in `Assessment.to_json` that decide the result, without the variants of `causal`."""
+    return [each for each in report["verdicts"] if "variant_of" not in each]
 
 
 def is_eventual(question: Question) -> bool:
@@ -138,17 +150,24 @@ class Assessment:
     @property
     def model_verdicts(self) -> list[ModelVerdict]:
         """The verdict on each requested model with its source, or only `own` if that is set."""
-        return [
-            ModelVerdict(with_coverage(verdict, self.coverage, accept=self.question.accept), implied_by)
-            for verdict, implied_by in self._checker_verdicts()
-        ]
+        return self._required_verdicts(self._with_coverage)
 
-    def _checker_verdicts(self) -> list[ModelVerdict]:
+    def _with_coverage(self, verdict: Verdict) -> Verdict:
+        return with_coverage(verdict, self.coverage, accept=self.question.accept)
+
+    def _required_verdicts(self, adjust: Callable[[Verdict], Verdict]) -> list[ModelVerdict]:
+        if self.own is not None and not self.contradiction:
+            return [ModelVerdict(adjust(self.own), "")]
+        return [self._verdict_on(name, adjust) for name in self.question.required]
+
+    def _verdict_on(self, name: str, adjust: Callable[[Verdict], Verdict]) -> ModelVerdict:
+        """Return the verdict on a model, after applying `adjust` to each checker's verdict that it rests on."""
         if self.contradiction:
-            return [ModelVerdict(self._contradicted(name), "") for name in self.question.ids]
-        if self.own is not None:
-            return [ModelVerdict(self.own, "")]
-        return [self.models.verdict_on(name) for name in self.question.ids]
+            return ModelVerdict(adjust(self._contradicted(name)), "")
+        if name == CAUSAL:
+            return decide_causal({each: self._verdict_on(each, adjust).verdict for each in family(name)}, self.models)
+        verdict, implied_by = self.models.verdict_on(name)
+        return ModelVerdict(adjust(verdict), implied_by)
 
     @property
     def verdicts(self) -> list[Verdict]:
@@ -164,7 +183,7 @@ class Assessment:
     @property
     def has_violation(self) -> bool:
         """Whether a checker refuted a requested model, even if unchecked input may explain that."""
-        return any(isinstance(each.verdict, Refuted) for each in self._checker_verdicts())
+        return any(isinstance(each.verdict, Refuted) for each in self._required_verdicts(lambda verdict: verdict))
 
     @property
     def includes_frontier(self) -> bool:
@@ -197,6 +216,10 @@ class Assessment:
     def to_json(self) -> dict[str, Any]:
         """Return the assessment as a JSON object."""
         verdicts = [{**describe(each.verdict), "implied_by": each.implied_by} for each in self.model_verdicts]
+        for name in self.question.ids:
+            if self.own is None and name not in self.question.required:
+                verdict, implied_by = self._verdict_on(name, self._with_coverage)
+                verdicts.append({**describe(verdict), "implied_by": implied_by, "variant_of": CAUSAL})
         return {
             "verdicts": verdicts,
             "frontier": self._frontier() if self.includes_frontier else None,

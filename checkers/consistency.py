@@ -93,6 +93,7 @@ class ConsistencyCheck:
         coverage: What inference interpreted or set aside.
         engine: The backend of the isolation checker, or None for the active one.
         found: The checkers' verdicts so far, by model id. They survive an interruption.
+        inapplicable: The searched models that are not defined for the data type, such as causal memory for a set.
     """
 
     history: History
@@ -104,6 +105,7 @@ class ConsistencyCheck:
     model: Model[Any] | None = None
     coverage: Sequence[CoverageEntry] = ()
     engine: Literal["native", "pure"] | None = None
+    inapplicable: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
     _has_searched_strict: bool = field(default=False, init=False, repr=False, compare=False)
     _searched: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
 
@@ -308,7 +310,10 @@ class ConsistencyCheck:
         If the models matter only for what they imply, the searches are shorter, and stop once `for_sake_of` is decided.
         """
         ids = [name for name in ids if name in SEARCHED and not isinstance(self.found.get(name), Upheld | Refuted)]
-        chosen = self._stage.choose(ids) if ids and not self._has_lists_or_queries else []
+        chosen = []
+        if ids and not self._has_lists_or_queries:
+            chosen = self._stage.choose(ids)
+            self.inapplicable.update(name for name in ids if not self._stage.applies(name))
         self._searched |= {*ids} - {*chosen}
         for name in chosen:
             conclusions = self.conclusions() if for_sake_of else {}

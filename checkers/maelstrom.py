@@ -7,7 +7,7 @@ from dataclasses import replace
 from ..histories.event import Kind, Operation
 from ..histories.evidence import Evidence
 from ..histories.history import History
-from ..specs.consistency.lattice import family
+from ..specs.consistency.causal_name import required_models
 from ..specs.model import Call
 from .assess import assess
 from .convergence.quiescence import Quiescence
@@ -18,12 +18,12 @@ from .verdict import Anomaly, Refuted, Verdict, undecided_on
 
 
 def consistency_ids(names: str) -> str:
-    """Convert comma-separated model names, either Elle's or ours, to comma-separated ids.
+    """Convert comma-separated model names, either Elle's or ours, to comma-separated ids or `causal`.
 
     Raises:
         UsageError: A model does not exist.
     """
-    return ",".join(each for name in map(str.strip, names.split(",")) for each in family(name))
+    return ",".join(required_models(names))
 
 
 def check_consistency(model: str, default: str | None, history: History, consistency: str | None) -> Verdict:

@@ -303,11 +303,12 @@ class _Session:
 
     def end(self) -> Status:
         """Print the summary and return the exit status."""
+        from ..checkers.assessment import required_entries
         from ..checkers.verdict import most_severe_name
         from ..reports.text import StyledLine, unwrapped
         from ..reports.verdicts import render_totals
 
-        outcomes = [most_severe_name(verdict["verdict"] for verdict in result["verdicts"]) for result in self.results]
+        outcomes = [most_severe_name(each["verdict"] for each in required_entries(result)) for result in self.results]
         if outcomes or self.done != 1:
             self.output.show(lambda: render_totals(outcomes, len(self.errors), interrupted=self.interrupted))
         if self.is_batch and {"refuted", "undecided"} & set(outcomes):
@@ -367,13 +368,15 @@ def _write_dot(assessment: Assessment, path: str) -> None:
 
 def _render_briefly(path: str, assessment: dict[str, Any]) -> RenderableType:
     """Render each verdict with only the first sentence of its explanation."""
+    from ..checkers.assessment import required_entries
     from ..reports.text import Passage
     from ..reports.verdicts import render_verdict_briefly
 
-    return Passage(*(render_verdict_briefly(path, verdict) for verdict in assessment["verdicts"]))
+    return Passage(*(render_verdict_briefly(path, verdict) for verdict in required_entries(assessment)))
 
 
 def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> RenderableType:
+    from ..checkers.assessment import required_entries
     from ..reports.coverage import render_coverage
     from ..reports.text import Passage
     from ..reports.verdicts import (
@@ -384,7 +387,7 @@ def _render_fully(path: str, assessment: dict[str, Any], *, details: bool) -> Re
         render_verdict,
     )
 
-    verdicts, frontier = assessment["verdicts"], assessment["frontier"]
+    verdicts, frontier = required_entries(assessment), assessment["frontier"]
     requested = [verdict.get("consistency", "") for verdict in verdicts]
     frontier_lines = render_frontier(frontier, requested) if frontier else None
     shown = (_without_repetition(verdict, verdicts[:index], requested) for index, verdict in enumerate(verdicts))
@@ -413,8 +416,10 @@ def _with_widest_coverage(verdicts: Sequence[dict[str, Any]]) -> dict[str, Any]:
 
 def _without_repetition(verdict: dict[str, Any], earlier: list[dict[str, Any]], requested: list[str]) -> dict[str, Any]:
     """Return the verdict without explanations that an earlier or implying verdict already shows."""
+    from ..reports.verdicts import refuted_variant_notes
+
     if verdict["implied_by"] and verdict["implied_by"] in requested:
-        return {**verdict, "anomaly": None, "notes": []}
+        return {**verdict, "anomaly": None, "notes": refuted_variant_notes(verdict)}
     anomaly = verdict["anomaly"]
     same = next((other.get("consistency", "") for other in earlier if anomaly and other["anomaly"] == anomaly), "")
     return {**verdict, "anomaly": {**anomaly, "story": [f"same anomaly as for {same}"]}} if same else verdict

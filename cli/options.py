@@ -48,7 +48,7 @@ ConsistencyOption = Annotated[
         "--consistency",
         metavar="C,...",
         autocompletion=name_completer("consistency"),
-        help="Consistency models to check: ids, or families such as causal.",
+        help="Consistency models to check: ids, or families such as session.",
     ),
 ]
 ConditionOption = Annotated[

@@ -200,7 +200,7 @@ def _load_stress_failure(run: SavedRun, reading: Reading, question: Question, *,
 
 def _read_and_check(path: str, reading: Reading, question: Question) -> ReportInput:
     from ..checkers.assess import assess
-    from ..checkers.assessment import with_required_consistency
+    from ..checkers.assessment import required_entries, with_required_consistency
     from ..reports.inputs import ReportInput
     from ..reports.transactions import has_only_transactions
 
@@ -208,7 +208,7 @@ def _read_and_check(path: str, reading: Reading, question: Question) -> ReportIn
     question = with_required_consistency(question, history.header)
     is_about_levels = question.consistency is not None and has_only_transactions(history)
     result = assess(history, replace(question, frontier=True) if is_about_levels else question).to_json()
-    return ReportInput(path=path, history=history, verdicts=result["verdicts"], frontier=result["frontier"])
+    return ReportInput(path=path, history=history, verdicts=required_entries(result), frontier=result["frontier"])
 
 
 def _filter_account(report_input: ReportInput, machines: list[str], view: View) -> list[Entry]:
@@ -268,7 +268,7 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
 
     from ..reports.text import indented, subject, tally, unwrapped
     from ..reports.timeline import HistoryTimeline
-    from ..reports.verdicts import render_frontier, render_verdict
+    from ..reports.verdicts import refuted_variant_notes, render_frontier, render_verdict
     from ..usercode.ownership import display_path
 
     plan = report_input.plan
@@ -278,7 +278,7 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
     explanations: list[RenderableType] = [
         render_verdict(verdict.get("claim", report_input.path), verdict, about)
         for verdict in report_input.claim_verdicts
-        if verdict["verdict"] != "upheld" or verdict.get("is_witness")
+        if verdict["verdict"] != "upheld" or verdict.get("is_witness") or refuted_variant_notes(verdict)
         if not (verdict.get("implied_by") and verdict["implied_by"] in requested)
     ]
     if report_input.frontier:

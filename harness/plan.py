@@ -11,6 +11,7 @@ the *final* phase they read the final state.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Annotated, Any, Final, Literal, TypeAlias, TypeVar
 
@@ -18,6 +19,7 @@ import msgspec
 
 from ..histories.errors import UsageError
 from ..histories.values import freeze, thaw
+from ..specs.consistency.causal_name import using_causal_revision
 from .modules import origin_of_file
 
 __all__ = [
@@ -282,6 +284,7 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     `found` is set for the distinct failures of a campaign.
     `options` is None if the test had the default ones.
     `toolchain` has the Go toolchain and the processor, if the nodes are a Go package (`campaigns.toolchain`).
+    `causal_revision` is 0 if `causal` stood for `causal.*` when the run was checked.
     """
 
     digest: str = ""
@@ -292,6 +295,11 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     found: Discovery | None = None
     options: SavedOptions | None = None
     toolchain: dict[str, str] = {}
+    causal_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+
+    def using_saved_names(self) -> AbstractContextManager[None]:
+        """Return a context in which `causal` means what it did in the saved run. A plan without a digest has no such run."""
+        return using_causal_revision(self.causal_revision) if self.digest else nullcontext()
 
 
 class Program(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
+from ..checkers.causal_rule import REFUTED_VARIANTS
 from ..checkers.consistency import BOUNDS
 from ..checkers.runs.notes import milliseconds
 from ..histories.text import counted, escape
@@ -37,7 +38,14 @@ def render_verdict_briefly(subject: str, verdict: Mapping[str, Any]) -> Prose:
     first_sentence = (anomaly["story"][0] if anomaly else verdict["reason"]).partition("\n")[0].rstrip(":")
     if verdict.get("is_witness"):
         first_sentence = WITNESS
-    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (escape(subject), "bold")), first_sentence)
+    text = "; ".join(filter(None, (first_sentence, *refuted_variant_notes(verdict))))
+    return Headed(StyledLine(verdict_part(verdict["verdict"]), ("  ", ""), (escape(subject), "bold")), text)
+
+
+def refuted_variant_notes(verdict: Mapping[str, Any]) -> list[str]:
+    """Return the note on the refuted variants of `causal`, if any. It is shown even where other notes are not."""
+    entries = (verdict.get("coverage") or {}).get("entries", ())
+    return [each["name"] for each in entries if each.get("code") == REFUTED_VARIANTS]
 
 
 def render_levels(subject: str, verdicts: Sequence[Mapping[str, Any]]) -> Prose:

@@ -60,7 +60,11 @@ class SearchStage:
     def choose(self, ids: Collection[str]) -> list[str]:
         """Return the models in `ids` that a search may still decide, strongest first."""
         names = [name for name in AXIOMS if self._is_needed and name in ids and self._was_brief.get(name, True)]
-        return [name for name in names if self._search is None or self._search.applies(name)]
+        return [name for name in names if self.applies(name)]
+
+    def applies(self, name: str) -> bool:
+        """Return False if the data type is known, and the model is not defined for it."""
+        return self._search is None or self._search.applies(name)
 
     def decide(self, name: str, *, is_brief: bool = False) -> Verdict:
         """Return the verdict on a model that `choose` returned."""

@@ -99,12 +99,12 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}
         (self.folder / "plan.json").write_bytes(write_plan(plan))
         self.has_finding = True
-        required = {REQUIRED_CONSISTENCY: settings.consistency} if settings.consistency else {}
+        required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})
         header = Header(
             model=settings.model if settings.model in MODELS else None,
             seed=plan.seed,
             initial=initial,
-            extra=Map(required),
+            extra=required if settings.consistency else Map({}),
         )
         run = LiveRun(
             self.targets,

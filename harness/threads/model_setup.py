@@ -36,7 +36,7 @@ def levels_of(model: Model[Any], consistency: str | None) -> str | None:
             f"cannot check {consistency} of {model_name(model)}: stress takes only isolation levels, with the model "
             "list-append or rw-register. Omit the level to check linearizability"
         )
-    return ",".join(question.ids)
+    return ",".join(question.required)
 
 
 def inspect_subject(

@@ -41,7 +41,7 @@ _SINGLE_OBJECT_SYNONYMS: Final[Mapping[str, tuple[str, ...]]] = {
     "sequential": ("sequential",),
     "linearizable": ("linearizable",),
 }
-"""The models of Jepsen's map that are not isolation levels. Its `causal` is a family here."""
+"""The models of Jepsen's map that are not isolation levels. For its `causal`, see `causal_name`."""
 
 _BETWEEN: Final[Mapping[tuple[str, str], tuple[str, ...]]] = {
     ("read-committed", "consistent-view"): ("monotonic-view", "pl-2l"),

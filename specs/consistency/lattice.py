@@ -52,13 +52,14 @@ def consistency(name: str) -> Consistency:
 
 @cache
 def family(name: str) -> tuple[str, ...]:
-    """Return the ID `name` if it exists, or else all IDs in that family: `causal` stands for `causal.*`.
+    """Return the ID `name` if it exists, or else all IDs in that family, such as `session` or `causal.*`.
 
     Raises:
         UsageError: There is no such model or family.
     """
-    members = tuple(each for each in MODELS if each.startswith(f"{name.lower()}."))
-    return members if members and name.lower() not in MODELS else (consistency(name).id,)
+    prefix = name.lower().removesuffix(".*")
+    members = tuple(each for each in MODELS if each.startswith(f"{prefix}."))
+    return members if members and prefix not in MODELS else (consistency(name).id,)
 
 
 @cache

@@ -66,7 +66,7 @@ def frontier(result: Any) -> dict[str, Any]:
 
 
 def test_a_family_is_all_of_its_models(upheld: Callable[..., Any], stale: str) -> None:
-    result = upheld("check", stale, "--consistency", "causal", "--json")
+    result = upheld("check", stale, "--consistency", "causal.*", "--json")
     assert verdicts(result) == {
         "causal.no-circularity": ("upheld", "causal.weak"),
         "causal.weak": ("upheld", ""),
@@ -120,7 +120,9 @@ def test_with_details_the_frontier_is_told_and_the_status_is_about_linearizabili
 def test_several_models_are_told_one_after_the_other(
     upheld: Callable[..., Any], stale: str, golden: Callable[..., Any]
 ) -> None:
-    golden("check-several.txt", upheld("check", stale, "--consistency", "causal,fifo.slow,sequential", "--details").out)
+    golden(
+        "check-several.txt", upheld("check", stale, "--consistency", "causal.*,fifo.slow,sequential", "--details").out
+    )
 
 
 def test_a_linearizable_history_is_told_in_a_line(upheld: Callable[..., Any]) -> None:

@@ -139,7 +139,7 @@ def test_a_search_limit_lasts_for_one_command(upheld: Upheld) -> None:
     Path("stale.txt").write_text(
         "0 invoke write 1\n0 ok write\n0 invoke write 2\n0 ok write\n1 invoke read\n1 ok read 1\n"
     )
-    limited = upheld("check", "stale.txt", "--consistency", "causal", "--limit", "clock-entries=1")
+    limited = upheld("check", "stale.txt", "--consistency", "causal.*", "--limit", "clock-entries=1")
     assert limited.status == 3
     assert "--limit clock-entries=N" in limited.out
     assert limits.search_limit("clock-entries") == limits.DEFAULTS["clock-entries"]

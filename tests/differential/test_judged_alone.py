@@ -88,7 +88,7 @@ WORKLOADS: Final[Mapping[str, Answers]] = {
     },
 }
 
-QUESTIONS: Final = ("session", "fifo", "causal", "register", "isolation")
+QUESTIONS: Final = ("session", "fifo", "causal", "causal.*", "register", "isolation")
 """What may be asked about reads and writes."""
 
 
