@@ -127,7 +127,7 @@ def check_script(
     ending = Ending(plan, registry.system(plan.system))
     evidence = ending.without_outdated_phases(evidence)
     is_finished = ending.is_reached(evidence)
-    has_updates = any(each.outcome is not Kind.FAIL and writes_of(each) for each in calls_of(evidence))
+    has_updates = any(each.outcome is Kind.OK and writes_of(each) for each in calls_of(evidence))
     needs_finish = False
     for name in names:
         consistency = consistency_named(name)
