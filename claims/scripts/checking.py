@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from ...checkers.causal_rule import REFUTED_VARIANTS
 from ...checkers.convergence.final_reads import FinalReads
 from ...checkers.effects import REGISTER_EFFECTS
 from ...checkers.evidence import vacuity_reason
@@ -51,7 +52,7 @@ SCRIPT: Final = "script"
 
 @dataclass(frozen=True, repr=False)
 class ClusterCheckResult:
-    """The result of `SimulatedCluster.check`. It is true if it is upheld, and otherwise `bool` raises `TypeError`.
+    """The result of `SimulatedCluster.check`. It is true if it is upheld, and otherwise `bool` raises an error.
 
     Attributes:
         verdicts: The verdict on each consistency model or claim.
@@ -84,14 +85,14 @@ class ClusterCheckResult:
 
     def __bool__(self) -> bool:
         __tracebackhide__ = True
-        return require_upheld(self.verdict, str(self))
+        details: list[str] = []
+        for lines, names in _names_by_explanation(self.deciding, self.verdict).items():
+            details += [*lines, f"{self.verdict}: {', '.join(names)}"]
+        return require_upheld(self.verdict, *details)
 
     def __str__(self) -> str:
         """Return the verdicts that decide the result, with their explanations. Equal ones appear once."""
-        names: dict[tuple[str, ...], list[str]] = {}
-        for name, verdict in self.deciding.items():
-            if verdict_name(verdict) == self.verdict:
-                names.setdefault(_explain(verdict), []).append(name)
+        names = _names_by_explanation(self.deciding, self.verdict)
         text = "\n".join("\n    ".join((f"{self.verdict}: {', '.join(names[lines])}", *lines)) for lines in names)
         if self.left_out and self.verdict == "upheld":
             text += f"\nleft out: {', '.join(self.left_out)}"
@@ -100,10 +101,19 @@ class ClusterCheckResult:
     __repr__ = __str__
 
 
+def _names_by_explanation(verdicts: Mapping[str, Verdict], outcome: str) -> dict[tuple[str, ...], list[str]]:
+    names: dict[tuple[str, ...], list[str]] = {}
+    for name, verdict in verdicts.items():
+        if verdict_name(verdict) == outcome:
+            names.setdefault(_explain(verdict), []).append(name)
+    return names
+
+
 def _explain(verdict: Verdict) -> tuple[str, ...]:
     if isinstance(verdict, Refuted):
         return verdict.anomaly.explanation
-    return (verdict.reason,) if isinstance(verdict, Undecided) else ()
+    variants = tuple(each.name for each in verdict.coverage if each.code == REFUTED_VARIANTS)
+    return (verdict.reason, *variants) if isinstance(verdict, Undecided) else variants
 
 
 def check_script(

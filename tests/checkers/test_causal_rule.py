@@ -119,7 +119,7 @@ def test_a_simulated_run_keeps_its_meaning(upheld, tmp_path: Path) -> None:
     cluster.call("put", "x", 2, at="n1")
     cluster.call("put", "x", 1, at="n2")
     cluster.call("get", "x", at="n2")
-    assert cluster.check("causal")
+    assert "stronger variants refuted: causal.real-time" in str(cluster.check("causal"))
     path = cluster.save(tmp_path / "runs") / "plan.json"
     assert upheld("replay", str(path)).status == 0
 
