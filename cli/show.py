@@ -134,7 +134,7 @@ def show(
     elif (
         view == View()
         and not timeline
-        and (summary := render_key_steps(report_input, shell.quote(subject), has_details=details))
+        and (summary := render_key_steps(report_input, _format_subject(subject, store), has_details=details))
     ):
         output.show(lambda: summary)
     else:
@@ -144,6 +144,15 @@ def show(
     if output.json:  # expensive: it contains every event
         output.emit_json(report_input.to_json())
     return Status.UPHELD
+
+
+def _format_subject(subject: str, store: Path) -> str:
+    """Return the arguments that name the same run in a printed command."""
+    from ..harness.world import store_root
+
+    if store == store_root(None):
+        return shell.quote_path(subject)
+    return f"{shell.quote_path(subject)} --store {shell.quote_path(str(store))}"
 
 
 def load_subject(subject: str, store: Path, reading: Reading, question: Question) -> ReportInput:

@@ -30,6 +30,11 @@ def quote(word: str) -> str:
     return _quote_for_windows(word) if sys.platform == "win32" else shlex.quote(word)
 
 
+def quote_path(path: str) -> str:
+    """Quote a path as `quote` does, and keep a command from taking it for an option."""
+    return quote(f"./{path}" if path.startswith("-") else path)
+
+
 def join(words: Iterable[str]) -> str:
     """Return the command line that passes `words`."""
     return " ".join(map(quote, words))

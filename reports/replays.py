@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
 from rich.console import Group, RenderableType
 from rich.text import Text
 
@@ -29,12 +30,12 @@ from .verdicts import render_verdict
 
 
 def render_any_replay(path: Path, result: Any) -> RenderableType:
-    """Render what `World.replay` returned for the plan at `path`."""
+    """Render what `World.replay` returned for the plan at `path`, as the message of a failed test."""
     match result:
         case ReplayResult():
-            return render_replay(result)
+            return render_replay(_with_folder(result, path), in_test=True)
         case ScheduleReplayResult():
-            return render_schedule_replay(*result)
+            return render_schedule_replay(_with_folder(result.replayed, path), result.skipped, in_test=True)
         case MaelstromResult():
             return render_result(result, describe_result(result))
         case StressResult():
@@ -42,6 +43,11 @@ def render_any_replay(path: Path, result: Any) -> RenderableType:
         case SpecTestResult():
             return render_spec_test(result, is_replay=True)
     return render_verdict(display_path(path), describe(result))
+
+
+def _with_folder(result: ReplayResult, path: Path) -> ReplayResult:
+    """Return the result with the folder of the plan at `path`, if the replay saved no copy."""
+    return replace(result, folder=result.folder or path.parent)
 
 
 def render_replays(store: Path, replays: Sequence[FailureReplay]) -> RenderableType:

@@ -18,7 +18,14 @@ from ..histories.text import counted
 from .findings import group_by_reason
 from .run_coverage import untaken_action_lines
 from .stored import format_assignments
-from .summaries import SHOW_HINT, explanation_lines, format_exact_reason, format_names, render_nearby, short_replay
+from .summaries import (
+    explanation_lines,
+    format_exact_reason,
+    format_names,
+    render_nearby,
+    render_show_hint,
+    short_replay,
+)
 from .text import Headed, command_line, indented, quote_claim, subject, verdict_word
 
 STEPS_MAX: Final = 16
@@ -54,11 +61,11 @@ def render_exhaust_result(result: ExhaustResult) -> RenderableType:
         notes,
         *replay,
         *([Text(f"this schedule also refutes {format_names(row.id for row in others)}")] if others else []),
-        *([Text(SHOW_HINT, "dim")] if first.plan else []),
+        *(render_show_hint(Path(first.plan).parent) if first.plan else []),
     )
 
 
-def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int]) -> RenderableType:
+def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int], *, in_test: bool = False) -> RenderableType:
     """Render the verdicts and the moves of a replayed schedule."""
     plan = replayed.run.plan
     assert isinstance(plan, ScheduledPlan), "the run must have a schedule"
@@ -74,7 +81,8 @@ def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int]) -> Re
     if replayed.nearby is not None:
         parts += render_nearby(replayed.nearby, plan, can_shrink=False)
     title = Text("The saved schedule:" if replayed.nearby is not None else "The schedule:")
-    hint = [Text(SHOW_HINT, "dim")] if any(row.verdict == "refuted" for row in replayed.results) else []
+    is_refuted = any(row.verdict == "refuted" for row in replayed.results)
+    hint = render_show_hint(replayed.folder, in_test=in_test) if is_refuted else []
     return Group(*parts, title, indented(_steps(plan.schedule, skipped)), *hint)
 
 

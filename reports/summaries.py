@@ -16,6 +16,7 @@ from ..claims.results import ClaimResult, FailureResult, SystemResult
 from ..harness.campaigns.nearby import NearbyResult
 from ..harness.campaigns.store import short_run_name
 from ..harness.plan import Plan
+from ..harness.world import store_root
 from ..histories.text import counted, escape
 from ..platforms import shell
 from ..usercode.ownership import display_path
@@ -68,15 +69,21 @@ def render_remarks(rows: Sequence[ClaimResult], *, has_details: bool) -> list[Re
 
 def render_next(plan: str | None, *, has_details: bool, in_test: bool) -> RenderableType:
     """Render the last line after a failure: the command that explains the run with this plan file."""
-    if plan is None:
-        line = UNSAVED_HINT
-    elif _is_in_default_store(Path(plan).parent) and not in_test:
-        line = SHOW_HINT
-    else:
-        line = f"next: `upheld show {run_argument(Path(plan).parent)}` explains the run"
+    line = UNSAVED_HINT if plan is None else _format_show_hint(Path(plan).parent, in_test=in_test)
     if has_details:
         return Group(unwrapped(line, "dim"), Text())
     return unwrapped(line if in_test else line + DETAILS_HINT, "dim")
+
+
+def render_show_hint(run: Path | None, *, in_test: bool = False) -> list[RenderableType]:
+    """Render the command that explains the run that was just saved, or nothing if none was."""
+    return [unwrapped(_format_show_hint(run, in_test=in_test), "dim")] if run else []
+
+
+def _format_show_hint(run: Path, *, in_test: bool) -> str:
+    if _is_in_default_store(run) and not in_test:  # the next failed test would change `latest`
+        return SHOW_HINT
+    return f"next: `upheld show {run_argument(run)}` explains the run"
 
 
 def refuted_word(rows: Iterable[ClaimResult]) -> Text:
@@ -134,7 +141,7 @@ def render_not_run(claims: Sequence[str], system: str) -> RenderableType:
     return Text(escape(f"not tested by runs: {format_names(claims)}; use `{command}`"), "yellow")
 
 
-def render_replay(replayed: ReplayResult) -> RenderableType:
+def render_replay(replayed: ReplayResult, *, in_test: bool = False) -> RenderableType:
     """Render a replay: the explanation and timeline if the failure recurs, or else where the run diverges."""
     plan, history = replayed.cited_run.plan, replayed.cited_run.evidence.history
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}"
@@ -161,10 +168,12 @@ def render_replay(replayed: ReplayResult) -> RenderableType:
     facts = [note for anomaly in anomalies for note in anomaly.facts]
     if anomalies and plan.python:
         parts += render_brief(build_account(plan, history, replayed.cited_run.evidence.trace, marked))
+        if in_test:
+            parts += render_show_hint(replayed.folder, in_test=True)
     elif anomalies:
         parts += [Text(), HistoryTimeline(history, marked=marked, facts=facts)]
         if any(row.verdict == "refuted" for row in replayed.results):
-            parts.append(Text(SHOW_HINT, "dim"))
+            parts += render_show_hint(replayed.folder, in_test=in_test)
         elif replayed.folder:  # `latest` prefers a failure to this witness
             parts += [Text("show it:"), command_line(f"upheld show {run_argument(replayed.folder)}")]
     return Group(*parts)
@@ -219,11 +228,12 @@ def _format_divergence(replayed: ReplayResult) -> str:
 
 def run_argument(run: Path) -> str:
     """Return the shortest name of a run, quoted for a shell. A run in the default store is named without its path."""
-    return shell.quote(short_run_name(run) if _is_in_default_store(run) else display_path(run))
+    return shell.quote_path(short_run_name(run) if _is_in_default_store(run) else display_path(run))
 
 
 def _is_in_default_store(run: Path) -> bool:
-    return run.absolute().parent.parent == Path.cwd() / "runs"
+    """Return whether the run is in `runs`, and UPHELD_STORE does not make commands look elsewhere."""
+    return run.absolute().parent.parent == Path.cwd() / "runs" == store_root(None).absolute()
 
 
 def short_replay(run: Path) -> str:

@@ -111,7 +111,7 @@ class ExhaustiveWorld(World[ScheduledPlan, ScheduleRun, CheckedSchedule]):
             copy = dataclasses.replace(run, plan=Store(options.store).with_module(run.plan, name, origin))
             checked = CheckedSchedule(copy, verdicts, record_schedule(run, system, verdicts))
             with options.saving():
-                cls.save(checked, options.store, name)
+                replayed = replace(replayed, folder=cls.save(checked, options.store, name))
         if not options.exact and (lost := [each for each in claims if each.id in replayed.lost_claims]):
             nearby = search_near_schedule(run, system, origin, lost, name_nearby_run(path), options)
             replayed = replace(replayed, nearby=nearby)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import re
 import runpy
 import shlex
 import shutil
@@ -25,6 +26,7 @@ from upheld.harness.maelstrom.plans import Setup, draw_original
 from upheld.harness.plan import Expectation, Fault, Phases, Plan, Program, read_plan, write_plan
 from upheld.harness.world import ReplayOptions
 from upheld.histories.errors import UsageError
+from upheld.platforms import shell
 from upheld.reports.programs import describe_result
 from upheld.testing.campaign import MarkerArguments, keywords_of
 from upheld.testing.model_based import SpecTest
@@ -270,7 +272,7 @@ def print_test(upheld: Upheld, tmp_path: Path) -> Callable[[], None]:
     file.parent.mkdir()
     file.write_text(printed.out, encoding="utf-8")
     (test,) = (each for name, each in runpy.run_path(str(file)).items() if name.startswith("test_"))
-    return lambda: test(tmp_path / "store")
+    return lambda: test(tmp_path / "-ann's store")
 
 
 @pytest.mark.slow
@@ -278,8 +280,11 @@ def print_test(upheld: Upheld, tmp_path: Path) -> Callable[[], None]:
 def test_a_printed_test_fails_until_the_fix(upheld: Upheld, tmp_path: Path, world: str) -> None:
     hidden = shutil.copytree(save_failure(upheld, world), "kept/lazy/run")
     test = print_test(upheld, tmp_path)
-    with pytest.raises(AssertionError, match="must return"):
+    with pytest.raises(AssertionError, match="must return") as failure:
         test()
+    show, replay = re.findall(r"upheld ((?:show|replay) [^`\n]+)", str(failure.value))
+    assert "must return" in upheld(*shell.split(show)).out
+    assert upheld(*shell.split(replay)).status == 1
     hide_failure(upheld, hidden)
     with pytest.raises(AssertionError, match="but a nearby one does"):
         test()
