@@ -26,6 +26,7 @@ from ..checkers.invariants import Invariant
 from ..checkers.verdict import Checker, Upheld, Verdict, describe, verdict_name
 from ..claims.naming import FoundSystem, SystemLike, find_system
 from ..claims.running import generate_plan, run_plan
+from ..claims.scripts.saving import name_test_run
 from ..harness.campaigns.store import Store
 from ..harness.fault_names import split_faults
 from ..harness.faults import FAULTS
@@ -120,7 +121,7 @@ class Simulate:
             return ""
         run, found = self._last
         plan = msgspec.structs.replace(run.plan, expect=Expectation(digest=run.digest))
-        name = f"{'+'.join((plan.variant, *plan.mutants))}-{plan.seed}"
+        name = name_test_run(f"{'+'.join((plan.variant, *plan.mutants))}-{plan.seed}", plan)
         saved = dataclasses.replace(run, plan=store.with_source(plan, name, found.module))
         folder = store.save(name, saved, [], steps=record_steps(run, found.system, {}))
         if not found.origin:  # a replay could not load the system

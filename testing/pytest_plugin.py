@@ -120,7 +120,9 @@ def _store(config: pytest.Config) -> str | None:
     """Return the store directory that the user configured, if any."""
     configured = config.getini("upheld_store")
     path = str(config.rootpath / configured) if configured else None
-    return config.getoption("--upheld-store") or os.environ.get("UPHELD_STORE") or path
+    given = config.getoption("--upheld-store") or os.environ.get("UPHELD_STORE")
+    # A test may have changed the working directory.
+    return str(config.invocation_params.dir / given) if given else path
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -179,7 +181,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
     """Track the simulated clusters of a test and of its fixtures."""
     from ..claims.scripts.tracking import tracking
 
-    with tracking() as tracker:
+    with tracking(item.nodeid) as tracker:
         item.stash[TRACKER] = tracker
         try:
             return (yield)
@@ -205,7 +207,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if report.failed and tracker is not None and tracker.cluster is not None:
         from ..claims.scripts.cluster import save_failure
 
-        report.sections.append(("upheld", save_failure(tracker.cluster, _folder(item))))
+        commands = save_failure(tracker.cluster, _folder(item), item.config.invocation_params.dir)
+        report.sections.append(("upheld", commands))
         tracker.cluster = None
     if report.failed and FOLDER in item.stash:
         _record_latest(item, call.start)

@@ -20,12 +20,10 @@ from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System
 from ...harness.world import store_root
-from ...histories.errors import UpheldError, UsageError
+from ...histories.errors import UsageError
 from ...histories.history import History
 from ...histories.trace import Trace
 from ...impl.node import SECOND
-from ...platforms import shell
-from ...usercode.ownership import display_path
 from ..conformance.stores.availability import ATTEMPTS
 from .actions import Action, actions_of, bind_call, freeze_all
 from .arguments import empty_plan, locate_system, to_ns, to_timeout_ns
@@ -33,7 +31,7 @@ from .calls import StartedCall
 from .checking import ClusterCheckResult, check_script
 from .ending import Ending
 from .faults import InjectedFault, build_fault
-from .saving import save_script
+from .saving import save_and_describe, save_script
 from .tracking import is_tracking, track
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
@@ -460,10 +458,6 @@ class SimulatedCluster:
         return f"<SimulatedCluster {self.system.name} at {self.now:g} s>"
 
 
-def save_failure(cluster: SimulatedCluster, store: Path | None = None) -> str:
+def save_failure(cluster: SimulatedCluster, store: Path | None = None, shell_folder: Path | None = None) -> str:
     """Save the run of a failed test, and return the commands that open it, or the reason why it cannot be saved."""
-    try:
-        folder = display_path(cluster.save(store))
-    except (UpheldError, OSError) as error:  # it must not hide the failure
-        return f"the run was not saved: {error}"
-    return "\n".join(shell.join(["upheld", command, folder]) for command in ("show", "replay"))
+    return save_and_describe(lambda: cluster.save(store), cluster._found, shell_folder)  # noqa: SLF001

@@ -14,8 +14,9 @@ from typing import Any
 
 @dataclass
 class Tracker:
-    """The `SimulatedCluster` that one test used last, or None."""
+    """The node id of a test, and the `SimulatedCluster` that it used last, or None."""
 
+    test: str
     cluster: Any = None
 
 
@@ -24,9 +25,9 @@ _trackers: list[Tracker] = []
 
 
 @contextmanager
-def tracking() -> Iterator[Tracker]:
+def tracking(test: str = "") -> Iterator[Tracker]:
     """Track the clusters that are used in the block."""
-    _trackers.append(Tracker())
+    _trackers.append(Tracker(test))
     try:
         yield _trackers[-1]
     finally:
@@ -36,6 +37,11 @@ def tracking() -> Iterator[Tracker]:
 def is_tracking() -> bool:
     """Return whether the plugin will save the run if the test fails."""
     return bool(_trackers)
+
+
+def current_test() -> str:
+    """Return the node id of the running test, or "" outside pytest."""
+    return _trackers[-1].test if _trackers else ""
 
 
 def track(cluster: object) -> None:
