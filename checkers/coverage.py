@@ -129,6 +129,7 @@ def _undecided(verdict: Verdict, opening: str, entries: Sequence[CoverageEntry])
     named, omitted = entries[:NAMED_ENTRIES_MAX], len(entries) - NAMED_ENTRIES_MAX
     parts = [opening, *(part for entry in named for part in ("\n  ", Part(str(entry), "entry", entry)))]
     parts += [f"\n  and {omitted} more; see --details"] if omitted > 0 else []
-    advice = Advice("pass", "accept", (ACCEPT_ALL,) if omitted > 0 else tuple(entry.name for entry in named))
-    parts += [f"\nTo decide without {'it' if len(entries) == 1 else 'them'}, ", Part(advice.render(), "advice", advice)]
+    text = f"\nTo decide without {'it' if len(entries) == 1 else 'them'}, pass"
+    advice = Advice(text, "accept", (ACCEPT_ALL,) if omitted > 0 else tuple(entry.name for entry in named))
+    parts.append(Part(advice.render(), "advice", advice))
     return Undecided("", **finding_fields(verdict, advice=(*verdict.advice, advice))).with_reason(*parts)

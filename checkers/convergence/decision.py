@@ -9,6 +9,7 @@ from typing import Any, Final
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.values import Map, Value, identity
+from ..advice import Advice
 from ..effects import ActionEffects
 from ..evidence import require_evidence
 from ..reads_from.relation import READS, WRITES, Outside
@@ -91,10 +92,10 @@ def _visibility(history: History, outside: Outside, edits: Sequence[Edits]) -> V
         each for each in history.operations if each.action not in known or ("add" in known and _is_scalar_read(each))
     )
     reason = (
-        f"not applicable: {unsupported} is not an operation on a set, map, list, register or counter like the others; "
-        "map its action with --actions NAME=ACTION, or NAME=ignore if it changes nothing"
+        f"not applicable: {unsupported} is not an operation on a set, map, list, register or counter like the others"
     )
-    return Undecided(reason, **metadata)
+    advice = Advice("map its action with --actions NAME=ACTION, or NAME=ignore if it changes nothing", "actions")
+    return Undecided(reason, **metadata).advising(advice)
 
 
 def _check_collections(history: History, outside: Outside, metadata: dict[str, Any]) -> Verdict:
