@@ -56,16 +56,19 @@ def explain(
     from rich.text import Text
 
     from ..reports.tables import facts_table
+    from ..specs.consistency.causal_name import CAUSAL
     from ..specs.consistency.elle_names import anomaly_named, model_named
     from ..specs.consistency.models import MODELS
     from ..specs.consistency.vocabulary import ANOMALIES
 
-    listed = {} if name in ANOMALIES or name in MODELS else _find_rows(name)
+    models = (*MODELS, CAUSAL)
+    listed = {} if name in ANOMALIES or name in models else _find_rows(name)
     is_ambiguous = name == "snapshot"  # a part of several ids, and not one of Elle's names
-    if not listed and name not in MODELS and not is_ambiguous:
+    if not listed and name not in models and not is_ambiguous:
         name = anomaly_named(name) or model_named(name) or name
-    if name in ANOMALIES or name in MODELS:
-        description = _anomaly(name) if name in ANOMALIES else _model(name)
+    if name in ANOMALIES or name in models:
+        describe_model = _causal if name == CAUSAL else _model
+        description = _anomaly(name) if name in ANOMALIES else describe_model(name)
         output.show(
             lambda: facts_table(
                 {LABELS.get(heading, heading): _lines(value) for heading, value in description.items() if value}
@@ -74,7 +77,7 @@ def explain(
         output.emit_json(description)
         return Status.UPHELD
     if not listed:
-        raise _unknown_name(name, (*MODELS, *ANOMALIES))
+        raise _unknown_name(name, (*models, *ANOMALIES))
     facts = [facts_table(_facts(row)) for rows in listed.values() for row in rows]
     output.show(lambda: Group(*[part for each in facts for part in (Text(), each)][1:]))
     output.emit_json(listed)
@@ -214,6 +217,27 @@ def _model(name: str) -> dict[str, Any]:
         "cost": model.cost,
         "assumes": list(model.assumes),
         "source": model.source,
+    }
+
+
+def _causal(name: str) -> dict[str, Any]:
+    """Describe the disjunction of causal memory and causal convergence, with the fields of a model."""
+    from ..checkers.causal_rule import CONVERGENCE, MEMORY
+
+    memory = _model(MEMORY)
+    convergence = _model(CONVERGENCE)
+    stronger = [MEMORY, CONVERGENCE, *convergence["is implied by"], *memory["is implied by"]]
+    return {
+        "consistency": name,
+        "promises": f"{MEMORY} or {CONVERGENCE} holds; to require all variants, check 'causal.*'",
+        "demands": [f"either {MEMORY}: {memory['promises']}", f"or {CONVERGENCE}: {convergence['promises']}"],
+        "implies": [each for each in memory["implies"] if each in convergence["implies"]],
+        "is implied by": list(dict.fromkeys(stronger)),
+        "is refuted by": [each for each in memory["is refuted by"] if each in convergence["is refuted by"]],
+        "decided by": f"{memory['decided by']}, {convergence['decided by']}",
+        "cost": "that of checking its variants",
+        "assumes": convergence["assumes"],
+        "source": "Bouajjani, Enea, Guerraoui and Hamza, On Verifying Causal Consistency, 2017",
     }
 
 

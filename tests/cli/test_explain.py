@@ -19,6 +19,13 @@ def test_a_model_is_told_with_its_axioms_and_its_place_in_the_lattice(upheld: Ca
     assert "fifo.pram" not in told.out
 
 
+def test_causal_is_explained_as_either_of_two_models(upheld: Callable[..., Any]) -> None:
+    described = json.loads(upheld("explain", "causal", "--json").out)
+    assert {"causal.memory", "causal.convergence", "sequential"} <= set(described["is implied by"])
+    assert "causal.weak" in described["implies"]
+    assert "fifo.pram" not in described["implies"]
+
+
 def test_an_anomaly_is_told_with_the_models_that_it_refutes(upheld: Callable[..., Any]) -> None:
     told = json.loads(upheld("explain", "thin-air-read", "--json").out)
     assert told["anomaly"] == "thin-air-read"
