@@ -136,3 +136,45 @@ class Gossip(LazyPrimary):
 class Island(Gossip):
     def on_start(self, out):
         pass
+
+
+class EagerGossip(Gossip):
+    """Also sends each write at once, so it can overtake an earlier one that was lost."""
+
+    def write(self, message, out):
+        super().write(message, out)
+        for peer in self.context.peers:
+            out.send(peer, Entry(message.key, message.value))
+
+
+class State(Message, frozen=True):
+    entries: tuple[Entry, ...]
+
+
+class CausalStore(Gossip):
+    """Causal, but not sequential: writes have Lamport timestamps, and travel with all that their node has seen."""
+
+    def on_start(self, out):
+        super().on_start(out)
+        self.send_state(out)
+
+    def on_timer(self, name, out):
+        self.on_start(out)
+
+    def on_message(self, sender, message, out):
+        match message:
+            case Put():
+                clock = max((stamped[0] for stamped in self.values.values()), default=0)
+                self.write(Update(message.key, (clock + 1, self.context.id, message.value)), out)
+                self.send_state(out)
+                out.send(sender, Result(message.msg_id))
+            case State():
+                for entry in message.entries:
+                    super().on_message(sender, entry, out)
+            case Get():
+                super().on_message(sender, message, out)
+
+    def send_state(self, out):
+        state = State(tuple(Entry(key, stamped) for key, stamped in self.values.items()))
+        for peer in self.context.peers:
+            out.send(peer, state)
