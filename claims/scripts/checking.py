@@ -1,7 +1,7 @@
 """Checks the run of a script. `SimulatedCluster.check` and `upheld replay` both do so here.
 
-A name stands for a consistency model (`consistency`) or for some claims (`selection`, `claim_checks`). This module
-combines their verdicts, and withholds the pass of a script that has put nothing at risk.
+A name stands for a consistency model (`consistency`, `guarantees`) or for some claims (`selection`, `claim_checks`).
+This module combines their verdicts, and withholds the pass of a script that has put nothing at risk.
 """
 
 from __future__ import annotations
@@ -42,7 +42,8 @@ from .actions import plans_calls
 from .claim_checks import check_claim
 from .consistency import check_consistency, check_convergence, consistency_named
 from .ending import Ending
-from .selection import select_claims, untested_settings
+from .guarantees import check_by_claim
+from .selection import select_claims, suggest_claims, untested_settings
 from .updates import calls_of, why_no_update, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
@@ -113,7 +114,7 @@ def _explain(verdict: Verdict) -> tuple[str, ...]:
     if isinstance(verdict, Refuted):
         return verdict.anomaly.explanation
     variants = tuple(each.name for each in verdict.coverage if each.code == REFUTED_VARIANTS)
-    return (verdict.reason, *variants) if isinstance(verdict, Undecided) else variants
+    return (*verdict.reason.splitlines(), *variants) if isinstance(verdict, Undecided) else variants
 
 
 def check_script(
@@ -142,10 +143,8 @@ def check_script(
     for name in names:
         consistency = consistency_named(name)
         is_convergence = consistency.startswith("eventual")
-        if is_convergence:
-            checked = {name: check_convergence(consistency, model, evidence, ending)}
-        elif consistency:
-            checked = {name: check_consistency(consistency, model, evidence, ending.system)}
+        if consistency:
+            checked = {name: _check_model(consistency, model, evidence, ending, registry)}
         else:
             checked = _check_claims(name, plan, evidence, registry, is_finished=is_finished)
         if has_updates and not is_finished and (is_convergence or not consistency):
@@ -166,6 +165,21 @@ def check_script(
 def _without_options(verdict: Verdict) -> Verdict:
     """Remove the advice on the options of a command, which a script cannot pass."""
     return without_advice(verdict, *(each.option for each in verdict.advice))
+
+
+def _check_model(name: str, model: str, evidence: Evidence, ending: Ending, registry: Registry) -> Verdict:
+    """Return the verdict on a consistency model. If its checker cannot decide, use or name the system's claims."""
+    if name.startswith("eventual"):
+        verdict = check_convergence(name, model, evidence, ending)
+    else:
+        verdict = check_consistency(name, model, evidence, ending.system)
+    if not isinstance(verdict, Undecided) or verdict.is_vacuous:
+        return verdict
+    if not model and (by_claim := check_by_claim(name, ending.plan, evidence, registry)) is not None:
+        return by_claim
+    if claims := suggest_claims(ending.plan, registry):
+        return verdict.with_reason(*verdict.parts, f"\ncheck one of the system's claims instead: {', '.join(claims)}")
+    return verdict
 
 
 def _check_claims(

@@ -36,6 +36,12 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     assert isinstance(claim.by, Trials)
     if remedy := why_not_applicable(claim):
         return _vacuous(claim, f"it does not apply: {remedy}")
+    if system.clients_pinned and (move := _find_move(plan)):
+        reason = (
+            f"the claims of {system.name} assume that a client stays with one node, but one moves {move}; "
+            "use another client at each node"
+        )
+        return Undecided(reason, checker=claim.id)
     if claim.kind == "eventually" and not is_finished:
         return _vacuous(claim, NOT_FINISHED)
     if missing := missing_kinds(needed_notes(claim), recorded_kinds(evidence.trace)):
@@ -75,6 +81,16 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     ):
         reason = NOT_FINISHED
     return _vacuous(claim, reason) if reason else verdict
+
+
+def _find_move(plan: Plan) -> str:
+    """Return the first move of a client, as in "from n1 to n2", or ""."""
+    homes: dict[int, str] = {}
+    for operation in plan.operations:
+        home = homes.setdefault(operation.client, operation.node)
+        if operation.node != home:
+            return f"from {home} to {operation.node}"
+    return ""
 
 
 def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:

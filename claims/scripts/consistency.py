@@ -52,10 +52,7 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
         verdict = _check_with_model(name, None, evidence.history)
         if verdict.model or is_vacuous(verdict) or not isinstance(verdict, Undecided):
             return verdict
-    reason = (
-        f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}; "
-        "call check() without a name to check its claims"
-    )
+    reason = f"the model of {system.name} has the actions {', '.join(sorted(own.actions))}, but not {', '.join(others)}"
     return Undecided(reason, checker=name)
 
 

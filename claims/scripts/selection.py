@@ -12,6 +12,7 @@ from ...harness.system import System
 from ...histories.errors import UsageError
 from ..applicability import applies_to, claims_about_runs, why_not_applicable
 from ..claim import Claim, Trials, ids_matching
+from ..conformance.exceptions import exception_claim
 from ..registry import Registry
 from .arguments import campaign_settings
 
@@ -39,6 +40,16 @@ def select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
         f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
         f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"
     )
+
+
+def suggest_claims(plan: Plan, registry: Registry) -> list[str]:
+    """Return the ids of the claims that a check without names could uphold."""
+    try:
+        claims = select_claims("", plan, registry)
+    except UsageError:
+        return []
+    system = registry.system(plan.system)
+    return [claim.id for claim in claims if not untested_settings(claim, plan, system) and not exception_claim([claim])]
 
 
 def _allows_usual_faults(claim: Claim, plan: Plan, system: System) -> bool:

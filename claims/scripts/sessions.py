@@ -37,14 +37,19 @@ def why_no_session_at_risk(name: str, check: ConsistencyCheck, effects: Effects)
     if not wanted:
         return ""
     if not any(each in wanted for each in _guarantees_at_risk(check.history, effects)):
-        return (
-            f"nothing was proven: no session {NEEDED_CALLS[wanted[0]]}; by default each value of `at` has its own "
-            'client, so give these calls the same one, as in client="ann"'
-        )
+        return describe_missing_calls(wanted[0])
     if name in check.found and is_vacuous(check.found[name]):  # for registers, its own checker knows exactly
         combined = "session.four.local" if "writes-follow-reads" in wanted else "session.three.global"
         return f"nothing was proven: no results of these reads could violate this guarantee alone; check {combined}"
     return ""
+
+
+def describe_missing_calls(guarantee: str) -> str:
+    """Return the reason for a session guarantee that no session has put at risk."""
+    return (
+        f"nothing was proven: no session {NEEDED_CALLS[guarantee]}; by default each value of `at` has its own "
+        'client, so give these calls the same one, as in client="ann"'
+    )
 
 
 def _guarantees_at_risk(history: History, effects: Effects) -> Iterator[str]:

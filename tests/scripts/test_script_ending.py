@@ -58,7 +58,10 @@ def test_a_read_counts_for_the_node_that_answered() -> None:
     cluster = SimulatedCluster(SingleCopy, suite="linearizable-store")
     cluster.call("put", "x", 1)
     cluster.finish()
-    assert str(cluster.check("eventual")) == 'undecided: eventual\n    n2 answered no final read of "x"'
+    message, _, claims = str(cluster.check("eventual")).rpartition("\n")
+    assert message == 'undecided: eventual\n    n2 answered no final read of "x"'
+    assert "store.durable" in claims
+    assert "no_exceptions" not in claims
 
 
 @pytest.mark.parametrize("step", [lambda c: c.call("put", "x", 2, at="n1"), lambda c: c.partition("n1")])
