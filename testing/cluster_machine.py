@@ -26,10 +26,14 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule, run_s
 
 from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
+from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.plan import Fences
+from ..harness.services.host import sharing_servers
+from ..harness.services.plans.faults import POWER_LOSS, fault_kinds, has_power_loss
 from ..histories.errors import UsageError
 from ..histories.text import as_names
+from ..histories.truth import UndecidedError
 
 __all__ = ["ClusterMachine", "any_node"]
 
@@ -42,8 +46,10 @@ SLEEPS: Final = (1.0, 0.1, 0.01, 0.001)
 SHORT_STEPS_MAX: Final = 5
 """The steps of an example in the second search: enough for a write, a fault, a wait, a second write and a read."""
 
-any_node: Final = st.runner().flatmap(lambda machine: st.sampled_from(machine.cluster.nodes))
-"""The strategy for a node of the machine's cluster, as in `@rule(node=any_node)`."""
+any_node: Final = st.runner().flatmap(
+    lambda machine: st.sampled_from(targets_of(machine.cluster.system) or machine.cluster.nodes)
+)
+"""The strategy for a node of the machine's cluster, as in `@rule(node=any_node)`. It keeps to a service's `targets`."""
 
 
 @dataclass
@@ -87,8 +93,8 @@ class ClusterMachine(RuleBasedStateMachine):
 
         TestStore = Store.TestCase
 
-    An example fails if it is refuted or a node raises. The test fails as undecided if in no example each check could have
-    been refuted, if an action never succeeded, or if a check reached a limit.
+    An example fails if it is refuted or a node raises. The test raises `UndecidedError` if in no example each check could
+    have been refuted, if an action never succeeded, or if a check reached a limit.
 
     Attributes:
         system, suite, nodes, seed, variant, mutants, settings, timeout, determinism, validate_calls: As for
@@ -97,6 +103,7 @@ class ClusterMachine(RuleBasedStateMachine):
             final reads, each example ends with `SimulatedCluster.finish`.
         model: As for `SimulatedCluster.check`.
         faults: Which of partition, crash and pause to inject. Default: those that the system's budget allows.
+            A service also has power-loss, and its default is its own `faults`.
         cluster: The cluster of the current example.
     """
 
@@ -142,14 +149,13 @@ class ClusterMachine(RuleBasedStateMachine):
             validate_calls=cls.validate_calls,
             folder=Path(getattr(sys.modules.get(cls.__module__), "__file__", None) or ".").parent,
         )
-        allowed = self.cluster.system.budget.faults.intersection(FAULT_KINDS)
-        kinds = allowed if cls.faults is None else frozenset(as_names(cls.faults))
-        if unknown := kinds.difference(FAULT_KINDS):
-            raise UsageError(
-                f"faults may list {', '.join(FAULT_KINDS)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
-            )
-        if "crash" in kinds:
-            kinds |= {"reboot"}
+        planner = planner_of(self.cluster.system)
+        self._never_crash = set(planner.service.never_crash if planner else ())
+        try:
+            kinds = self._choose_fault_kinds()
+        except BaseException:  # Hypothesis does not tear down a machine that it could not create
+            self.cluster.close()
+            raise
         self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
         self._values = count(1)
         self._steps = -1
@@ -158,6 +164,22 @@ class ClusterMachine(RuleBasedStateMachine):
         self._is_torn_down = False
         # Hypothesis has no hook after `teardown`, so this is the only place to notice an override that skips the check.
         vars(self)["teardown"] = self._require_teardown
+
+    def _choose_fault_kinds(self) -> set[str]:
+        known = list(FAULT_KINDS)
+        allowed = set(self.cluster.system.budget.faults)
+        if planner := planner_of(self.cluster.system):
+            known.append(POWER_LOSS)
+            profile = ",".join(planner.service.faults) or "calm"
+            allowed = set(fault_kinds(planner.service, profile))
+            if has_power_loss(profile):
+                allowed.add(POWER_LOSS)
+        kinds = allowed.intersection(known) if self.faults is None else set(as_names(self.faults))
+        if unknown := kinds.difference(known):
+            raise UsageError(
+                f"faults may list {', '.join(known)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
+            )
+        return kinds | {"reboot"} if "crash" in kinds else kinds
 
     @classmethod
     def run(cls, settings: hypothesis.settings | None = None) -> None:
@@ -186,14 +208,15 @@ class ClusterMachine(RuleBasedStateMachine):
             tally.undecided = f"no call of {', '.join(sorted(refused))} succeeded in any example"
         if tally.undecided:
             track(None)
-            raise AssertionError(f"{cls.__name__} is undecided: {tally.undecided}")
+            raise UndecidedError(f"{cls.__name__} is undecided: {tally.undecided}")
 
     @classmethod
     def _search(cls, settings: hypothesis.settings) -> _Tally:
         tally = _Tally()
         token = _tally.set(tally)
         try:
-            run_state_machine_as_test(cls, settings=settings)  # type: ignore[no-untyped-call, unused-ignore]
+            with sharing_servers():
+                run_state_machine_as_test(cls, settings=settings)  # type: ignore[no-untyped-call, unused-ignore]
         except Exception as error:  # noqa: BLE001  # `run` raises it
             tally.error = error
         finally:
@@ -235,14 +258,14 @@ class ClusterMachine(RuleBasedStateMachine):
         kind, *nodes = fault
         if kind == "partition":
             self.cluster.partition(nodes)
-        elif kind == "reboot":
+        elif kind in {"reboot", POWER_LOSS}:
             for node in nodes:
-                if node in self.cluster.running and self._may_crash():
-                    self.cluster.crash(node)
+                if node in self.cluster.running and self._may_crash(node):
+                    self.cluster.crash(node, cause=POWER_LOSS if kind == POWER_LOSS else "")
                     self.cluster.restart(node)
         elif nodes[0] not in self.cluster.running:
             return
-        elif kind == "crash" and self._may_crash():
+        elif kind == "crash" and self._may_crash(nodes[0]):
             self.cluster.crash(nodes)
         elif kind == "pause" and nodes[0] not in self.cluster.paused:
             self.cluster.pause(nodes)
@@ -261,18 +284,23 @@ class ClusterMachine(RuleBasedStateMachine):
         """Let time pass."""
         self.cluster.sleep(seconds)
 
-    def _may_crash(self) -> bool:
-        size = len(self.cluster.nodes)
+    def _may_crash(self, node: str) -> bool:
+        if node in self._never_crash:
+            return False
+        size = len(self.cluster.nodes) - len(self._never_crash)
         limits = {"none": 0, "minority": (size - 1) // 2, "all": size}
         return len(self.cluster.crashed) < limits[self.cluster.system.budget.crashed_max]
 
     # --- the verdict
 
     def _require_teardown(self) -> None:
-        type(self).teardown(self)
+        try:
+            type(self).teardown(self)
+        finally:
+            self.cluster.close()
         if not self._is_torn_down and sys.exc_info()[1] in (None, self._outer_error):
             track(None)
-            raise AssertionError(
+            raise UndecidedError(
                 f"{type(self).__name__} is undecided: nothing was checked; its teardown must call super().teardown()"
             )
 
@@ -304,8 +332,10 @@ class ClusterMachine(RuleBasedStateMachine):
             if tally is not None:
                 tally.vacuous = str(result)
             hypothesis.reject()
-        if result.verdict == "refuted" or tally is None:
+        if result.verdict == "refuted":
             raise AssertionError(str(result))
+        if tally is None:
+            raise UndecidedError(str(result))
         tally.undecided = tally.undecided or f"an example could not be checked\n{result}"
 
     def _keep_if_final(self, error: BaseException) -> None:
@@ -337,4 +367,5 @@ def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
     # A reboot is a crash and a restart in one step. Rebooting all nodes in turn finds lost state wherever it is kept,
     # so it is drawn as often as all single reboots.
     reboots = [("reboot", *nodes)] * len(nodes) + [("reboot", node) for node in nodes]
+    reboots += [(POWER_LOSS, *each[1:]) for each in reboots]
     return partitions + reboots + [(kind, node) for kind in ("crash", "pause") for node in nodes]

@@ -13,6 +13,7 @@ from functools import partial
 from hashlib import blake2b
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
+from weakref import WeakSet
 
 import pytest
 
@@ -235,14 +236,23 @@ def simulate(request: pytest.FixtureRequest) -> Simulate:
 
 
 @pytest.fixture
-def simulated_cluster(request: pytest.FixtureRequest) -> Callable[..., SimulatedCluster]:
+def simulated_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., SimulatedCluster]]:
     """Create a cluster to drive step by step: `simulated_cluster("raft-kv")`. See `upheld.SimulatedCluster`.
 
-    A file is relative to the test's directory, and the default seed is `--upheld-seed`.
+    A file is relative to the test's directory, and the default seed is `--upheld-seed`. The clusters end with the test.
     """
     from ..claims.scripts.cluster import SimulatedCluster
 
-    return partial(SimulatedCluster, seed=_seed(request.config), folder=request.path.parent)
+    clusters: WeakSet[SimulatedCluster] = WeakSet()
+
+    def create(system: Any, **options: Any) -> SimulatedCluster:
+        cluster = SimulatedCluster(system, **options)
+        clusters.add(cluster)
+        return cluster
+
+    yield partial(create, seed=_seed(request.config), folder=request.path.parent)
+    for cluster in clusters:
+        cluster.close()
 
 
 @pytest.fixture

@@ -13,6 +13,7 @@ from typing import Any, Final
 
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.randomness import SeededRng, stream
+from ...harness.services.plans.planner import Planner
 from ...harness.simulator.client_session import resolve
 from ...harness.system import Stage, Variant, Workload
 from ...histories.errors import MalformedHistory, UsageError
@@ -139,7 +140,8 @@ def _planned_actions(workload: Workload, stage: Stage) -> frozenset[str]:
 def find_unplanned_repeat(workload: Workload, plan: Plan) -> str:
     """Return, as JSON, a value that a plan writes twice to a key although the workload keeps it unique, or ""."""
     repeats = _repeated_values(plan.operations)
-    if not repeats or not plans_calls(workload, plan):
+    # The checker of a service tests its own preconditions.
+    if not repeats or isinstance(workload, Planner) or not plans_calls(workload, plan):
         return ""
     planned = _repeated_fields(workload, stage_of(plan))
     return next((to_json(value) for field, value in repeats.items() if field not in planned), "")
@@ -196,7 +198,10 @@ def sample_operations(workloads: Iterable[Workload], stage: Stage) -> Iterator[P
 
 def _sample_runs(workload: Workload, stage: Stage) -> Iterator[Sequence[PlannedOperation]]:
     for seed in range(SAMPLED_RUNS):
-        yield workload.operations(stage, SeededRng(stream(seed, "actions")))
+        if isinstance(workload, Planner):
+            yield workload.sample_plan(stage.settings, seed).operations
+        else:
+            yield workload.operations(stage, SeededRng(stream(seed, "actions")))
 
 
 def _describe(name: str, samples: Sequence[PlannedOperation]) -> Action:

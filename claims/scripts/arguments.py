@@ -23,6 +23,7 @@ from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
 from ..naming import FoundSystem, find_system
 from .caching import memoize
+from .services import planner_of
 
 TIMEOUT_NS: Final = 2 * SECOND
 """The default timeout of a call. It covers an election in the built-in systems."""
@@ -89,10 +90,10 @@ def empty_plan(
     system = found.system
     check_definition(system, variant)
     implementation = system.variant(variant, mutants)
-    if implementation.host is not None:
+    if implementation.host is not None and planner_of(system) is None:
         raise UsageError(
-            f"the nodes of {system.name} are processes, and a script can drive only Python node classes; "
-            "test a service with `upheld run` or the fixture check_service, and a program with `upheld conform --bin`"
+            f"the nodes of {system.name} are processes, and a script can drive only Python node classes and "
+            "services; pass a service without a suite, and test a program with `upheld conform --bin`"
         )
     if nodes is None:
         nodes = min(system.sizes, key=lambda size: abs(size - 3))
@@ -167,6 +168,8 @@ def _complete_settings(system: System, variant: str, nodes: int, given: Mapping[
 @memoize
 def campaign_plan(system: System, variant: str, nodes: int, settings: Mapping[str, Any]) -> Plan | None:
     """Return the first plan of a campaign of the main workload without faults, or None if there is no workload."""
+    if planner := planner_of(system):
+        return planner.sample_plan(settings)
     workload = next(iter(system.variant(variant).workloads), None)
     if workload is None:
         return None

@@ -30,7 +30,7 @@ from ...checkers.verdict import (
     without_advice,
 )
 from ...harness.plan import Plan, ScriptCheck
-from ...harness.simulator.driver import NodeRaised
+from ...harness.simulator.driver import NodeRaised, fails_script
 from ...harness.simulator.run import Run
 from ...harness.system import System
 from ...histories.event import MISSING, Kind, Operation
@@ -41,9 +41,10 @@ from ..registry import Registry
 from .actions import plans_calls
 from .claim_checks import check_claim
 from .consistency import check_consistency, check_convergence, consistency_named
-from .ending import Ending
+from .ending import Ending, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
+from .services import RESTARTS, check_restarts, planner_of
 from .updates import calls_of, why_no_update, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
@@ -135,7 +136,7 @@ def check_script(
     verdicts: dict[str, Verdict] = {}
     deciding: dict[str, Verdict] = {}
     left_out: list[str] = []
-    ending = Ending(plan, registry.system(plan.system))
+    ending = ending_of(plan, registry.system(plan.system))
     evidence = ending.without_outdated_phases(evidence)
     is_finished = ending.is_reached(evidence)
     has_updates = any(each.outcome is Kind.OK and writes_of(each) for each in calls_of(evidence))
@@ -156,8 +157,13 @@ def check_script(
         if not name:
             claims = [each for each in registry.claims_of(plan.system) if plan.variant in each.variants]
             left_out = [each.id for each in claims if each.kind != "sometimes" and each.id not in conclusive]
-    if evidence.raised:
-        anomaly = Anomaly("exception", (str(NodeRaised(evidence.raised[0][1])),))
+    if planner_of(ending.system):
+        restarts = check_restarts(evidence, is_finished=is_finished)
+        verdicts |= restarts
+        deciding |= restarts
+        needs_finish = not is_finished
+    if errors := [error for _, error in evidence.raised if fails_script(error, plan)]:
+        anomaly = Anomaly("exception", (str(NodeRaised(errors[0])),))
         verdicts[NO_EXCEPTIONS] = deciding[NO_EXCEPTIONS] = Refuted(anomaly, checker=NO_EXCEPTIONS)
     return ClusterCheckResult(verdicts, deciding, tuple(left_out), needs_finish)
 
@@ -275,12 +281,18 @@ def _run_at(check: ScriptCheck, run: Run) -> tuple[Plan, Evidence]:
     evidence = Evidence(
         history[: bisect_right(history, end_ns, key=lambda event: event.time or 0)],
         trace[: bisect_right(trace, end_ns, key=lambda note: note.time)],
+        raised=tuple(each for each in run.evidence.raised if each[0] <= end_ns),
+        diagnostics=tuple(each for each in run.evidence.diagnostics if each.time <= end_ns),
     )
     return replace(run.plan, operations=operations), evidence
 
 
 def script_claim(name: str, plan: Plan) -> Claim:
     """Return a claim that stands for a verdict of `recheck_script` which is not about one of the system's claims."""
-    statements = {NO_EXCEPTIONS: "No node raises an exception.", SCRIPT: "The script passes."}
+    statements = {
+        NO_EXCEPTIONS: "No node raises an exception.",
+        RESTARTS: "No node keeps crashing.",
+        SCRIPT: "The script passes.",
+    }
     by = Trials(lambda _: Undecided("only a script checks it"), system=plan.system, workload="", faults="")
     return Claim(id=name, statement=statements.get(name, f"The history satisfies {name}."), by=by)

@@ -7,6 +7,7 @@ a plan, which `harness.simulator.driver` runs as they arrive. Every argument is 
 from __future__ import annotations
 
 import os
+import weakref
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from pathlib import Path
 from types import TracebackType
@@ -15,7 +16,9 @@ from typing import Any, Final, Self, TypeVar
 from msgspec.structs import replace
 
 from ...harness.campaigns.store import Store
-from ...harness.plan import LEADER, Fences, Plan, PlannedOperation, ScriptCheck
+from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
+from ...harness.services.host import sharing_servers
+from ...harness.services.nodes import SCRIPT_CLIENTS_MAX
 from ...harness.simulator.driver import NEVER_NS, Driver
 from ...harness.simulator.node_incarnation import SlowedCode
 from ...harness.system import System
@@ -29,9 +32,10 @@ from .actions import Action, actions_of, bind_call, freeze_all
 from .arguments import empty_plan, locate_system, to_ns, to_timeout_ns
 from .calls import StartedCall
 from .checking import ClusterCheckResult, check_script
-from .ending import Ending
+from .ending import ending_of
 from .faults import InjectedFault, build_fault
 from .saving import save_and_describe, save_script
+from .services import planner_of, start_service, targets_of
 from .tracking import is_tracking, track
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
@@ -53,13 +57,14 @@ class SimulatedCluster:
 
     The same steps give the same run on every machine. If a pytest test fails, the run of the cluster that it used last
     is saved. Elsewhere, call `save`, or use the cluster in a `with` block, which saves it on an exception.
+    The cluster of a service has processes, which `close` or the end of the block ends.
 
     A method raises `UsageError` for a wrong argument, `NodeRaised` if a node raised an exception meanwhile, and
     `NondeterministicRun` if a node used the system's clock or random numbers.
 
     Args:
-        system: A name such as "raft-kv", a `System`, "file.py", "file.py:Name" or "file.py@SUITE". With `suite`, a node
-            class, an `Implementation` or its file.
+        system: A name such as "raft-kv", a `System`, a `Service`, "file.py", "file.py:Name" or "file.py@SUITE". With
+            `suite`, a node class, an `Implementation` or its file.
         suite: The conformance suite whose protocol the implementation speaks.
         nodes: The number of nodes. Default: the supported size that is closest to 3.
         seed: The seed of the message delays and of the nodes' random numbers.
@@ -67,6 +72,7 @@ class SimulatedCluster:
         mutants: The name of a mutant to apply, or several.
         settings: Parameters that replace the system's defaults.
         timeout: The seconds after which the outcome of a call is unknown. Default: 2, or a longer `client_timeout_ns`.
+            For a service, the default is at least two time scales.
         determinism: `strict`, or `virtual` for nodes that call the system's clock or random numbers.
         validate_calls: Whether to reject a call that is unlike those of the system's workloads. If False, a call is any
             action, followed by a key (or None) and an argument.
@@ -102,12 +108,18 @@ class SimulatedCluster:
         self._variant = self.system.variant(variant, plan.mutants)
         self._actions: Mapping[str, Action] = actions_of(self.system.variant(variant), replace(plan, seed=0))
         self._validates_calls = validate_calls and bool(self._actions)
-        self._driver = Driver(plan, self.system)
         self._client_numbers: dict[Hashable, int] = {}
         self._last_calls: dict[Hashable, StartedCall] = {}
         self._places: dict[Hashable, str] = {}
         self._checks: list[ScriptCheck] = []
-        self._step().boot()
+        if planner := planner_of(self.system):
+            self._driver = start_service(planner, plan, has_timeout=timeout is not None)
+            assert self._driver.processes is not None
+            weakref.finalize(self, self._driver.processes.abort)
+            track(self)
+        else:
+            self._driver = Driver(plan, self.system)
+            self._step().boot()
 
     def _step(self) -> Driver:
         """Return the driver for a step of the test."""
@@ -148,6 +160,8 @@ class SimulatedCluster:
         node = self._places.get(client, "") if at is None else self._name(at)
         if not node and self.system.clients_pinned:  # its claims assume that a client stays with one node
             node = self.nodes[0]
+        if not node and (targets := targets_of(self.system)):
+            node = targets[0]
         name = self._idle_client(node) if client is None else client
         if self._is_busy(name):
             raise UsageError(
@@ -158,6 +172,9 @@ class SimulatedCluster:
 
     def _invoke(self, name: Hashable, operation: PlannedOperation) -> StartedCall:
         """Begin an operation as the client with this name."""
+        is_new = name not in self._client_numbers
+        if self._driver.processes and is_new and len(self._client_numbers) == SCRIPT_CLIENTS_MAX:
+            raise UsageError(f"a service can have {SCRIPT_CLIENTS_MAX} clients; wait for a call, and reuse its client")
         operation = replace(operation, client=self._client_numbers.setdefault(name, len(self._client_numbers)))
         call = self._last_calls[name] = StartedCall(operation, self._wait_for)
         self._places[name] = operation.node
@@ -223,10 +240,17 @@ class SimulatedCluster:
             if number in active:
                 self._step().end_fault(number)
 
-    def crash(self, *nodes: str | Collection[str]) -> None:
-        """Crash running nodes. They lose their memory and their unsynced writes, and stay down until `restart`."""
+    def crash(self, *nodes: str | Collection[str], cause: CrashCause = "") -> None:
+        """Crash running nodes. They lose their memory and their unsynced writes, and stay down until `restart`.
+
+        Args:
+            nodes: The nodes.
+            cause: Only for a service. "kill", the default, ends the process, which closes its connections. "halt" stops
+                the machine, so peers hear nothing. Only "power-loss" also loses the unsynced writes.
+        """
+        fields = {"cause": cause} if cause else {}
         for name in self._require("crash", nodes, self.running):
-            self.inject("crash", name)
+            self.inject("crash", name, **fields)
 
     def restart(self, *nodes: str | Collection[str]) -> None:
         """Start crashed nodes again, from what is on their disks. Default: all of them."""
@@ -364,6 +388,10 @@ class SimulatedCluster:
     def node(self, name: str) -> Any:
         """Return the Python object of a running node. Only read it: a change would not be part of the plan."""
         name = self._name(name)
+        if self._driver.processes:
+            raise UsageError(
+                f"{name} is a process, so it has no object here; make a call, or give the service an `invariant`"
+            )
         if name in self.crashed:
             raise UsageError(f"{name} is crashed, so it has no state in memory; restart it first")
         code = self._driver.machines[name].incarnation.code
@@ -400,16 +428,17 @@ class SimulatedCluster:
             driver.end_fault(number)
         self.restart()
         driver.begin_phase("heal")
+        driver.advance(driver.now + ending_of(driver.plan, self.system).heal_ns)
         driver.finish_operations()
         driver.begin_phase("quiet")
-        ending = Ending(driver.plan, self.system)
+        ending = ending_of(driver.plan, self.system)
         driver.advance(driver.now + ending.quiet_ns)
         driver.begin_phase("final")
         # A read that is cut off before the recovery bound would say nothing about the node.
         timeout_ns = max(ending.plan.client_timeout_ns, ending.quiet_ns)
         for read in ending.plan_reads(self.history):
             driver.advance(driver.now + read.at_ns)
-            for node in self.nodes:
+            for node in targets_of(self.system) or self.nodes:
                 self._read_with_retries(replace(read, node=node, timeout_ns=timeout_ns))
 
     def _read_with_retries(self, read: PlannedOperation) -> None:
@@ -445,12 +474,19 @@ class SimulatedCluster:
         Args:
             store: The folder of saved runs. Default: the variable UPHELD_STORE, or `runs`.
         """
-        return save_script(self.plan, self.history, self._found, Store(store_root(store)))
+        with sharing_servers():
+            return save_script(self.plan, self.history, self._found, Store(store_root(store)))
+
+    def close(self) -> None:
+        """End the processes of a service, whose run can then still be checked and saved. Other systems have none."""
+        if self._driver.processes:
+            self._driver.processes.close()
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: TracebackType | None) -> None:
+        self.close()
         if isinstance(error, Exception) and not is_tracking():
             error.add_note(save_failure(self))
 

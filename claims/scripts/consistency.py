@@ -9,11 +9,13 @@ from msgspec.structs import replace
 
 from ...checkers.assess import assess
 from ...checkers.convergence.final_reads import mark_settled_reads
+from ...checkers.coverage import add_entries
 from ...checkers.effects import Effects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.linearizability.observed import effects_of
 from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind
@@ -24,6 +26,7 @@ from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
 from ...specs.model import Model
 from .ending import FINISH_FIRST, Ending
+from .services import planner_of
 from .sessions import why_no_session_at_risk
 from .updates import CALL_EFFECTS, calls_of, why_no_update
 
@@ -42,6 +45,9 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
     calls = calls_of(evidence)
     if not any(each.outcome is Kind.OK for each in calls):
         return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
+    if not model and (planner := planner_of(system)) and planner.host.model is not None:
+        history, set_aside = set_aside_optional_results(evidence.history, planner.host.model, {})
+        return add_entries(_check_with_model(name, planner.host.model, history), set_aside)
     if model or system.experiment is None:
         return _check_with_model(name, model or None, evidence.history)
     own = system.experiment.model

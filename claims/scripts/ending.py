@@ -1,7 +1,7 @@
 """The ending of a script: the time that the nodes get to recover, and the final reads.
 
-A system declares neither, so both come from a plan of its campaign, whose final reads are given the script's keys. Nothing
-here depends on how the nodes run. `SimulatedCluster.finish` performs the ending as ordinary steps, and marks its phases.
+A system declares neither, so both come from a plan of its campaign, whose final reads are given the script's keys.
+`SimulatedCluster.finish` performs the ending as ordinary steps, and marks its phases.
 """
 
 from __future__ import annotations
@@ -18,6 +18,9 @@ from ...checkers.convergence.quiescence import DECLARED
 from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
+from ...harness.services.definition import DEADLINE_FACTOR
+from ...harness.services.plans.measurement import RECOVERY_BOUND
+from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS
 from ...harness.system import System
 from ...harness.timing import plan_delays
@@ -25,7 +28,10 @@ from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.values import Value, freeze, identity, to_json
+from ...specs.workloads.containers import ContainerWorkload
+from ...specs.workloads.locks import LockWorkload
 from .arguments import campaign_plan
+from .services import planner_of, targets_of
 from .updates import CALL_EFFECTS, calls_of, writes_of
 
 FINISH_FIRST: Final = "call cluster.finish() before the check"
@@ -42,6 +48,11 @@ class Ending:
     def recovery_ns(self) -> int:
         """The time after the last fault and update within which the replicas must converge."""
         return int(self.plan.settings.get("recovery_ns") or RECOVERY_NS) + plan_delays(self.plan)["lingering_ns"]
+
+    @property
+    def heal_ns(self) -> int:
+        """The least length of the heal phase."""
+        return 0
 
     @property
     def quiet_ns(self) -> int:
@@ -91,7 +102,7 @@ class Ending:
         joined = [fault.joins for fault in self.plan.faults if fault.joins]
         removed = Timeline(Evidence(history)).removed
         for key in self._updated_keys(history) or [None]:
-            for node in (*self.plan.node_ids, *joined):
+            for node in targets_of(self.system) or (*self.plan.node_ids, *joined):
                 if node not in removed and answered.isdisjoint([(node, key), (node, None)]):
                     return f"{node} answered no final read" + ("" if key is None else f" of {to_json(key)}")
         return ""
@@ -123,3 +134,48 @@ class Ending:
             return False
         is_read = self.system.variant(self.plan.variant).is_read
         return not is_read(operation) if is_read else operation.action in {*CALL_EFFECTS.updates, "cas", "txn"}
+
+
+@dataclass(frozen=True)
+class ServiceEnding(Ending):
+    """The ending for a service. Its final reads wait for the recovery deadline, as in a run that a campaign repeats."""
+
+    planner: Planner
+
+    @property
+    def recovery_ns(self) -> int:
+        return int(self.plan.settings.get(RECOVERY_BOUND, RECOVERY_NS))
+
+    @property
+    def heal_ns(self) -> int:
+        return self.recovery_ns // DEADLINE_FACTOR
+
+    @property
+    def quiet_ns(self) -> int:
+        """The time until the deadline, which the checker derives from the length of the heal phase."""
+        assert self.plan.script is not None
+        began_ns = dict(self.plan.script.phases)
+        return (DEADLINE_FACTOR - 1) * (began_ns["quiet"] - began_ns["heal"])
+
+    def plan_reads(self, history: History) -> Iterator[PlannedOperation]:
+        """Yield the reads. A container is drained as if no removal had taken effect."""
+        workload = self.planner.model_workload
+        rounds = 1
+        if isinstance(workload, ContainerWorkload):
+            rounds += sum(each.action in workload.write_actions for each in history.operations)
+        for _ in range(rounds):
+            yield from super().plan_reads(history)
+
+    def _is_known_update(self, operation: PlannedOperation) -> bool:
+        workload = self.planner.model_workload
+        if isinstance(workload, LockWorkload) or operation.undoes:
+            return True
+        if workload is None or operation.action == "txn":
+            return super()._is_known_update(operation)
+        return operation.action in workload.write_actions
+
+
+def ending_of(plan: Plan, system: System) -> Ending:
+    """Return the ending for the script with this plan."""
+    planner = planner_of(system)
+    return ServiceEnding(plan, system, planner) if planner else Ending(plan, system)

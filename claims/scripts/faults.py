@@ -7,15 +7,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from inspect import getmodule
 from itertools import chain
 from types import FunctionType, ModuleType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, get_args
 
 import msgspec
 
 from ...harness.faults import FAULTS
 from ...harness.guards import modules_of
 from ...harness.plan import Fault
+from ...harness.services.plans.faults import POWER_LOSS, SUPPORTED
+from ...harness.services.segments import SegmentKind
 from ...harness.system import Variant
 from ...histories.errors import UsageError, no_such
+from ...histories.trace import CRASH_CAUSES
 from ...impl.node import Message, Reply, Request
 from .arguments import to_ns
 
@@ -39,12 +42,22 @@ def build_fault(
         nodes: All nodes of the cluster.
         variant: The implementation under test.
     """
+    is_service = variant.host is not None
+    if is_service and kind == POWER_LOSS:
+        raise UsageError(f'a power loss is a crash; write crash("n1", cause="{POWER_LOSS}")')
     if not isinstance(kind, str) or kind not in FAULTS:
         raise no_such("fault", str(kind), FAULTS)
+    if is_service and variant.fault_kinds and kind not in SUPPORTED:
+        variant.fault_kinds(kind)  # it raises an error that names the alternatives
     if kind == "service-partition" and not variant.services:
         raise UsageError(f"the fault {kind} needs a system with `services`; use a partition to separate nodes")
     reads = FAULTS[kind].reads
     accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides", "cause"}]
+    if is_service and "cause" in reads:
+        accepted.append("cause")
+        given = {"cause": "kill", **given}
+        if given["cause"] not in CRASH_CAUSES:
+            raise no_such("cause", str(given["cause"]), CRASH_CAUSES)
     for name in given:
         if name not in accepted:
             advice = f"it takes {', '.join(accepted)}" if accepted else "it takes only nodes"
@@ -101,6 +114,10 @@ def _check_sides(fault: Fault, nodes: Sequence[str]) -> None:
 def _check_message_kinds(kinds: Sequence[str], variant: Variant) -> None:
     """Raise `UsageError` for a kind that no message class has, unless the kinds are known only at run time."""
     if not kinds or variant.layer:
+        return
+    if variant.host is not None:
+        if unknown := set(kinds).difference(get_args(SegmentKind)):
+            raise no_such("segment", min(unknown), get_args(SegmentKind))
         return
     modules = modules_of([variant.nodes, variant.client])
     imported = _message_classes(modules)

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import atexit
 import os
+import shutil
 import sys
 import tempfile
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 from ...impl.node import Context
 from ...specs.model import Model
@@ -28,10 +29,13 @@ from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommand
 SERVERS_MAX: Final = 4
 """The number of fork servers that a thread keeps for later runs."""
 
+_ServerKey: TypeAlias = tuple["ServiceHost", int, bool, bool]
+
 
 class _ThreadState(threading.local):
     def __init__(self) -> None:
-        self.servers: dict[tuple[ServiceHost, int, bool, bool], ForkServer] = {}
+        self.servers: dict[_ServerKey, ForkServer] = {}
+        self.is_sharing = False
         self.run: ServiceRun
 
 
@@ -85,20 +89,25 @@ class ServiceHost:
         with (
             self._server(plan.python or Interpreter()) as server,
             tempfile.TemporaryDirectory(dir=server.folder, ignore_cleanup_errors=True) as root,
-            on_one_processor(),
         ):
-            if sys.platform == "linux":
-                os.sched_setaffinity(server.pid, os.sched_getaffinity(0))
-            run = _STATE.run = self._new_run(server, plan, Path(root).resolve())
+            run = self._new_run(server, plan, Path(root).resolve())
             try:
-                yield
-                for machine in run.machines.values():
-                    machine.end_process()
+                with _as_current(run):
+                    yield
+                    run.end_processes()
             finally:
-                del _STATE.run
-                for machine in run.machines.values():
-                    if machine.process is not None:
-                        machine.process.abandon()
+                run.abandon_processes()
+
+    def open(self, plan: Plan) -> OpenRun:
+        """Begin a run that a script drives. The caller must close it."""
+        python = plan.python or Interpreter()
+        with self._server(python) as server:
+            run = self._new_run(server, plan, Path(tempfile.mkdtemp(dir=server.folder)))
+        del _STATE.servers[self._key(python)]
+        return OpenRun(run, self._key(python))
+
+    def _key(self, python: Interpreter) -> _ServerKey:
+        return self, python.hash_seed, python.extended_sharing, python.polled_warm_up
 
     def _new_run(self, server: ForkServer, plan: Plan, root: Path) -> ServiceRun:
         service = self.described
@@ -119,7 +128,7 @@ class ServiceHost:
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:
         """Yield the fork server. After an exception, a request may be unfinished, so the server is ended."""
-        servers, key = _STATE.servers, (self, python.hash_seed, python.extended_sharing, python.polled_warm_up)
+        servers, key = _STATE.servers, self._key(python)
         try:
             if key not in servers:
                 if len(servers) == SERVERS_MAX:
@@ -144,6 +153,70 @@ class ServiceHost:
     def wipe(self, node: str) -> None:
         if machine := _STATE.run.machines.get(node):
             machine.folder.wipe()
+
+
+class OpenRun:
+    """A run that stays open between the steps of a script. It owns its fork server, so no other run can end that."""
+
+    def __init__(self, run: ServiceRun, key: _ServerKey) -> None:
+        self._run = run
+        self._key = key
+        self.is_closed = False
+
+    def stepping(self) -> AbstractContextManager[None]:
+        """Return the context in which its nodes can handle events."""
+        return _as_current(self._run)
+
+    def close(self) -> None:
+        """End its processes between two steps. Within `sharing_servers`, leave the fork server to the next run."""
+        has_room = self._key not in _STATE.servers and len(_STATE.servers) < SERVERS_MAX
+        try:
+            if _STATE.is_sharing and has_room and not self.is_closed:
+                self._run.end_processes()
+                shutil.rmtree(self._run.root, ignore_errors=True)
+                _STATE.servers[self._key] = self._run.server
+                self.is_closed = True
+        finally:
+            self.abort()
+
+    def abort(self) -> None:
+        """End its processes and its fork server, even in the middle of a request."""
+        if not self.is_closed:
+            self._run.abandon_processes()
+            self._run.server.close()
+            self.is_closed = True
+
+
+@contextmanager
+def _as_current(run: ServiceRun) -> Iterator[None]:
+    """Let the nodes find this run. Blocks nest if the condition for which a script waits uses another cluster."""
+    outer = getattr(_STATE, "run", None)
+    _STATE.run = run
+    try:
+        with on_one_processor():
+            if sys.platform == "linux":
+                os.sched_setaffinity(run.server.pid, os.sched_getaffinity(0))
+            yield
+    finally:
+        if outer is None:
+            del _STATE.run
+        else:
+            _STATE.run = outer
+
+
+@contextmanager
+def sharing_servers() -> Iterator[None]:
+    """Let the runs in the block share fork servers. The outermost block ends those that it leaves idle."""
+    was_sharing = _STATE.is_sharing
+    earlier = set(_STATE.servers)
+    _STATE.is_sharing = True
+    try:
+        yield
+    finally:
+        _STATE.is_sharing = was_sharing
+        if not was_sharing:
+            for key in _STATE.servers.keys() - earlier:
+                _STATE.servers.pop(key).close()
 
 
 @atexit.register

@@ -62,5 +62,8 @@ class OrphanedSockets:
     def transport_of(self, machine: str) -> Transport:
         return self._node.transport_of(machine)
 
+    def exists(self, machine: str) -> bool:
+        return self._node.exists(machine)
+
     def on_written(self, peer: str) -> None:
         """Do nothing, because only a process writes."""

@@ -70,6 +70,8 @@ class Owner(Protocol):
 
     def transport_of(self, machine: str) -> Transport: ...
 
+    def exists(self, machine: str) -> bool: ...
+
     def on_written(self, peer: str) -> None: ...
 
 
@@ -107,6 +109,10 @@ class Transport:
             "udp": self._send_datagram,
             "udp_refused": lambda peer, source, target: owner.out.send(peer, Segment("rst", source, target)),
         }
+
+    def send(self, peer: str, segment: Segment) -> None:
+        if self.owner.exists(peer):
+            self.owner.out.send(peer, segment)
 
     def on_segment(self, sender: str, segment: Segment) -> None:
         kind, port, number = segment.kind, segment.target, segment.connection
@@ -170,7 +176,7 @@ class Transport:
             getattr(connection, method)(*arguments)
 
     def _send_datagram(self, peer: str, source: int, target: int, data: bytes, group: str) -> None:
-        self.owner.out.send(peer, Segment("udp", source, target, data=data, group=group))
+        self.send(peer, Segment("udp", source, target, data=data, group=group))
         self.owner.on_written(peer)
 
 
@@ -204,7 +210,7 @@ class Connection:
         self._is_paused = self._is_split = False
 
         self._set_timer(self._send_timer, self._backoff_ns, self._retransmit)
-        self._owner.out.send(peer, first)
+        self._transport.send(peer, first)
 
     # --- effects of the machine
 
@@ -317,7 +323,7 @@ class Connection:
 
     def _send(self, kind: SegmentKind, sequence: int = 0, data: bytes = b"", *, is_probe: bool = False) -> Segment:
         segment = Segment(kind, self._source, self._target, self._number, sequence, data, is_probe)
-        self._owner.out.send(self._peer, segment)
+        self._transport.send(self._peer, segment)
         return segment
 
     def _on_ack(self, sequence: int) -> None:
@@ -329,7 +335,7 @@ class Connection:
         if self._backoff_ns > RETRANSMIT_MIN_NS:  # the link works again, and the rest was probably lost too
             self._backoff_ns = RETRANSMIT_MIN_NS
             for segment in waiting:
-                self._owner.out.send(self._peer, segment)
+                self._transport.send(self._peer, segment)
         if waiting:
             self._set_timer(self._send_timer, self._backoff_ns, self._retransmit)
         else:
@@ -352,7 +358,7 @@ class Connection:
             return
         self._backoff_ns = min(2 * self._backoff_ns, RETRANSMIT_MAX_NS)
         self._set_timer(self._send_timer, self._backoff_ns, self._retransmit)
-        self._owner.out.send(self._peer, first)
+        self._transport.send(self._peer, first)
 
     def _restart_keepalive(self) -> None:
         if self._keepalive:

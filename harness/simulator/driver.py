@@ -13,9 +13,9 @@ Only the sequence numbers of the events differ, so the digest of a script is tha
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from random import Random
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from msgspec.structs import replace
 
@@ -54,6 +54,23 @@ class NodeRaised(UpheldError):
         self.error = error
 
 
+def fails_script(error: NodeError, plan: Plan) -> bool:
+    """Return whether an exception fails a script. In a service, faults cause others even in correct code."""
+    return plan.python is None or error.is_programming_error or bool(error.violates)
+
+
+class Processes(Protocol):
+    """The processes of nodes that are not Python objects. `services.host.OpenRun` implements and describes it."""
+
+    is_closed: bool
+
+    def stepping(self) -> AbstractContextManager[None]: ...
+
+    def close(self) -> None: ...
+
+    def abort(self) -> None: ...
+
+
 class _Completions(HistoryBuilder):
     """A history builder that reports the completion of each operation. `waiting` is by client."""
 
@@ -74,7 +91,7 @@ class _DrivenKernel(Kernel):
 
     def record_exception(self, address: str, error: BaseException, factory: Any) -> str:
         reason = super().record_exception(address, error, factory)
-        if self.unreported is None:
+        if self.unreported is None and fails_script(self.raised[-1][1], self.plan):
             self.unreported = NodeRaised(self.raised[-1][1])
             self.unreported.__cause__ = error
         return reason
@@ -85,15 +102,17 @@ class Driver:
 
     Args:
         plan: The environment of the run. Its operations, faults and phases are ignored.
-        system: The system under test. Its nodes must be Python objects.
+        system: The system under test.
+        open_processes: Returns the processes for a plan. It is None if the nodes are Python objects.
 
     Attributes:
+        processes: The result of `open_processes`, or None. The caller must close them.
         machines: The machine of each node.
         active: The faults that have begun and not ended, by their index in the plan.
         leader: The node that most recently became leader, or None if it has crashed or entered a later term since.
     """
 
-    def __init__(self, plan: Plan, system: System) -> None:
+    def __init__(self, plan: Plan, system: System, open_processes: Callable[[Plan], Processes] | None = None) -> None:
         never = Phases(NEVER_NS, NEVER_NS, NEVER_NS, NEVER_NS)
         self._empty = replace(plan, operations=(), faults=(), phases=never, script=Script())
         check_plan(self._empty, system)
@@ -117,6 +136,7 @@ class Driver:
         with self._guards():
             self._simulation = Simulation(self._kernel)
         self.machines = self._simulation.cluster.machines
+        self.processes = open_processes(self._empty) if open_processes else None
 
     @property
     def now(self) -> int:
@@ -146,6 +166,16 @@ class Driver:
         with self._running():
             self._simulation.boot()
             self._run_instant()
+
+    def wait_until_ready(self, until_ns: int) -> None:
+        """Run until the cluster has formed, or raise `UsageError`. Before that, it would skip operations and faults."""
+        if self._kernel.why_not_ready:
+            self.advance(until_ns, lambda: not self._kernel.why_not_ready)
+        if problem := self._kernel.why_not_ready:
+            raise UsageError(
+                f"the servers are not ready after {self.now / SECOND:.3g} s: {problem}; "
+                "if they need longer, set the service's `time_scale`"
+            )
 
     def invoke(self, operation: PlannedOperation, on_completion: OnCompletion) -> None:
         """Begin an operation now. Its client must be idle."""
@@ -201,6 +231,8 @@ class Driver:
 
     def finish_operations(self) -> None:
         """Run until each operation has completed or timed out."""
+        if not self._history.waiting and self._aborted_by is None:  # a closed cluster can still be checked
+            return
         with self._running():
             while self._history.waiting and not self._kernel.unreported:
                 self._run_instant()
@@ -222,7 +254,9 @@ class Driver:
         """Guard the block, and then raise the first exception of a handler in it."""
         if self._aborted_by is not None:
             raise UsageError("the cluster cannot go on after an error in the middle of a step") from self._aborted_by
-        with self._guards():
+        if self.processes and self.processes.is_closed:
+            raise UsageError("the cluster is closed, so its servers have ended; take this step before closing it")
+        with self._guards(), self.processes.stepping() if self.processes else nullcontext():
             yield
         if error := self._kernel.unreported:
             self._kernel.unreported = None
@@ -244,6 +278,8 @@ class Driver:
             self._check_event_limit()
         except BaseException as error:
             self._aborted_by = error
+            if self.processes:
+                self.processes.abort()
             raise
 
     def _check_event_limit(self) -> None:

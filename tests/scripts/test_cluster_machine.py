@@ -24,7 +24,7 @@ from script_stores import (
     SingleCopy,
 )
 
-from upheld import NodeRaised, Undecided
+from upheld import NodeRaised, Undecided, UndecidedError
 from upheld.claims.scripts import checking, tracking
 from upheld.testing import ClusterMachine, any_node
 
@@ -107,7 +107,7 @@ def test_an_action_that_never_succeeds_is_undecided() -> None:
         def delete(self):
             self.call("delete", "x", timeout=1e-6)
 
-    with pytest.raises(AssertionError, match="no call of delete succeeded"):
+    with pytest.raises(UndecidedError, match="no call of delete succeeded"):
         Unanswered.run(settings(UNSHRUNK, max_examples=10))
 
 
@@ -131,7 +131,7 @@ def test_an_exception_in_a_node_fails_the_example() -> None:
 def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
     refusing = users(node)
     refusing.TestCase.settings = settings(QUICK, max_examples=10, stateful_step_count=4)
-    with pytest.raises(AssertionError, match=f"Machine is undecided: {reason}"):
+    with pytest.raises(UndecidedError, match=f"Machine is undecided: {reason}"):
         refusing.TestCase().runTest()
 
 
@@ -142,7 +142,7 @@ def test_a_store_that_refuses_the_final_reads_is_refuted() -> None:
 
 def test_a_check_that_is_never_conclusive_is_undecided() -> None:
     without_notes = users(LazyPrimary, checks=["linearizable", "store.version_order"], faults=())
-    with pytest.raises(AssertionError, match=r"(?s)Machine is undecided: .*store\.version_order"):
+    with pytest.raises(UndecidedError, match=r"(?s)Machine is undecided: .*store\.version_order"):
         without_notes.run(settings(UNSHRUNK, max_examples=5, stateful_step_count=1))
 
 
@@ -150,7 +150,7 @@ def test_a_check_that_is_never_conclusive_is_undecided() -> None:
     "run", [lambda cls: cls.run(UNSHRUNK), lambda cls: run_state_machine_as_test(cls, settings=UNSHRUNK)]
 )
 def test_a_teardown_that_skips_the_check_fails_the_test(run) -> None:
-    with pytest.raises(AssertionError, match=r"nothing was checked; .* super\(\)\.teardown"):
+    with pytest.raises(UndecidedError, match=r"nothing was checked; .* super\(\)\.teardown"):
         run(users(LazyPrimary, teardown=lambda _: None))
 
 
@@ -180,7 +180,7 @@ def test_a_check_that_reaches_a_limit_fails_the_test(monkeypatch, run) -> None:
         return Undecided("out of steps") if is_long else original(name, model, evidence, system)
 
     monkeypatch.setattr(checking, "check_consistency", limited)
-    with pytest.raises(AssertionError, match="out of steps"):
+    with pytest.raises(UndecidedError, match="out of steps"):
         run(users(LazyPrimary, checks="linearizable"))
 
 

@@ -13,7 +13,7 @@ from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
 from ....impl.node import MS, SECOND, Rng
 from ....specs.model import Model, model_name
-from ....specs.workloads import workload_for
+from ....specs.workloads import Workload, workload_for
 from ....specs.workloads.omitted import omitted_actions
 from ....specs.workloads.planning import PlannedOpening, planned_opening
 from ...faults.nodes import CRASHES
@@ -29,7 +29,7 @@ from ..layout import Layout
 from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
-from .measurement import Measurer
+from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import draw_calls, draw_operations, draw_write_probes, postpone_to_requests
 from .probing import ServiceTiming
@@ -105,6 +105,33 @@ class Planner:
             draw_operations=partial(self._draw_operations, clients=1),
             with_environment=self._with_environment,
         )
+
+    @property
+    def service(self) -> Service:
+        return self._service
+
+    @property
+    def host(self) -> ServiceHost:
+        return self._host
+
+    def adjust_script(self, plan: Plan) -> tuple[Plan, ServiceTiming]:
+        """Return the empty plan of a script with the environment and the recovery deadline, and the measured timing."""
+        timing = self.measurer.timing(plan)
+        plan = self.measurer.with_full_deadline(self._with_environment(plan, self._interpreter()))
+        bound_ns = DEADLINE_FACTOR * max(QUIET_SCALES * timing.scale_ns, SECOND)
+        return replace(plan, settings={RECOVERY_BOUND: bound_ns, **plan.settings}), timing
+
+    def sample_plan(self, settings: Mapping[str, Any], seed: int = 0) -> Plan:
+        """Return a plan that shows the calls and final reads of a run. It needs no probes, so its times mean nothing."""
+        plan = Plan(system=self.system.name, nodes=self._service.nodes, settings=dict(settings))
+        plan = _with_phases(plan, 3 * SECOND, SECOND, SECOND)
+        operations = self._draw_operations(plan, SeededRng(stream(seed, "actions")), clients=2)
+        return replace(plan, operations=tuple(operations))
+
+    @cached_property
+    def model_workload(self) -> Workload | None:
+        """The workload of the service's model, or None if it has no model."""
+        return None if self._model is None else workload_for(self._model, self._actions)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # `adjust` adds them
         return ()

@@ -1,0 +1,68 @@
+"""What differs if a script drives a service: its plan has measured times, and its exceptions count as in a campaign.
+
+The probe runs are made when the cluster is created. The plan keeps their result, so a check or a replay needs none.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from ...checkers.verdict import Refuted, Undecided, Verdict
+from ...harness.plan import Plan
+from ...harness.services.definition import QUIET_SCALES
+from ...harness.services.host import sharing_servers
+from ...harness.services.plans.measurement import RECOVERY_BOUND
+from ...harness.services.plans.planner import WORKLOAD, Planner
+from ...harness.simulator.driver import Driver
+from ...harness.system import System
+from ...histories.evidence import Evidence
+from ...histories.trace import LIFECYCLE
+from ..services.recovery import find_crash_loop
+
+RESTARTS: Final = "nodes-restart"
+"""The name of the verdict about a crash loop."""
+
+
+def planner_of(system: System) -> Planner | None:
+    """Return the planner of a service, or None for any other system, including a suite around a service."""
+    workloads = (each.workloads.get(WORKLOAD) for each in system.variants.values())
+    return next((each for each in workloads if isinstance(each, Planner)), None)
+
+
+def targets_of(system: System) -> list[str]:
+    """Return the `targets` of a service, or [] if clients may contact every node."""
+    planner = planner_of(system)
+    return list(planner.service.targets) if planner else []
+
+
+def start_service(planner: Planner, plan: Plan, *, has_timeout: bool) -> Driver:
+    """Return a driver whose servers have started. Unless the script `has_timeout`, its calls outlast a failover."""
+    with sharing_servers():
+        plan, timing = planner.adjust_script(plan)
+        if not has_timeout:
+            plan = replace(plan, client_timeout_ns=max(plan.client_timeout_ns, QUIET_SCALES * timing.scale_ns))
+        driver = Driver(plan, planner.system, planner.host.open)
+        assert driver.processes is not None
+        try:
+            driver.boot()
+            driver.advance(timing.startup_ns)
+            driver.wait_until_ready(driver.now + plan.settings[RECOVERY_BOUND])
+        except BaseException:
+            driver.processes.abort()
+            raise
+    return driver
+
+
+def check_restarts(evidence: Evidence, *, is_finished: bool) -> dict[str, Verdict]:
+    """Return a verdict if a node is in a crash loop, or may be."""
+    if anomaly := find_crash_loop(evidence):
+        return {RESTARTS: Refuted(anomaly, checker=RESTARTS)}
+    if not is_finished:
+        latest = {note.node: note for note in evidence.trace.of_kind(*LIFECYCLE)}
+        for node, note in latest.items():
+            if note.kind == "crash" and note.facts[0] != "fault":
+                reason = f"{node} is down after {note.facts[0]}; call cluster.finish() to see whether it keeps crashing"
+                return {RESTARTS: Undecided(reason, checker=RESTARTS)}
+    return {}
