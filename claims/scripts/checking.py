@@ -206,6 +206,8 @@ def _check_claims(
         )
         return {SCRIPT: Undecided(reason, checker=SCRIPT)}
     verdicts = {claim.id: check_claim(claim, plan, evidence, system, is_finished=is_finished) for claim in established}
+    if planner_of(system):  # its claim knows the updates and the final reads of its model
+        return verdicts
     finals = FinalReads(evidence.history)
     if is_finished and not why_no_update(calls) and (failed := find_unread([each for each in calls if each in finals])):
         verdicts[SCRIPT] = Undecided(f"after all faults had ended, {describe_unread(failed)}", checker=SCRIPT)

@@ -8,6 +8,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
+from ...checkers.assumptions import with_initial_value
 from ...checkers.convergence.final_reads import mark_settled_reads
 from ...checkers.coverage import add_entries
 from ...checkers.effects import Effects
@@ -24,7 +25,7 @@ from ...histories.history import History
 from ...impl.node import SECOND
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
-from ...specs.model import Model
+from ...specs.model import Model, cells_start
 from .ending import FINISH_FIRST, Ending
 from .services import planner_of
 from .sessions import why_no_session_at_risk
@@ -47,6 +48,8 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
         return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
     if not model and (planner := planner_of(system)) and planner.host.model is not None:
         history, set_aside = set_aside_optional_results(evidence.history, planner.host.model, {})
+        if (initial := cells_start(planner.host.model)) is not None:  # the weaker models take it from the header
+            history = with_initial_value(history, initial)
         return add_entries(_check_with_model(name, planner.host.model, history), set_aside)
     if model or system.experiment is None:
         return _check_with_model(name, model or None, evidence.history)

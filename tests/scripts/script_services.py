@@ -51,7 +51,7 @@ def exchange(node, request):
 
 def perform(_, call):
     table = exchange(call.node, {call.key: call.argument} if call.action == "put" else {})
-    return table.get(call.key) if call.action == "get" else None
+    return table.get(call.key, 0) if call.action == "get" else None
 
 
 def start_queue(_):
@@ -67,9 +67,9 @@ def start_queue(_):
         server.sendto(json.dumps(elements.pop(0) if element is None and elements else None).encode(), sender)
 
 
-GOSSIP = Service(start, perform, nodes=2, consistency="eventual", time_scale=0.5, faults="partition")
+GOSSIP = Service(start, perform, nodes=2, initial=0, consistency="eventual", time_scale=0.5, faults="partition")
 SILENT = replace(GOSSIP, settings={"bug": "silent"})
-SINGLE = Service(start, perform, nodes=1, time_scale=0.5, faults="power-loss", invariant=lambda _: True)
+SINGLE = Service(start, perform, nodes=1, initial=0, time_scale=0.5, faults="power-loss", invariant=lambda _: True)
 FRAGILE = replace(SINGLE, settings={"bug": "crash loop"})
 PROTECTED = replace(SINGLE, nodes=2, targets="n2", never_crash="n2", settings={"bug": "silent"})
 QUEUE = Service(

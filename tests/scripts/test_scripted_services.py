@@ -58,7 +58,7 @@ def test_convergence_is_decided_after_the_ending(simulated_cluster, replay, name
     cluster.partition("n1")
     cluster.call("put", "a", 1, at="n1")
     cluster.sleep(1)
-    assert cluster.call("get", "a", at="n2") is None
+    assert cluster.call("get", "a", at="n2") == 0
     cluster.pause("n2")
     with pytest.raises(OutcomeUnknown):
         cluster.call("get", "a", at="n2")
@@ -102,6 +102,7 @@ def test_a_failed_assertion_refutes_every_check(replay) -> None:
 def test_a_node_may_recover_from_another_exception(replay) -> None:
     with cluster_of("SINGLE") as cluster:
         cluster.call("put", "x", 1)
+        assert cluster.check().verdict == "undecided"  # nothing was read
         assert cluster.start("put", "disconnect", 1).wait().outcome == "info"
         cluster.finish()
         assert cluster.check()
@@ -152,6 +153,7 @@ def test_a_forgotten_cluster_ends_its_processes(new_processes) -> None:
     assert not new_processes()
 
 
+@pytest.mark.long
 def test_the_fixture_saves_a_failed_test(tmp_path) -> None:
     test = f"def test_it(simulated_cluster):\n    assert simulated_cluster('{SERVICES}:SINGLE').call('get', 'x')\n"
     (tmp_path / "test_it.py").write_text(test)
