@@ -19,14 +19,15 @@ from msgspec import structs
 
 from ..histories.coverage import CoverageEntry
 from ..histories.errors import MalformedHistory, input_error
-from ..histories.event import PHASES
+from ..histories.event import PHASES, Missing
 from ..histories.history import History
 from ..specs import objects
 from ..specs.consistency.lattice import Contradiction, family, frontier, weaker
 from ..specs.model import Model
+from ..specs.objects.base import BuiltinModel
 from ..usercode.time_limits import TimeUp, time_limit
 from .assessment import Assessment, Question
-from .assumptions import allow_for_omissions
+from .assumptions import allow_for_omissions, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
 from .coverage import coverage_of, decide_operations
@@ -82,6 +83,7 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
         MalformedHistory: The history is invalid, or an operation lacks a required value.
     """
     question = question or Question(**asked)
+    history = _with_initial_of(question.model, history)
     history = account_for_times(history, question.accept)
     assessment = _assess_as_timed(history, question)
     return (
@@ -89,6 +91,16 @@ def assess(history: History, question: Question | None = None, /, **asked: Any) 
         if may_start_earlier(history, question.accept)
         else assessment
     )
+
+
+def _with_initial_of(model: Model[Any] | str | None, history: History) -> History:
+    """Put a model's own initial value in the header, where the checkers of registers, counters and sets look for it."""
+    if not isinstance(model, BuiltinModel) or isinstance(model.given_initial, Missing):
+        return history
+    initial = model.given_initial
+    if isinstance(model, (*REGISTERS, objects.Counter, objects.ElementSet)):
+        return with_initial_value(history, initial)
+    return history
 
 
 def _confirm_violations(assessment: Assessment, history: History, question: Question) -> Assessment:

@@ -15,6 +15,7 @@ from ...checkers.evidence import vacuity_reason
 from ...checkers.linearizability.observed import effects_of
 from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
+from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import Kind
@@ -24,7 +25,6 @@ from ...impl.node import SECOND
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
 from ...specs.model import Model
-from ..services.checker import prepare_history
 from .ending import FINISH_FIRST, Ending
 from .services import planner_of
 from .sessions import why_no_session_at_risk
@@ -46,7 +46,7 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
     if not any(each.outcome is Kind.OK for each in calls):
         return Undecided(vacuity_reason(calls), is_vacuous=True, checker=name)
     if not model and (planner := planner_of(system)) and planner.host.model is not None:
-        history, set_aside = prepare_history(evidence.history, planner.host.model)
+        history, set_aside = set_aside_optional_results(evidence.history, planner.host.model, {})
         return add_entries(_check_with_model(name, planner.host.model, history), set_aside)
     if model or system.experiment is None:
         return _check_with_model(name, model or None, evidence.history)

@@ -8,7 +8,6 @@ from typing import Any, Final
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question, is_eventual
-from ...checkers.assumptions import with_initial_value
 from ...checkers.consistency import LINEARIZABLE
 from ...checkers.coverage import add_entries
 from ...checkers.runs.timeline import Timeline
@@ -34,7 +33,6 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.node_error import VANISHED
 from ...impl.node import SECOND
-from ...specs.model import Model, cells_start
 from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
@@ -128,7 +126,7 @@ class ServiceChecker:
 
         verdicts = []
         for each in histories:
-            checked, set_aside = prepare_history(each, self.workload.model)
+            checked, set_aside = set_aside_optional_results(each, self.workload.model, {})
             set_aside += _unchecked_results(set_aside)
             verdict = add_entries(assess(checked, self.question).verdict, [*set_aside, *entries])
             if isinstance(verdict, Refuted):
@@ -212,13 +210,6 @@ class ServiceChecker:
             is_brief = deadline is None or deadline.timeline.ended_ns - unchecked[node] < deadline.period_ns
             return Undecided(reason, is_vacuous=is_brief, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
-
-
-def prepare_history(history: History, model: Model[Any]) -> tuple[History, list[CoverageEntry]]:
-    """Return the history of a service as the checkers need it, and the entries for the results that were set aside."""
-    if (initial := cells_start(model)) is not None:  # the weaker consistency models take it from the header
-        history = with_initial_value(history, initial)
-    return set_aside_optional_results(history, model, {})
 
 
 def _find_unchecked(evidence: Evidence) -> dict[str, int]:

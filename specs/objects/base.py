@@ -77,8 +77,15 @@ class BuiltinModel(AliasedModel):
     synonyms: ClassVar[Mapping[str, tuple[str, ...]]] = {}
     takes_raw_history: ClassVar[bool] = False
 
+    _initial: Value | Missing = MISSING
+
     def __init__(self, initial: Value | Missing = MISSING) -> None:
         """Accept the initial value from a header or from `--initial`. By default it is ignored."""
+
+    @property
+    def given_initial(self) -> Value | Missing:
+        """The initial value that the model was created with, or MISSING if it has none of its own."""
+        return self._initial
 
     def initial(self) -> Any:
         """Return the initial state."""

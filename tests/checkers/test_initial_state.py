@@ -22,6 +22,7 @@ from upheld.checkers.evidence import waive_evidence
 from upheld.checkers.linearizability.witness import find_witness_error
 from upheld.platforms.shell import quote
 from upheld.specs.objects import KeyValue
+from upheld.specs.objects.registry import model_named
 from upheld.usercode.time_limits import TimeUp
 
 
@@ -197,3 +198,33 @@ def test_initial_object_refutes_no_model_that_holds_by_key():
 def test_initial_object_does_not_refute_if_time_runs_out(monkeypatch):
     monkeypatch.setattr("upheld.checkers.assess._Assessor._recheck", Mock(side_effect=TimeUp))
     assert "--initial-by-key" in assess(with_initial_object("get x: -> 3", "put y: 1"), timeout_s=3600).verdict.reason
+
+
+@pytest.mark.parametrize("consistency", ["sequential", "causal", "eventual"])
+@pytest.mark.parametrize(
+    ("name", "initial", "update", "before", "after", "expected"),
+    [
+        ("register", 7, "write", "7", "1", Upheld),
+        ("register", 7, "write", "null", "1", Refuted),
+        ("counter", 7, "add", "7", "8", Upheld),
+        ("counter", 7, "add", "0", "1", Refuted),
+        ("set", (7,), "add", "[7]", "[7, 1]", Upheld),
+        ("set", (7,), "add", "[]", "[1]", Refuted),
+    ],
+)
+def test_weaker_models_start_with_the_initial_value_of_the_model(
+    consistency, name, initial, update, before, after, expected
+) -> None:
+    history = parse(f"""
+        0 invoke read
+        0 ok read {before}
+        0 invoke {update} 1
+        0 ok {update}
+        0 invoke read
+        0 ok read {after}
+        1 invoke read
+        1 ok read {after}
+    """)
+    settle_ns = 0 if consistency == "eventual" else None
+    assessment = assess(history, model=model_named(name, initial=initial), consistency=consistency, settle_ns=settle_ns)
+    assert isinstance(assessment.verdict, expected)
