@@ -93,7 +93,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
         TestStore = Store.TestCase
 
-    An example fails if it is refuted or a node raises. The test raises `UndecidedError` if in no example each check could
+    A refuted example raises `RefutedError`. The test raises `UndecidedError` if in no example each check could
     have been refuted, if an action never succeeded, or if a check reached a limit.
 
     Attributes:
@@ -332,11 +332,10 @@ class ClusterMachine(RuleBasedStateMachine):
             if tally is not None:
                 tally.vacuous = str(result)
             hypothesis.reject()
-        if result.verdict == "refuted":
-            raise AssertionError(str(result))
-        if tally is None:
-            raise UndecidedError(str(result))
-        tally.undecided = tally.undecided or f"an example could not be checked\n{result}"
+        if result.verdict == "refuted" or tally is None:
+            bool(result)  # raises the same error as `assert result`, also under `python -O`
+        else:
+            tally.undecided = tally.undecided or f"an example could not be checked\n{result}"
 
     def _keep_if_final(self, error: BaseException) -> None:
         """Hand the shrunk example to `run`, or save it if the machine was started in another way."""

@@ -24,7 +24,7 @@ from script_stores import (
     SingleCopy,
 )
 
-from upheld import NodeRaised, Undecided, UndecidedError
+from upheld import NodeRaised, RefutedError, Undecided, UndecidedError
 from upheld.claims.scripts import checking, tracking
 from upheld.testing import ClusterMachine, any_node
 
@@ -97,7 +97,7 @@ def test_a_long_example_gives_way_to_a_short_one(monkeypatch, tmp_path: Path, sh
 
 
 def test_a_store_that_loses_writes_at_a_restart_is_refuted() -> None:
-    with pytest.raises(AssertionError, match=r"^refuted: linearizable"):
+    with pytest.raises(RefutedError, match=r"(?s)^After put.*\nrefuted: linearizable"):
         users(Forgets, checks="linearizable").run(settings(UNSHRUNK, max_examples=300, stateful_step_count=20))
 
 
@@ -136,7 +136,7 @@ def test_a_store_that_refuses_calls_is_undecided(node, reason) -> None:
 
 
 def test_a_store_that_refuses_the_final_reads_is_refuted() -> None:
-    with pytest.raises(AssertionError, match=r"^refuted: store\.available_after_heal"):
+    with pytest.raises(AssertionError, match=r"(?m)^refuted: store\.available_after_heal"):
         users(HidesWrites).run(UNSHRUNK)
 
 
@@ -165,7 +165,7 @@ def test_a_teardown_that_skips_the_check_fails_the_test(run) -> None:
 def test_a_machine_separates_the_stores_with_and_without_a_property(checks, correct, broken) -> None:
     suite = "linearizable-store" if checks == "linearizable" else "available-store"
     machine(system=correct, suite=suite, checks=checks).run(settings(UNSHRUNK, max_examples=10))
-    with pytest.raises(AssertionError, match=f"^refuted: {checks or 'ap.converges'}"):
+    with pytest.raises(AssertionError, match=f"(?m)^refuted: {checks or 'ap.converges'}"):
         machine(system=broken, suite=suite, checks=checks).run(UNSHRUNK)
 
 

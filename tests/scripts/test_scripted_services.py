@@ -194,5 +194,5 @@ def run_machine(name, examples):
 )
 def test_a_machine_keeps_to_the_faults_and_targets_of_the_service(correct, broken) -> None:
     run_machine(correct, 5)
-    with pytest.raises(AssertionError, match=r"^refuted"):
+    with pytest.raises(AssertionError, match=r"(?m)^refuted"):
         run_machine(broken, 100)
