@@ -41,7 +41,7 @@ from ..registry import Registry
 from .actions import plans_calls
 from .claim_checks import check_claim
 from .consistency import check_consistency, check_convergence, consistency_named
-from .ending import Ending, ending_of
+from .ending import FINISH_FIRST, Ending, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
 from .services import RESTARTS, check_restarts, planner_of
@@ -137,6 +137,7 @@ def check_script(
     deciding: dict[str, Verdict] = {}
     left_out: list[str] = []
     ending = ending_of(plan, registry.system(plan.system))
+    was_finished = FinalReads(evidence.history).has_phase
     evidence = ending.without_outdated_phases(evidence)
     is_finished = ending.is_reached(evidence)
     has_updates = any(each.outcome is Kind.OK and writes_of(each) for each in calls_of(evidence))
@@ -148,6 +149,8 @@ def check_script(
             checked = {name: _check_model(consistency, model, evidence, ending, registry)}
         else:
             checked = _check_claims(name, plan, evidence, registry, is_finished=is_finished)
+        if not name and was_finished and not is_finished:  # a pass would ignore what the final reads showed
+            checked = _withhold_passes(checked, f"a fault or update followed the ending; {FINISH_FIRST}")
         if has_updates and not is_finished and (is_convergence or not consistency):
             needs_finish |= any(map(is_vacuous, checked.values()))
         found = {each: _without_options(verdict) for each, verdict in checked.items()}
@@ -286,7 +289,8 @@ def _run_at(check: ScriptCheck, run: Run) -> tuple[Plan, Evidence]:
         raised=tuple(each for each in run.evidence.raised if each[0] <= end_ns),
         diagnostics=tuple(each for each in run.evidence.diagnostics if each.time <= end_ns),
     )
-    return replace(run.plan, operations=operations), evidence
+    faults = tuple(each for each in run.plan.faults if (each.at_ns or 0) <= check.at_ns)
+    return replace(run.plan, operations=operations, faults=faults), evidence
 
 
 def script_claim(name: str, plan: Plan) -> Claim:

@@ -6,7 +6,7 @@ A system declares neither, so both come from a plan of its campaign, whose final
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
@@ -47,7 +47,11 @@ class Ending:
     @property
     def recovery_ns(self) -> int:
         """The time after the last fault and update within which the replicas must converge."""
-        return int(self.plan.settings.get("recovery_ns") or RECOVERY_NS) + plan_delays(self.plan)["lingering_ns"]
+        plan = self.plan
+        # The heal in a script's plan is its end, but a delayed message lingers from the end of the faults.
+        healed_ns = max(((fault.at_ns or 0) + (fault.undo_after_ns or 0) for fault in plan.faults), default=0)
+        delays = plan_delays(replace(plan, phases=replace(plan.phases, heal_ns=healed_ns)))
+        return int(plan.settings.get("recovery_ns") or RECOVERY_NS) + delays["lingering_ns"]
 
     @property
     def heal_ns(self) -> int:
@@ -62,7 +66,7 @@ class Ending:
 
     def plan_reads(self, history: History) -> Iterator[PlannedOperation]:
         """Yield the reads to make at each node. Their `at_ns` is the pause before them, which allows for read repair."""
-        keys = self._updated_keys(history)
+        keys = _written_keys(history.operations)  # a refused update may have left its value behind
         last_ns = self._campaign.phases.final_ns
         for alike in group_by(self._campaign_reads, lambda read: (read.at_ns, read.action)).values():
             first = alike[0]
@@ -101,19 +105,17 @@ class Ending:
         answered = {(each.node, each.key) for each in history.operations if each.outcome is Kind.OK and each in finals}
         joined = [fault.joins for fault in self.plan.faults if fault.joins]
         removed = Timeline(Evidence(history)).removed
-        for key in self._updated_keys(history) or [None]:
+        updates = [each for each in history.operations if each.outcome is not Kind.FAIL and not self._is_read(each)]
+        for key in _written_keys(updates) or [None]:
             for node in targets_of(self.system) or (*self.plan.node_ids, *joined):
                 if node not in removed and answered.isdisjoint([(node, key), (node, None)]):
                     return f"{node} answered no final read" + ("" if key is None else f" of {to_json(key)}")
         return ""
 
-    def _updated_keys(self, history: History) -> list[Value]:
-        updates = [each for each in history.operations if each.outcome is not Kind.FAIL and not self._is_read(each)]
-        return list(dict.fromkeys(key for update in updates for key, _ in writes_of(update) if key is not None))
-
     def _is_read(self, call: Operation) -> bool:
-        """Return whether a call is a standard read, or has the custom action of a final read."""
-        return not writes_of(call) or any(read.action == call.action != "txn" for read in self._campaign_reads)
+        """Return whether a call is a standard read, or has the custom action and the argument of a final read."""
+        alike = (read for read in self._campaign_reads if read.action == call.action != "txn")
+        return not writes_of(call) or any(freeze(read.argument) == call.argument for read in alike)
 
     @cached_property
     def _campaign(self) -> Plan:
@@ -173,6 +175,10 @@ class ServiceEnding(Ending):
         if workload is None or operation.action == "txn":
             return super()._is_known_update(operation)
         return operation.action in workload.write_actions
+
+
+def _written_keys(calls: Iterable[Operation]) -> list[Value]:
+    return list(dict.fromkeys(key for call in calls for key, _ in writes_of(call) if key is not None))
 
 
 def ending_of(plan: Plan, system: System) -> Ending:

@@ -138,6 +138,15 @@ class Island(Gossip):
         pass
 
 
+class KeepsRefused(Gossip):
+    def on_message(self, sender, message, out):
+        if isinstance(message, Put) and message.key == "refused":
+            self.write(Update(message.key, (1, self.context.id, message.value)), out)
+            out.send(sender, Error(message.msg_id, 11, "closed"))
+        else:
+            super().on_message(sender, message, out)
+
+
 class EagerGossip(Gossip):
     """Also sends each write at once, so it can overtake an earlier one that was lost."""
 

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
-import pytest
-from script_stores import Forgets, Gossip, Island, SingleCopy
+from dataclasses import replace
 
-from upheld import Fault, SimulatedCluster
-from upheld.harness.plan import write_plan
+import pytest
+from script_stores import Forgets, Gossip, Island, KeepsRefused, LazyPrimary, SingleCopy
+from script_tally import SYSTEM, Counting, Idle, Tally
+
+from upheld import Fault, SimulatedCluster, Variant
+from upheld.claims.scripts.ending import ending_of
+from upheld.harness.plan import PlannedOperation, write_plan
+from upheld.histories.evidence import Evidence
 
 STORES = pytest.mark.parametrize(("node", "expected"), [(Gossip, "upheld"), (Island, "refuted")])
 
@@ -118,3 +123,67 @@ def test_a_repeated_value_does_not_hide_the_violation_of_a_consistency_model() -
 def test_a_campaign_refers_planned_faults_to_a_script(simulate) -> None:
     with pytest.raises(pytest.fail.Exception, match=r"faults takes names.*SimulatedCluster"):
         simulate("feed", faults=[Fault(fault="crash", at_ns=0)])
+
+
+def test_finish_reads_the_key_of_a_refused_write() -> None:
+    cluster = SimulatedCluster(KeepsRefused, suite="available-store")
+    cluster.call("put", "x", 1)
+    assert cluster.start("put", "refused", 2).wait().outcome == "fail"
+    cluster.finish()
+    assert cluster.check().verdict == cluster.check("eventual").verdict == "refuted"
+
+
+def test_an_update_after_the_ending_does_not_hide_divergence() -> None:
+    cluster = write_in_partition(Island)
+    cluster.finish()
+    cluster.call("put", "y", 2)
+    result = cluster.check()
+    assert result.verdict == "undecided"
+    assert result.needs_finish
+    assert "cluster.finish()" in str(result)
+
+
+def test_a_later_fault_does_not_change_a_saved_check(tmp_path, upheld) -> None:
+    cluster = write_in_partition(Island)
+    cluster.heal()
+    cluster.sleep(7)
+    for name in cluster.nodes:
+        cluster.call("get", "x", at=name)
+    assert cluster.check("eventual").verdict == "refuted"
+    cluster.inject("delay", rate=1, amount=9)
+    assert upheld("replay", cluster.save(tmp_path)).status == 1
+
+
+def test_a_read_is_not_final_while_a_delayed_message_may_arrive() -> None:
+    cluster = SimulatedCluster(LazyPrimary, suite="linearizable-store")
+    cluster.inject("delay", "n2", rate=1, amount=100)
+    cluster.call("put", "x", 1, at="n1")
+    cluster.heal()
+    cluster.sleep(7)
+    assert [cluster.call("get", "x", at=name) for name in cluster.nodes] == [1, None, 1]
+    cluster.sleep(300)
+    assert cluster.check("eventual").verdict == "undecided"
+    cluster.finish()
+    assert cluster.check("eventual")
+
+
+class Probing(Counting):
+    """Its final phase ends with an update that has no standard name."""
+
+    def operations(self, stage, rng):
+        return [
+            PlannedOperation(0, stage.final_ns, "tally", "a"),
+            PlannedOperation(0, stage.final_ns + 1, "bump", "a", 1),
+        ]
+
+
+def test_an_update_is_not_a_read_because_the_final_phase_has_its_action() -> None:
+    variant = Variant(nodes=Idle, client=Tally, workloads={"probing": Probing()})
+    cluster = SimulatedCluster(replace(SYSTEM, name="probed", variants={"reference": variant}))
+    cluster.call("bump", "x", 1)
+    cluster.finish()
+    assert {each.key for each in cluster.history.operations if each.action == "tally"} == {"x"}
+    ending = ending_of(cluster.plan, cluster.system)
+    assert ending.is_reached(Evidence(cluster.history))
+    cluster.call("bump", "x", 2)
+    assert not ending.is_reached(Evidence(cluster.history))
