@@ -49,7 +49,11 @@ class OnceConverged:
 
 
 def check_overwrites(evidence: Evidence) -> Verdict:
-    """Check that no final read returns a value that was later overwritten at the same primary."""
+    """Check that no final read returns a value that was later overwritten at the primary that accepted it.
+
+    Writes at different primaries are not compared. With last-writer-wins and skewed clocks, a write may lose to a value
+    that its primary had already returned.
+    """
     history = evidence.history
     verdicts = [
         NewestWins().check(history.without(op for op in history.operations if op.action == "put" and op.node != node))

@@ -56,7 +56,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         convergence_claim(PREFIX, trials, recovery_bound_ns, BOUND),
         claims.liveness(
             "durable",
-            "A key that was written keeps a value, and not one that was overwritten at the same replica.",
+            "A key that was written keeps a value, and not the earlier of two that one replica accepted from clients.",
             IfKeysReadable(OnceConverged(all_of(check_no_lost_writes, check_overwrites), recovery_bound_ns)),
         ),
         recovers_claim(PREFIX, trials),
