@@ -76,6 +76,7 @@ def explain(
         )
         output.emit_json(description)
         return Status.UPHELD
+    listed = listed or _find_suite_claims(name)
     if not listed:
         raise _unknown_name(name, (*models, *ANOMALIES))
     facts = [facts_table(_facts(row)) for rows in listed.values() for row in rows]
@@ -112,6 +113,19 @@ def _find_rows(name: str) -> dict[str, Any]:
     if not by_list["systems"] and (section := section_named(name)):
         by_list["terms"] = [_section(section, registry)]
     return {kind: rows for kind, rows in by_list.items() if rows}
+
+
+def _find_suite_claims(name: str) -> dict[str, Any]:
+    """Return the row of the claim with this id in each conformance suite that has it, or {}."""
+    from ..claims.conformance.catalog import all_suites
+
+    if "." not in name:  # it is no id, and building the suites takes time
+        return {}
+    rows: list[dict[str, Any]] = []
+    for suite in all_suites().values():
+        claims = LISTS["claims"]([f"{suite.reference}@{suite.name}"])
+        rows += [{**row, "suite": suite.name, "causes": []} for row in claims if row["claim"] == name]
+    return {"claims": rows} if rows else {}
 
 
 def _claim_in_guide(claim: Claim, registry: Registry) -> dict[str, Any]:

@@ -74,3 +74,11 @@ def test_who_decides_a_model_and_at_which_cost_is_told_by_explain_and_list(uphel
 )
 def test_it_gives_the_place_in_the_guide(upheld, name: str, place: str) -> None:
     assert place in " ".join(upheld("explain", name).out.split())
+
+
+@pytest.mark.slow
+def test_a_claim_of_a_suite_is_explained(upheld) -> None:
+    result = upheld("explain", "ap.durable")
+    assert result.status == 0
+    assert "available-store" in result.out
+    assert "A key that was written" in result.out
