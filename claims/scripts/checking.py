@@ -2,6 +2,7 @@
 
 A name stands for a consistency model (`consistency`, `guarantees`) or for some claims (`selection`, `claim_checks`).
 This module combines their verdicts, and withholds the pass of a script that has put nothing at risk.
+A pass needs final reads after the last fault and update, but a refutation by earlier ones stands.
 """
 
 from __future__ import annotations
@@ -33,6 +34,7 @@ from ...harness.plan import Plan, ScriptCheck
 from ...harness.simulator.driver import NodeRaised, fails_script
 from ...harness.simulator.run import Run
 from ...harness.system import System
+from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import MISSING, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.truth import require_upheld
@@ -138,7 +140,8 @@ def check_script(
     left_out: list[str] = []
     ending = ending_of(plan, registry.system(plan.system))
     was_finished = FinalReads(evidence.history).has_phase
-    evidence = ending.without_outdated_phases(evidence)
+    recorded = evidence
+    evidence = ending.without_outdated_phases(recorded)
     is_finished = ending.is_reached(evidence)
     has_updates = any(each.outcome is Kind.OK and writes_of(each) for each in calls_of(evidence))
     needs_finish = False
@@ -149,7 +152,11 @@ def check_script(
             checked = {name: _check_model(consistency, model, evidence, ending, registry)}
         else:
             checked = _check_claims(name, plan, evidence, registry, is_finished=is_finished)
-        if not name and was_finished and not is_finished:  # a pass would ignore what the final reads showed
+            if not is_finished and not _refutations(checked):
+                checked |= _refute_by_settled_reads(name, evidence, ending, registry)
+        if (is_convergence or not consistency) and not _refutations(checked):
+            checked |= _refute_at_earlier_ends(name, model, recorded, ending, registry)
+        if not name and was_finished and not is_finished:  # the final reads say nothing about the later steps
             checked = _withhold_passes(checked, f"a fault or update followed the ending; {FINISH_FIRST}")
         if has_updates and not is_finished and (is_convergence or not consistency):
             needs_finish |= any(map(is_vacuous, checked.values()))
@@ -169,6 +176,47 @@ def check_script(
         anomaly = Anomaly("exception", (str(NodeRaised(errors[0])),))
         verdicts[NO_EXCEPTIONS] = deciding[NO_EXCEPTIONS] = Refuted(anomaly, checker=NO_EXCEPTIONS)
     return ClusterCheckResult(verdicts, deciding, tuple(left_out), needs_finish)
+
+
+def _refutations(verdicts: Mapping[str, Verdict]) -> dict[str, Verdict]:
+    return {name: verdict for name, verdict in verdicts.items() if isinstance(verdict, Refuted)}
+
+
+def _refute_at_earlier_ends(
+    name: str, model: str, evidence: Evidence, ending: Ending, registry: Registry
+) -> dict[str, Verdict]:
+    """Return the first refutations by final reads after which the script went on, or {}."""
+    for end_ns in ending.find_earlier_ends(evidence):
+        earlier = ending_of(_plan_until(ending.plan, end_ns), ending.system)
+        prefix = earlier.without_outdated_phases(_evidence_until(evidence, end_ns))
+        if consistency := consistency_named(name):
+            verdicts = {name: _check_model(consistency, model, prefix, earlier, registry)}
+        elif earlier.is_reached(prefix):
+            verdicts = _check_claims(name, earlier.plan, prefix, registry, is_finished=True)
+        else:
+            verdicts = _refute_by_settled_reads(name, prefix, earlier, registry)
+        if refuted := _refutations(verdicts):
+            return refuted
+    return {}
+
+
+def _refute_by_settled_reads(name: str, evidence: Evidence, ending: Ending, registry: Registry) -> dict[str, Verdict]:
+    """Return the refutations of claims by the late reads of an unfinished script, or {}.
+
+    Two checks must agree. That of `eventual` is sound for any choice of reads, and its counterexample refers to the
+    recorded events. That of a claim knows what the system promises, and by when.
+    """
+    ended = ending.with_implied_phases(evidence)
+    if ended is None:
+        return {}
+    try:
+        verdict = check_convergence("eventual", "", evidence, ending)
+    except (MalformedHistory, UsageError):  # the calls fit no built-in model
+        return {}
+    if not isinstance(verdict, Refuted):
+        return {}
+    claims = _check_claims(name, ending.plan, ended, registry, is_finished=True)
+    return dict.fromkeys(_refutations(claims), verdict)
 
 
 def _without_options(verdict: Verdict) -> Verdict:
@@ -278,19 +326,27 @@ def recheck_script(run: Run, registry: Registry) -> dict[str, Verdict]:
 
 def _run_at(check: ScriptCheck, run: Run) -> tuple[Plan, Evidence]:
     """Return the plan and the evidence as they were at a check. If changed code is slower, wait for its calls."""
-    operations = tuple(each for each in run.plan.operations if each.at_ns <= check.at_ns)
+    plan = _plan_until(run.plan, check.at_ns)
     completions = sorted(each.completed_ns for each in calls_of(run.evidence) if each.completed_ns is not None)
-    end_ns = max([check.at_ns, *completions[: len(operations)]])
-    history = run.evidence.history
-    trace = run.evidence.trace
-    evidence = Evidence(
+    end_ns = max([check.at_ns, *completions[: len(plan.operations)]])
+    return plan, _evidence_until(run.evidence, end_ns)
+
+
+def _plan_until(plan: Plan, end_ns: int) -> Plan:
+    operations = tuple(each for each in plan.operations if each.at_ns <= end_ns)
+    faults = tuple(each for each in plan.faults if (each.at_ns or 0) <= end_ns)
+    return replace(plan, operations=operations, faults=faults)
+
+
+def _evidence_until(evidence: Evidence, end_ns: int) -> Evidence:
+    history = evidence.history
+    trace = evidence.trace
+    return Evidence(
         history[: bisect_right(history, end_ns, key=lambda event: event.time or 0)],
         trace[: bisect_right(trace, end_ns, key=lambda note: note.time)],
-        raised=tuple(each for each in run.evidence.raised if each[0] <= end_ns),
-        diagnostics=tuple(each for each in run.evidence.diagnostics if each.time <= end_ns),
+        raised=tuple(each for each in evidence.raised if each[0] <= end_ns),
+        diagnostics=tuple(each for each in evidence.diagnostics if each.time <= end_ns),
     )
-    faults = tuple(each for each in run.plan.faults if (each.at_ns or 0) <= check.at_ns)
-    return replace(run.plan, operations=operations, faults=faults), evidence
 
 
 def script_claim(name: str, plan: Plan) -> Claim:

@@ -8,7 +8,6 @@ from typing import Any
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
-from ...checkers.convergence.final_reads import mark_settled_reads
 from ...checkers.coverage import add_entries
 from ...checkers.effects import Effects
 from ...checkers.evidence import vacuity_reason
@@ -67,7 +66,7 @@ def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending)
     history = evidence.history
     is_finished = ending.is_reached(evidence)
     if not is_finished:
-        history = mark_settled_reads(history, ending.recovery_ns)
+        history = ending.mark_settled(history)
     verdict = check_consistency(name, model, replace(evidence, history=history), ending.system)
     unread = ending.describe_unread(history)
     if isinstance(verdict, Refuted) or not unread:

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import pairwise
 from typing import Final
 
 from msgspec.structs import replace
 
-from ...checkers.convergence.final_reads import FinalReads
+from ...checkers.convergence.final_reads import FinalReads, mark_settled_reads
 from ...checkers.convergence.quiescence import DECLARED
 from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
@@ -24,7 +25,7 @@ from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS
 from ...harness.system import System
 from ...harness.timing import plan_delays
-from ...histories.event import PHASES, Kind, Operation
+from ...histories.event import PHASES, Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.values import Value, freeze, identity, to_json
@@ -98,6 +99,46 @@ class Ending:
             return evidence
         events = [replace(event, action="storm") if event.index in outdated else event for event in history]
         return replace(evidence, history=History.of_events(events, header=history.header))
+
+    def mark_settled(self, history: History) -> History:
+        """Return the history in which the reads that follow the last fault and update by `recovery_ns` are final."""
+        last_call = max((call.invocation for call in history.operations), default=0)
+        if any(event.index > last_call for event in history.nemesis()):  # `mark_settled_reads` would ignore that fault
+            return history
+        return mark_settled_reads(history, self.recovery_ns)
+
+    def with_implied_phases(self, evidence: Evidence) -> Evidence | None:
+        """Return the evidence as if `finish` had made its settled reads, or None without any. Indices change."""
+        history = evidence.history
+        finals = FinalReads(self.mark_settled(history))
+        first = next((call.invocation for call in calls_of(evidence) if call in finals), None)
+        if first is None:
+            return None
+        change = max((index for index in self._find_changes(evidence) if index < first), default=0)
+        heal = Event(process=PHASES, kind=Kind.INFO, action="heal", time=history[change].time)
+        final = replace(heal, action="final", time=history[first].time)
+        events = list(history)
+        events.insert(first, final)
+        events[change + 1 : change + 1] = [heal, replace(heal, action="quiet")]
+        return replace(evidence, history=History.of_events(events, header=history.header))
+
+    def find_earlier_ends(self, evidence: Evidence) -> Iterator[int]:
+        """Yield the last instant of each period that may have final reads, and after which the script went on."""
+        history = evidence.history
+        least_ns = ending_of(replace(self.plan, faults=()), self.system).recovery_ns  # a delay may have come later
+        for begin, end in pairwise(self._find_changes(evidence)):
+            settled_ns = (history[begin].time or 0) + least_ns
+            has_late_read = end > begin + 1 and (history[end - 1].time or 0) >= settled_ns
+            if has_late_read or history[begin].action == "final":
+                yield (history[end].time or 0) - 1
+
+    def _find_changes(self, evidence: Evidence) -> list[int]:
+        """Return the indices of the events that begin or end a phase, a fault or an update, in order."""
+        indices = [event.index for event in Timeline(evidence).events]
+        for call in calls_of(evidence):
+            if not self._is_read(call):
+                indices += [each for each in (call.invocation, call.completion) if each is not None]
+        return sorted(indices)
 
     def describe_unread(self, history: History) -> str:
         """Name a node that has answered no final read of an updated key, or return "" if there is none."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from script_stores import Forgets, Gossip, Island, KeepsRefused, LazyPrimary, SingleCopy
+from script_stores import EagerGossip, Forgets, Gossip, Island, KeepsRefused, LazyPrimary, SingleCopy
 from script_tally import SYSTEM, Counting, Idle, Tally
 
 from upheld import Fault, SimulatedCluster, Variant
@@ -133,8 +133,50 @@ def test_finish_reads_the_key_of_a_refused_write() -> None:
     assert cluster.check().verdict == cluster.check("eventual").verdict == "refuted"
 
 
-def test_an_update_after_the_ending_does_not_hide_divergence() -> None:
-    cluster = write_in_partition(Island)
+@STORES
+@pytest.mark.parametrize("readers", [("n1", "n2"), ("n1", "n2", "n3")])
+def test_settled_reads_count_against_the_claims_without_an_ending(node, expected, readers) -> None:
+    cluster = write_in_partition(node)
+    cluster.heal()
+    for name in readers:
+        cluster.call("get", "x", at=name)
+    cluster.sleep(7)
+    assert cluster.check()
+    for name in readers:
+        cluster.call("get", "x", at=name)
+    assert cluster.check().verdict == expected
+    assert cluster.check("valid_reads")
+    cluster.call("put", "x", 2, at="n1")
+    assert cluster.check().verdict == expected
+
+
+class SendsOnce(Island, EagerGossip):
+    """Never repairs a lost update, but a later one overwrites it."""
+
+
+@pytest.mark.parametrize("names", [(), ("eventual",), ("converges",)])
+def test_a_refutation_at_an_earlier_ending_stands(names, tmp_path, upheld) -> None:
+    cluster = write_in_partition(SendsOnce)
+    cluster.finish()
+    cluster.call("put", "x", 2, at="n1")
+    assert cluster.check(*names).verdict == "refuted"
+    cluster.finish()
+    assert [cluster.call("get", "x", at=name) for name in cluster.nodes] == [2, 2, 2]
+    assert cluster.check(*names).verdict == "refuted"
+    assert upheld("replay", cluster.save(tmp_path)).status == 1
+
+
+@pytest.mark.parametrize(("node", "expected"), [(Gossip, "undecided"), (Island, "refuted")])
+def test_reads_before_the_last_fault_can_only_refute(node, expected) -> None:
+    cluster = write_in_partition(node)
+    cluster.finish()
+    cluster.crash(cluster.nodes)
+    cluster.restart()
+    assert cluster.check("eventual").verdict == expected
+
+
+def test_an_update_after_the_ending_withholds_the_pass() -> None:
+    cluster = write_in_partition(Gossip)
     cluster.finish()
     cluster.call("put", "y", 2)
     result = cluster.check()

@@ -196,3 +196,15 @@ def test_a_machine_keeps_to_the_faults_and_targets_of_the_service(correct, broke
     run_machine(correct, 5)
     with pytest.raises(AssertionError, match=r"(?m)^refuted"):
         run_machine(broken, 100)
+
+
+def test_settled_reads_refute_a_service_without_an_ending(replay) -> None:
+    with cluster_of("SILENT") as cluster:
+        cluster.call("put", "a", 1, at="n1")
+        cluster.sleep(60)
+        for node in cluster.nodes:
+            cluster.call("get", "a", at=node)
+        assert cluster.check().verdict == "refuted"
+        with pytest.raises(UsageError, match=r"finish\(\) and then check\(\)"):
+            cluster.check("durable")
+        assert replay(cluster) == 1
