@@ -37,6 +37,7 @@ from .faults import InjectedFault, build_fault
 from .saving import save_and_describe, save_script
 from .services import planner_of, start_service, targets_of
 from .tracking import is_tracking, track
+from .updates import writes_of
 
 __tracebackhide__ = True  # pytest shows the test's frame and hides those of this module
 
@@ -436,14 +437,24 @@ class SimulatedCluster:
         driver.begin_phase("final")
         # A read that is cut off before the recovery bound would say nothing about the node.
         timeout_ns = max(ending.plan.client_timeout_ns, ending.quiet_ns)
+        readers = self._final_readers()
         for read in ending.plan_reads(self.history):
             driver.advance(driver.now + read.at_ns)
-            for node in targets_of(self.system) or self.nodes:
-                self._read_with_retries(replace(read, node=node, timeout_ns=timeout_ns))
+            for client, node in readers.items():
+                self._read_with_retries(client, replace(read, node=node, timeout_ns=timeout_ns))
 
-    def _read_with_retries(self, read: PlannedOperation) -> None:
+    def _final_readers(self) -> dict[Hashable, str]:
+        """Return a client for each node and all that wrote, with their places. A session must see its own writes."""
+        readers = {self._idle_client(node): node for node in targets_of(self.system) or self.nodes}
+        writers = {each.client for each in self._driver.plan.operations if writes_of(each)}
+        for client, number in self._client_numbers.items():
+            if number in writers:
+                readers[client] = self._places[client]
+        return readers
+
+    def _read_with_retries(self, client: Hashable, read: PlannedOperation) -> None:
         for _ in range(ATTEMPTS):
-            if self._invoke(self._idle_client(read.node), read).wait().outcome == "ok":
+            if self._invoke(client, read).wait().outcome == "ok":
                 return
 
     def check(self, *names: str, model: str = "") -> ClusterCheckResult:

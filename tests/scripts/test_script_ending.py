@@ -229,3 +229,13 @@ def test_an_update_is_not_a_read_because_the_final_phase_has_its_action() -> Non
     assert ending.is_reached(Evidence(cluster.history))
     cluster.call("bump", "x", 2)
     assert not ending.is_reached(Evidence(cluster.history))
+
+
+@pytest.mark.parametrize(("node", "expected"), [(SingleCopy, "upheld"), (Forgets, "refuted")])
+@pytest.mark.parametrize("writer", [{}, {"at": "n1", "client": "ann"}])
+def test_each_writer_makes_the_final_reads(node, expected, writer) -> None:
+    cluster = SimulatedCluster(node, suite="linearizable-store")
+    cluster.call("put", "x", 1, **writer)
+    cluster.crash("n1")
+    cluster.finish()
+    assert cluster.check("causal").verdict == expected
