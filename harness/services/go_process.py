@@ -1,4 +1,4 @@
-"""The simulator's handle on a machine that runs a Go server; see `runtime.go`.
+"""The simulator's handle on a machine that runs a Go server; see `runtime.linux`.
 
 A machine cannot start a process, so the simulator starts the server and gives the machine access to it.
 """
