@@ -89,6 +89,8 @@ def read_path(directory: int, address: int, *, follows: bool = True, creates: bo
 
 
 def _require_visible(path: str, *, creates: bool) -> None:
+    if LINK.executable_command and re.match(r"/etc($|/(ld\.so\.cache|java-|alternatives))", path):  # parts of programs
+        return
     is_hidden = HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path
     if is_hidden and creates and not path.startswith(("/proc/", "/sys/")):  # nothing can be created in those
         require_own("creating", path)

@@ -1,0 +1,121 @@
+"""Futexes, sleeps and polling."""
+
+from __future__ import annotations
+
+import os
+import struct
+from collections.abc import Callable
+from errno import EAGAIN, EEXIST, ENOENT, EPERM, ETIMEDOUT
+from select import POLLIN, POLLNVAL, POLLOUT
+
+from ..errors import refuse
+from ..linux.descriptors import TABLE, Pollable, add, lookup
+from ..linux.process import HANDLERS, PROCESS, system_call
+from ..linux.system import WALL_CLOCKS
+from ..link import LINK
+from ..network.descriptors import ALL_EVENTS, ALWAYS_REPORTED, allocate, os_error
+from ..network.polling import Interest, InterestList
+from .tasks import NEVER, TASKS, Wait
+
+FUTEX_WAIT, FUTEX_WAKE, FUTEX_WAIT_BITSET, FUTEX_WAKE_BITSET, FUTEX_REALTIME = 0, 1, 9, 10, 256
+EPOLL_ADD, EPOLL_DELETE = 1, 2
+YIELD_NS = 20_000
+
+
+def deadline(address: int, *, is_absolute: object = False, is_wall: object = False) -> int:
+    if not address:
+        return NEVER
+    seconds, nanoseconds = PROCESS.unpack("qq", address)
+    origin = (-LINK.wall_offset_ns if is_wall else 0) if is_absolute else TASKS.now_ns
+    return min(NEVER, origin + seconds * 10**9 + nanoseconds)
+
+
+def _after_ms(timeout: int) -> int:
+    return NEVER if timeout < 0 else TASKS.now_ns + timeout * 10**6
+
+
+def _wait(is_ready: Callable[[], object], finish: Callable[[], int], until_ns: int) -> int:
+    if is_ready() or until_ns <= TASKS.now_ns:
+        return finish()
+    raise Wait(is_ready, finish, until_ns)
+
+
+@system_call("futex")
+def _futex(address: int, operation: int, value: int, timeout: int) -> int:
+    thread, kind, value = TASKS.current, operation & 127, value & 0xFFFFFFFF
+    group = thread.group if operation & 128 else None
+    if kind in {FUTEX_WAKE, FUTEX_WAKE_BITSET}:
+        return TASKS.wake(address, value, group)
+    if kind not in {FUTEX_WAIT, FUTEX_WAIT_BITSET}:
+        refuse(f"futex operation {kind}", "use `upheld live`")
+    if PROCESS.unpack("I", address)[0] != value:
+        return -EAGAIN
+    thread.futex = group, address
+    until_ns = deadline(timeout, is_absolute=kind, is_wall=operation & FUTEX_REALTIME)
+    raise Wait(lambda: not thread.futex, lambda: -ETIMEDOUT if thread.futex else 0, until_ns)
+
+
+@system_call("clock_nanosleep")
+def _sleep(clock: int, flags: int, address: int) -> None:
+    raise Wait(bool, int, deadline(address, is_absolute=flags & 1, is_wall=clock in WALL_CLOCKS))
+
+
+@system_call("sched_yield")
+def _yield() -> None:
+    raise Wait(bool, int, TASKS.now_ns + YIELD_NS)
+
+
+@system_call("epoll_ctl")
+def _control(number: int, operation: int, target: int, address: int) -> None:
+    owner, opened = lookup(number).file, lookup(target)
+    if not isinstance(opened, Pollable):
+        raise os_error(EPERM)
+    interest = owner.interests.get((target, opened.file))
+    if bool(interest) == (operation == EPOLL_ADD):
+        raise os_error(EEXIST if interest else ENOENT)
+    if operation == EPOLL_DELETE:
+        interest.remove()
+        return
+    interest = interest or Interest(owner, target, opened.file)
+    mask, interest.data = PROCESS.unpack("=IQ", address)
+    interest.mask = mask | ALWAYS_REPORTED
+    interest.refresh(ALL_EVENTS)
+
+
+@system_call("epoll_wait", "epoll_pwait")
+def _epoll(number: int, address: int, limit: int, timeout: int) -> int:
+    owner = lookup(number).file
+
+    def finish() -> int:
+        found = zip(list(owner.pending), owner.collect(limit), strict=False)
+        return PROCESS.write(address, b"".join(struct.pack("=IQ", bits, each.data) for each, (_, bits) in found)) // 12
+
+    return _wait(owner.pending.__len__, finish, _after_ms(timeout))
+
+
+def _events(opened: object, mask: int) -> int:
+    if opened is None:
+        return POLLNVAL
+    return (opened.file.ready if isinstance(opened, Pollable) else POLLIN | POLLOUT) & (mask | ALWAYS_REPORTED)
+
+
+def _poll(address: int, count: int, until_ns: int) -> int:
+    entries = enumerate(struct.iter_unpack("ihh", PROCESS.read(address, 8 * count)))
+    watched = {index: (TABLE.get(number), mask) for index, (number, mask, _) in entries if number >= 0}
+
+    def finish() -> int:
+        for index in range(count):
+            PROCESS.pack("h", address + 8 * index + 6, _events(*watched[index]) if index in watched else 0)
+        return sum(bool(_events(*each)) for each in watched.values())
+
+    return _wait(lambda: any(_events(*each) for each in watched.values()), finish, until_ns)
+
+
+HANDLERS.update(
+    nanosleep=lambda address: _sleep(1, 0, address),
+    poll=lambda address, count, timeout: _poll(address, count, _after_ms(timeout)),
+    ppoll=lambda address, count, timeout: _poll(address, count, deadline(timeout)),
+    epoll_create=lambda: add(Pollable(allocate(InterestList()))),
+    epoll_create1=lambda: add(Pollable(allocate(InterestList()))),
+    eventfd2=lambda value, flags: add(Pollable(os.eventfd(value, flags), flags)),
+)
