@@ -15,6 +15,7 @@ from signal import SIGCHLD
 from ..linux.descriptors import OUTPUT, TABLE, OpenFile
 from ..linux.failures import _crash
 from ..linux.process import HANDLERS, PROCESS, REPLIES, Blocked, ServerEnded, system_call
+from ..linux.waits import CLOCK, Wait
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..originals import socket
@@ -24,14 +25,6 @@ CLONE_THREAD, SET_TLS, PARENT_SET_ID, CHILD_CLEAR_ID, CHILD_SET_ID = 0x10000, 0x
 FORK, ARCH_SET_FS, NEVER = 4, 0x1002, 1 << 62
 KEEP = 1 << 64
 """The result of a call that leaves the registers as they are."""
-
-
-class Wait(Blocked):
-    """A wait that also ends at a time, or with a signal."""
-
-    def __init__(self, is_ready: Callable[[], object], resume: Callable[[], int], until_ns: int = NEVER) -> None:
-        super().__init__(is_ready, resume)
-        self.until_ns = until_ns
 
 
 @dataclass(eq=False)
@@ -70,11 +63,13 @@ class Tasks:
 
     def start(self) -> None:
         self.frame, end = PROCESS.unpack("qq", PROCESS.scratch)
-        self.frame_bytes, self.now_ns = end - self.frame, LINK.now_ns
+        self.frame_bytes, CLOCK.now_ns = end - self.frame, LINK.now_ns
         self.ids = count(100 + LINK.seed % 30_000)
         group = Group(next(self.ids), PROCESS.connection, PROCESS._memory)
         self.current = Thread(group.id, group)
         self.threads = [self.current]
+
+    now_ns = property(lambda _: CLOCK.now_ns, lambda _, value: setattr(CLOCK, "now_ns", value))
 
     def registers(self) -> bytearray:
         return bytearray(PROCESS.read(self.frame, self.frame_bytes))
