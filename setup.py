@@ -1,9 +1,11 @@
-"""Build configuration that `pyproject.toml` cannot express: the package list, the Rust libraries and the wheel's tag."""
+"""Build configuration that `pyproject.toml` cannot express: the package list, the compiled files and the wheel's tag."""
 
 from __future__ import annotations
 
 import os
 import platform
+import runpy
+import subprocess
 import sys
 import sysconfig
 from pathlib import Path
@@ -14,11 +16,13 @@ from setuptools.command.build_py import build_py
 from setuptools_rust import Binding, RustExtension
 
 IS_FREE_THREADED = bool(sysconfig.get_config_var("Py_GIL_DISABLED"))
+IS_PURE = os.environ.get("UPHELD_ENGINE") == "pure"
+STUB_BUILD = runpy.run_path("harness/services/stub.py")
 
 
 def list_rust_extensions() -> list[RustExtension]:
     """Return the Rust core, and the preload library on the platforms that `native/preload/src/lib.rs` supports."""
-    if os.environ.get("UPHELD_ENGINE") == "pure":
+    if IS_PURE:
         return []
     # Cargo reuses a core that it built for another Python at the same path, unless this variable changes.
     environment = os.environ | {"PYO3_ENVIRONMENT_SIGNATURE": sysconfig.get_config_var("EXT_SUFFIX")}
@@ -33,12 +37,24 @@ def list_rust_extensions() -> list[RustExtension]:
 
 
 def find_libraries(folder: str) -> list[Path]:
-    """Return the compiled libraries of the package that is being built in `folder`."""
-    return [path for path in Path(folder).glob("upheld/native/*") if path.suffix in {".so", ".pyd"}]
+    """Return the compiled libraries and the stub of the package that is being built in `folder`."""
+    libraries = [path for path in Path(folder).glob("upheld/native/*") if path.suffix in {".so", ".pyd"}]
+    stub = Path(folder, "upheld", STUB_BUILD["STUB"])
+    return [*libraries, stub] if stub.exists() else libraries
 
 
 class BuildModules(build_py):
-    """Builds every module except this file, which lies in the package because the repository root is the package."""
+    """Builds the stub, and every module except this file, which lies in the package because the repository root does."""
+
+    def run(self) -> None:
+        super().run()
+        if IS_PURE or not STUB_BUILD["is_supported"]():
+            return
+        package = Path() if self.editable_mode else Path(self.build_lib, "upheld")
+        try:
+            STUB_BUILD["build_stub"](package / STUB_BUILD["STUB"])
+        except (OSError, subprocess.CalledProcessError) as error:
+            self.warn(f"executables cannot be simulated, because the stub was not built: {error}")
 
     def find_package_modules(self, package: str, package_dir: str) -> list[tuple[str, str, str]]:
         found = super().find_package_modules(package, package_dir)

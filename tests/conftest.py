@@ -40,6 +40,7 @@ PLATFORM_MARKERS = {"posix": ("Linux or macOS", sys.platform != "win32"), "linux
 """For each marker, the systems that it stands for, and whether this is one of them."""
 
 NOT_IMPORTABLE: dict[str, tuple[str, str]] = {
+    "executables": ("linux", "simulates Linux executables"),
     "harness/services/test_service_guards.py": ("linux", "uses seccomp and /proc"),
     "harness/services/test_service_network.py": ("linux", "compares with the sockets of Linux"),
     "harness/test_servers_command.py": ("linux", "starts real servers"),

@@ -16,6 +16,7 @@ import pytest
 
 import upheld
 from upheld import native
+from upheld.harness.services import stub
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 INSTALLED = Path(str(upheld.__file__)).resolve().parent
@@ -64,16 +65,18 @@ def test_nothing_is_installed_that_the_checkout_does_not_hold(installed_files: l
         and "__pycache__" not in path
         and "_core" not in path
         and "_preload" not in path
+        and INSTALLED / path != stub.STUB.resolve()
     }
     assert extra == set()
 
 
-def test_the_core_comes_with_the_preload_library_where_that_works(installed_files: list[str]) -> None:
+def test_the_core_comes_with_the_preload_library_and_the_stub_where_they_work(installed_files: list[str]) -> None:
     libraries = {Path(path).name.partition(".")[0] for path in installed_files if path.endswith((".so", ".pyd"))}
     if "_core" not in libraries:
         pytest.skip("upheld was installed without the Rust core")
     can_preload = platform.libc_ver()[0] == "glibc" and platform.machine() in {"x86_64", "aarch64"}
     assert libraries == ({"_core", "_preload"} if can_preload else {"_core"})
+    assert os.access(stub.STUB, os.X_OK) == stub.is_supported()
 
 
 def test_every_folder_with_modules_is_a_package_of_its_own() -> None:
