@@ -16,7 +16,7 @@ import (
 // UpheldServes enables the patches for servers.
 const UpheldServes = true
 
-// The requests other than system calls. services/runtime/go/process.py describes them.
+// The requests other than system calls. services/runtime/linux/process.py describes them.
 const (
 	upheldRequestBoot = 1<<16 + iota
 	upheldRequestIdle

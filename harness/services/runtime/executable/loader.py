@@ -9,26 +9,13 @@ from errno import EEXIST
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE
 
 from ..linux import memory_maps
-from ..linux.process import PROCESS, system_call
+from ..linux.dispatch import EXECUTABLE, GO, refuse_feature, system_call
+from ..linux.process import PROCESS
 from ..linux.system import USER_ID
 
 MAP_FIXED, MAP_FIXED_NOREPLACE = 0x10, 0x100000
 PT_LOAD, PT_INTERP, ET_DYN = 1, 3, 3
 STACK_BYTES = 8 << 20
-
-
-@system_call("mmap")
-def _map(address: int, size: int, protection: int, flags: int, number: int, offset: int) -> int:
-    """If the hinted address is taken, Linux would choose a random one."""
-    if flags & (MAP_FIXED | MAP_FIXED_NOREPLACE):
-        return memory_maps._map(address, size, protection, flags, number, offset)
-    while True:
-        try:
-            return memory_maps._map(address & -PAGESIZE, size, protection, flags | MAP_FIXED_NOREPLACE, number, offset)
-        except OSError as error:
-            if error.errno != EEXIST:
-                raise
-            address = 0
 
 
 def _map_image(path: str) -> tuple[int, int, int, int, str]:
@@ -37,7 +24,7 @@ def _map_image(path: str) -> tuple[int, int, int, int, str]:
     kind, entry, table, count = struct.unpack("<16xH6xQQ16xH", os.pread(file, 58, 0))
     headers = list(struct.iter_unpack("<IIQQ8xQQ8x", os.pread(file, 56 * count, table)))
     loads = [each[1:] for each in headers if each[0] == PT_LOAD]
-    base = memory_maps._SPACE.place(loads[-1][2] + loads[-1][4]) if kind == ET_DYN else 0
+    base = memory_maps.place(loads[-1][2] + loads[-1][4]) if kind == ET_DYN else 0
     lent, fixed, table_address = PROCESS.lend(file), MAP_PRIVATE | MAP_FIXED, 0
     for access, offset, address, stored, size in loads:
         protection, skew, address = access >> 2 | access & 2 | (access & 1) << 2, address % PAGESIZE, base + address
@@ -59,7 +46,7 @@ def load(path: str, words: Sequence[str], variables: Sequence[str]) -> tuple[int
     _, entry, table, count, interpreter = _map_image(path)
     base, start = _map_image(interpreter)[:2] if interpreter else (0, entry)
     texts = [os.urandom(16), *(os.fsencode(each) + b"\0" for each in (*words, *variables))]
-    address = _map(0, STACK_BYTES, 3, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) + STACK_BYTES - sum(map(len, texts))
+    address = memory_maps.map_memory(0, STACK_BYTES, 3, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) + STACK_BYTES - sum(map(len, texts))
     PROCESS.write(address, b"".join(texts))
     pointers = [address + sum(map(len, texts[:index])) for index in range(1, len(texts))]
     auxiliary = {3: table, 4: 56, 5: count, 6: PAGESIZE, 7: base, 9: entry, 17: 100, 23: 0, 25: address}

@@ -15,7 +15,10 @@ from ..errors import refuse
 from ..linux.descriptors import add, open_output
 from ..linux.files import DiskFile
 from ..linux.paths import mount
-from ..linux.process import HANDLERS, PROCESS, RETURN, Blocked, ServerEnded
+from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
+from ..linux.dispatch import EXECUTABLE, decode, perform
+from ..linux.startup import start as start_calls
+from ..linux.table import NAMES
 from ..link import LINK
 from ..scheduler import SCHEDULER
 from ..syncs import JOURNAL
@@ -37,12 +40,8 @@ def run_server(here: Path) -> NoReturn:
     JOURNAL.sees_all_writes = True
     LINK.locate_caller = lambda: [os.path.basename(LINK.executable_command[1][0])]
     LINK.emit("approximated", "threads switched only at system calls and a few atomic instructions, so races may go unnoticed")
-    mount(here)
-    add(DiskFile(os.open(os.devnull, os.O_RDONLY)))
-    open_output()
-    open_output()
     try:
-        PROCESS.start()
+        start_calls(here, EXECUTABLE)
         TASKS.start()
         if PROCESS.unpack("16xq", PROCESS.scratch)[0]:
             LINK.emit("approximated", "this processor cannot hide its random numbers from the server")
@@ -72,19 +71,17 @@ class _Server:
         self._rng = Random(LINK.seed)
         self._stall_rate, self._calls = self._rng.choice(STALL_RATES), 0
         self._arrival_stall_rate = self._rng.choice(ARRIVAL_STALL_RATES)
-        self._handlers = {number: HANDLERS[name] for number, name in LINK.go_system_calls.items() if name in HANDLERS}
-        self._handlers |= {FAULT: _on_fault, SPIN: lambda: _stall(0), PREEMPT: lambda: _stall(30_000_000)}
+        self._handlers = {FAULT: _on_fault, SPIN: lambda: _stall(0), PREEMPT: lambda: _stall(30_000_000)}
 
     def run(self) -> NoReturn:
         result = 0
         while True:
             thread = TASKS.current
             reply = (RESUME, 0) if result == KEEP else (RETURN, result)
-            has_received = LINK.go_system_calls.get(thread.call[0]) == "recvfrom" and result > 0
+            has_received = NAMES.get(thread.call[0]) == "recvfrom" and result > 0
             atomics = self._rng.randint(1, 6) if has_received and self._rng.random() < self._arrival_stall_rate / 3 else 0
             number, TASKS.now_ns, *words = PROCESS.reply(*reply, TASKS.now_ns, LINK.wall_offset_ns, thread.pointer, atomics)
-            # C does not extend the sign of an `int`. A table of signatures should replace this guess.
-            thread.call = number, [each - (1 << 32) if each >> 8 == 0xFFFFFF else each for each in words]
+            thread.call = number, words
             self._calls += 1
             if self._calls > CALLS_MAX:
                 thread.stalled_ns = TASKS.now_ns + BUSY_NS
@@ -112,11 +109,14 @@ class _Server:
                 return interrupt(thread, may_restart=not isinstance(blocked, Wait))
             if blocked and blocked.resume:
                 return blocked.resume()
-            if not (handler := self._handlers.get(number)):
-                refuse(f"the system call {LINK.go_system_calls.get(number, number)}", "use `upheld live`")
-            return handler(*arguments[: handler.__code__.co_argcount]) or 0
+            if number in self._handlers:
+                return self._handlers[number]()
+            name = NAMES.get(number, str(number))
+            if (result := perform(name, decode(name, arguments))) == -EPIPE:
+                raise BrokenPipeError(EPIPE, "")
+            return result
         except OSError as error:
-            flags = {"sendto": arguments[3], "sendmsg": arguments[2]}.get(LINK.go_system_calls.get(number), 0)
+            flags = {"sendto": arguments[3], "sendmsg": arguments[2]}.get(NAMES.get(number), 0)
             if error.errno == EPIPE and not flags & MSG_NOSIGNAL:
                 thread.pending |= 1 << SIGPIPE - 1
             return -(error.errno or EINVAL)

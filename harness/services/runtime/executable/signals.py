@@ -7,7 +7,8 @@ import struct
 from errno import EINTR, ESRCH
 
 from ..linux.descriptors import OUTPUT
-from ..linux.process import PROCESS, system_call
+from ..linux.dispatch import EXECUTABLE, GO, refuse_feature, system_call
+from ..linux.process import PROCESS
 from ..link import LINK
 from ..network.descriptors import os_error
 from .tasks import KEEP, RAX, RDI, RDX, RIP, RSI, RSP, TASKS, Thread, Wait, end_process
@@ -70,7 +71,7 @@ def deliver(number: int, result: int = KEEP, *, is_fault: bool = False) -> int:
     return 0
 
 
-@system_call("rt_sigreturn")
+@system_call("rt_sigreturn", only=EXECUTABLE)
 def _return() -> int:
     frame = PROCESS.read(PROCESS.unpack("q", TASKS.frame + RSP)[0], TASKS.frame_bytes)
     TASKS.current.mask = struct.unpack_from("Q", frame, MASK)[0]
@@ -79,7 +80,7 @@ def _return() -> int:
     return KEEP
 
 
-@system_call("rt_sigaction")
+@system_call("rt_sigaction", only=EXECUTABLE)
 def _set_action(number: int, new: int, old: int) -> None:
     actions = TASKS.current.group.actions
     before = actions.get(number, DEFAULT)
@@ -88,7 +89,7 @@ def _set_action(number: int, new: int, old: int) -> None:
     PROCESS.pack("4Q", old, *before)
 
 
-@system_call("rt_sigprocmask")
+@system_call("rt_sigprocmask", only=EXECUTABLE)
 def _set_mask(how: int, new: int, old: int) -> None:
     before = TASKS.current.mask
     if new:
@@ -97,7 +98,7 @@ def _set_mask(how: int, new: int, old: int) -> None:
     PROCESS.pack("Q", old, before)
 
 
-@system_call("sigaltstack")
+@system_call("sigaltstack", only=EXECUTABLE)
 def _set_stack(new: int, old: int) -> None:
     before = TASKS.current.signal_stack
     if new:
@@ -112,16 +113,16 @@ def _send(targets: list, number: int) -> None:
     targets[0].pending |= 1 << number >> 1
 
 
-@system_call("kill")
+@system_call("kill", only=EXECUTABLE)
 def _kill(process: int, number: int) -> None:
     _send([each.group for each in TASKS.threads if each.group.id == process], number)
 
 
-@system_call("tgkill")
+@system_call("tgkill", only=EXECUTABLE)
 def _kill_thread(_: int, thread: int, number: int) -> None:
     _send([each for each in TASKS.threads if each.id == thread], number)
 
 
-@system_call("pause")
+@system_call("pause", only=EXECUTABLE)
 def _pause() -> None:
     raise Wait(bool, int)

@@ -12,9 +12,10 @@ from errno import ECHILD, EINVAL
 from itertools import count
 from signal import SIGCHLD
 
-from ..linux.descriptors import OUTPUT, TABLE, OpenFile
-from ..linux.failures import _crash
-from ..linux.process import HANDLERS, PROCESS, REPLIES, Blocked, ServerEnded, system_call
+from ..linux.descriptors import OUTPUT, TABLE, OpenFile, close
+from ..linux.ending import crash
+from ..linux.dispatch import EXECUTABLE, GO, refuse_feature, system_call
+from ..linux.process import PROCESS, REPLIES, Blocked, ServerEnded
 from ..linux.waits import CLOCK, Wait
 from ..link import LINK
 from ..network.descriptors import os_error
@@ -65,7 +66,7 @@ class Tasks:
         self.frame, end = PROCESS.unpack("qq", PROCESS.scratch)
         self.frame_bytes, CLOCK.now_ns = end - self.frame, LINK.now_ns
         self.ids = count(100 + LINK.seed % 30_000)
-        group = Group(next(self.ids), PROCESS.connection, PROCESS._memory)
+        group = Group(next(self.ids), PROCESS.connection, PROCESS.memory)
         self.current = Thread(group.id, group)
         self.threads = [self.current]
 
@@ -89,7 +90,7 @@ class Tasks:
             TABLE.clear()
             TABLE.update(new.table)
             os.chdir(new.folder)
-            PROCESS.connection, PROCESS._memory = new.connection, new.memory
+            PROCESS.connection, PROCESS.memory = new.connection, new.memory
         self.current = thread
         PROCESS.write(self.frame, thread.registers)
 
@@ -115,7 +116,7 @@ def _fork(parent: Group, number: int) -> Group:
     return Group(number, *descriptors, parent, dict(TABLE), os.getcwd(), dict(parent.actions))
 
 
-@system_call("clone")
+@system_call("clone", only=EXECUTABLE)
 def _clone(flags: int, stack: int, parent_address: int, address: int, pointer: int) -> int:
     parent, number, registers = TASKS.current, next(TASKS.ids), TASKS.registers()
     if stack:
@@ -130,7 +131,7 @@ def _clone(flags: int, stack: int, parent_address: int, address: int, pointer: i
     return number
 
 
-@system_call("exit")
+@system_call("exit", only=EXECUTABLE)
 def _exit_thread(status: int) -> None:
     thread = TASKS.current
     if sum(each.group is thread.group for each in TASKS.threads) == 1:
@@ -145,9 +146,9 @@ def end_process(status: int) -> None:
     group = TASKS.current.group
     if not group.parent:
         how = f"signal {status}" if status & 0xFF else f"status {status >> 8}"
-        _crash("ProcessExit", f"{how}, after printing: {OUTPUT.last_message()}", LINK.locate_caller()[0])
+        crash("ProcessExit", f"{how}, after printing: {OUTPUT.last_message()}", LINK.locate_caller()[0])
     for number in list(TABLE):
-        HANDLERS["close"](number)
+        close(number)
     with suppress(ServerEnded):
         PROCESS.execute("exit_group", 0)
     os.close(group.connection)
@@ -158,7 +159,7 @@ def end_process(status: int) -> None:
     raise Blocked(bool)
 
 
-@system_call("wait4")
+@system_call("wait4", only=EXECUTABLE)
 def _wait(wanted: int, address: int, options: int) -> int:
     children = TASKS.current.group.children
     if not (numbers := [each for each in children if wanted <= 0 or each == wanted]):
@@ -172,24 +173,25 @@ def _wait(wanted: int, address: int, options: int) -> int:
     raise Blocked(lambda: any(children.get(each, 0) is not None for each in numbers))
 
 
-@system_call("arch_prctl")
+@system_call("arch_prctl", only=EXECUTABLE)
 def _set_pointer(option: int, pointer: int) -> None:
     if option != ARCH_SET_FS:
         raise os_error(EINVAL)
     TASKS.current.pointer = pointer
 
 
-@system_call("set_tid_address")
+@system_call("set_tid_address", only=EXECUTABLE)
 def _set_id_address(address: int) -> int:
     TASKS.current.id_address = address
     return TASKS.current.id
 
 
-HANDLERS.update(
+for name, handler in dict(
     fork=lambda: _clone(0, 0, 0, 0, 0),
     vfork=lambda: _clone(0, 0, 0, 0, 0),
     exit_group=lambda status: end_process((status & 0xFF) << 8),
     gettid=lambda: TASKS.current.id,
     getpid=lambda: TASKS.current.group.id,
     getppid=lambda: parent.id if (parent := TASKS.current.group.parent) else 1,
-)
+).items():
+    system_call(name, only=EXECUTABLE)(handler)

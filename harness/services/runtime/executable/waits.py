@@ -10,7 +10,8 @@ from select import POLLIN, POLLNVAL, POLLOUT
 
 from ..errors import refuse
 from ..linux.descriptors import TABLE, Pollable, add, lookup
-from ..linux.process import HANDLERS, PROCESS, system_call
+from ..linux.dispatch import EXECUTABLE, GO, refuse_feature, system_call
+from ..linux.process import PROCESS
 from ..linux.system import WALL_CLOCKS
 from ..link import LINK
 from ..network.descriptors import ALL_EVENTS, ALWAYS_REPORTED, allocate, os_error
@@ -40,7 +41,7 @@ def _wait(is_ready: Callable[[], object], finish: Callable[[], int], until_ns: i
     raise Wait(is_ready, finish, until_ns)
 
 
-@system_call("futex")
+@system_call("futex", only=EXECUTABLE)
 def _futex(address: int, operation: int, value: int, timeout: int) -> int:
     thread, kind, value = TASKS.current, operation & 127, value & 0xFFFFFFFF
     group = thread.group if operation & 128 else None
@@ -55,17 +56,17 @@ def _futex(address: int, operation: int, value: int, timeout: int) -> int:
     raise Wait(lambda: not thread.futex, lambda: -ETIMEDOUT if thread.futex else 0, until_ns)
 
 
-@system_call("clock_nanosleep")
+@system_call("clock_nanosleep", only=EXECUTABLE)
 def _sleep(clock: int, flags: int, address: int) -> None:
     raise Wait(bool, int, deadline(address, is_absolute=flags & 1, is_wall=clock in WALL_CLOCKS))
 
 
-@system_call("sched_yield")
+@system_call("sched_yield", only=EXECUTABLE)
 def _yield() -> None:
     raise Wait(bool, int, TASKS.now_ns + YIELD_NS)
 
 
-@system_call("epoll_ctl")
+@system_call("epoll_ctl", only=EXECUTABLE)
 def _control(number: int, operation: int, target: int, address: int) -> None:
     owner, opened = lookup(number).file, lookup(target)
     if not isinstance(opened, Pollable):
@@ -82,7 +83,7 @@ def _control(number: int, operation: int, target: int, address: int) -> None:
     interest.refresh(ALL_EVENTS)
 
 
-@system_call("epoll_wait", "epoll_pwait")
+@system_call("epoll_wait", "epoll_pwait", only=EXECUTABLE)
 def _epoll(number: int, address: int, limit: int, timeout: int) -> int:
     owner = lookup(number).file
 
@@ -111,11 +112,12 @@ def _poll(address: int, count: int, until_ns: int) -> int:
     return _wait(lambda: any(_events(*each) for each in watched.values()), finish, until_ns)
 
 
-HANDLERS.update(
+for name, handler in dict(
     nanosleep=lambda address: _sleep(1, 0, address),
     poll=lambda address, count, timeout: _poll(address, count, _after_ms(timeout)),
     ppoll=lambda address, count, timeout: _poll(address, count, deadline(timeout)),
     epoll_create=lambda: add(Pollable(allocate(InterestList()))),
     epoll_create1=lambda: add(Pollable(allocate(InterestList()))),
     eventfd2=lambda value, flags: add(Pollable(os.eventfd(value, flags), flags)),
-)
+).items():
+    system_call(name, only=EXECUTABLE)(handler)

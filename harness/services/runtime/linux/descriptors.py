@@ -19,10 +19,10 @@ from select import POLLIN, POLLOUT
 from stat import S_IFIFO
 from typing import Final
 
-from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
-from .process import PROCESS, Blocked, system_call
+from .dispatch import refuse_feature, system_call
+from .process import PROCESS, Blocked
 
 USAGE_HEADING: Final = re.compile(r"^(?=usage)", re.IGNORECASE | re.MULTILINE)
 OUTPUT_WRITES_KEPT: Final = 200
@@ -151,7 +151,7 @@ def lookup(number: int) -> OpenFile:
 
 
 @system_call("close")
-def _close(number: int) -> None:
+def close(number: int) -> None:
     file = lookup(number)
     del TABLE[number]
     file.references -= 1
@@ -170,7 +170,7 @@ def _dup2(number: int, target: int) -> int:
     if TABLE.get(target) is file:
         return target
     if target in TABLE:
-        _close(target)
+        close(target)
     return add(file, target)
 
 
@@ -243,6 +243,11 @@ def _ioctl(number: int, request: int, address: int) -> None:
     file = lookup(number)
     if request in TERMINAL_REQUESTS:
         raise os_error(ENOTTY)
+    if request == termios.FIONBIO:
+        file.is_blocking = not PROCESS.unpack("i", address)[0]
+        return
+    if request == termios.FIOCLEX:
+        return
     if request != termios.FIONREAD or not isinstance(file, Pollable):
-        refuse(f"ioctl request {request:#x}", "turn off the feature that uses it, or use `upheld live`")
+        refuse_feature(f"ioctl request {request:#x}")
     PROCESS.pack("i", address, file.file.available())

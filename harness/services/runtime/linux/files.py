@@ -13,15 +13,15 @@ from stat import S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
 from .. import originals
-from ..errors import refuse
 from ..file_changes import on_contents_changed
 from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
 from ..paths import STREAMS, is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
 from .descriptors import OpenFile, add, lookup, open_output
+from .dispatch import refuse_feature, system_call
 from .paths import DEVICES, read_path, require_own, system_file
-from .process import PROCESS, Blocked, system_call
+from .process import PROCESS, Blocked
 from .system import getpid
 
 FALLOC_FL_KEEP_SIZE: Final = 1
@@ -62,7 +62,7 @@ class DiskFile(OpenFile):
 
     def control(self, command: int, argument: int) -> int:
         if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), *LOCK_QUERIES}:
-            refuse(f"fcntl command {command} on a file", "turn off the feature that uses it, or use `upheld live`")
+            refuse_feature(f"fcntl command {command} on a file")
         if command not in LOCK_QUERIES:  # etcd asks about /dev/null, to learn whether the kernel has the command
             require_own("locking", path_of(self.descriptor))
         lock = PROCESS.read(argument, LOCK.size)

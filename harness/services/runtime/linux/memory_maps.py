@@ -4,75 +4,175 @@ from __future__ import annotations
 
 import mmap
 import os
-from dataclasses import dataclass
-from errno import EINVAL, ENODEV
+from collections.abc import Hashable
+from dataclasses import dataclass, replace
+from errno import EINVAL, ENODEV, ENOMEM, EOPNOTSUPP
 from typing import Final
 
 from .. import originals
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
+from .dispatch import EXECUTABLE, refuse_feature, system_call
 from .files import lookup_file, whole_pages
-from .process import PROCESS, Blocked, system_call
+from .process import PROCESS, Blocked
 
 FIRST_ADDRESS: Final = 0x2000_0000_0000
 """Maps are placed from here on. Linux would choose random addresses, which a program may hash."""
 
+END_ADDRESS: Final = 0x5000_0000_0000
+"""Above this lie the stub of an executable, and what Linux has placed at random."""
+
+MAP_FIXED: Final = 0x10
+MAP_32BIT: Final = 0x40
+MAP_LOCKED: Final = 0x2000
+MAP_HUGETLB: Final = 0x40000
+MAP_SYNC: Final = 0x80000
+MAP_FIXED_NOREPLACE: Final = 0x100000
 MREMAP_MAYMOVE: Final = 1
 MREMAP_FIXED: Final = 2
 MS_SYNC: Final = 4
 
+MADV_FREE: Final = 8
+MADV_WIPEONFORK: Final = 18
+MADV_KEEPONFORK: Final = 19
+FORK_ADVICE: Final = frozenset({mmap.MADV_DONTFORK, mmap.MADV_DOFORK, MADV_WIPEONFORK, MADV_KEEPONFORK})
+HINTS: Final = frozenset(
+    {
+        *(mmap.MADV_NORMAL, mmap.MADV_RANDOM, mmap.MADV_SEQUENTIAL, mmap.MADV_WILLNEED, MADV_FREE),
+        *(mmap.MADV_HUGEPAGE, mmap.MADV_NOHUGEPAGE, mmap.MADV_DONTDUMP, mmap.MADV_DODUMP),
+    }
+)
 
-@dataclass
-class _SharedMap:
-    """A map through which the server can change a file. `descriptor` keeps the file open in the machine."""
 
-    descriptor: int
+class _Backing:
+    """The file or anonymous memory behind shared maps.
+
+    Attributes:
+        key: Identifies it across maps and processes.
+        descriptor: Keeps a file of the machine's disk open while any process has it mapped. It is None for others.
+    """
+
+    def __init__(self, descriptor: int | None) -> None:
+        self.key: Hashable = object()
+        self.descriptor: int | None = None
+        if descriptor is not None:
+            status = originals.fstat(descriptor)
+            self.key = status.st_dev, status.st_ino
+            if is_own(path_of(descriptor)):
+                self.descriptor = os.dup(descriptor)
+
+    def __del__(self) -> None:
+        if self.descriptor is not None:
+            os.close(self.descriptor)
+
+
+@dataclass(frozen=True)
+class SharedMap:
+    """A map through which a process can change a file, or the memory of another process."""
+
+    backing: _Backing
     offset: int
     size: int
 
 
-class _AddressSpace:
+class _Placement:
     def __init__(self) -> None:
-        self.shared: dict[int, _SharedMap] = {}
         self._next = FIRST_ADDRESS
 
     def place(self, size: int) -> int:
-        """Return an address that no map has had."""
+        """Return an address that no map has had, until all have been used."""
+        if self._next + size > END_ADDRESS and PROCESS.is_executable:
+            self._next = FIRST_ADDRESS
         address = self._next
         self._next += (size // mmap.PAGESIZE + 2) * mmap.PAGESIZE
         return address
 
 
-_SPACE: Final = _AddressSpace()
+place: Final = _Placement().place
+
+SHARED_MAPS: Final[dict[int, SharedMap]] = {}
+"""Those of the running process, by address."""
 
 
 @system_call("mmap")
-def _map(address: int, size: int, protection: int, flags: int, number: int, offset: int) -> int:
-    address = address or _SPACE.place(size)
+def map_memory(address: int, size: int, protection: int, flags: int, number: int, offset: int) -> int:
     flags &= ~mmap.MAP_POPULATE  # it would fill the holes of a file in memory
+    descriptor = None
     if flags & mmap.MAP_ANONYMOUS:
-        return PROCESS.execute("mmap", address, size, protection, flags, -1, 0)
-    descriptor = lookup_file(number, ENODEV).descriptor
-    lent = PROCESS.lend(descriptor)
-    try:
-        address = PROCESS.execute("mmap", address, size, protection, flags, lent, offset)
-    finally:
-        PROCESS.execute("close", lent)
-    if flags & mmap.MAP_SHARED and is_own(path_of(descriptor)):
-        _SPACE.shared[address] = _SharedMap(os.dup(descriptor), offset, size)
+        address = _create(address, size, protection, flags, -1, 0)
+    else:
+        descriptor = lookup_file(number, ENODEV).descriptor
+        lent = PROCESS.lend(descriptor)
+        try:
+            address = _create(address, size, protection, flags, lent, offset)
+        finally:
+            PROCESS.execute("close", lent)
+    _forget_shared(address, size)
+    if flags & mmap.MAP_SHARED:
+        SHARED_MAPS[address] = SharedMap(_Backing(descriptor), offset, size)
         _track_writes(address, size, protection)
     return address
 
 
-def _find_shared(address: int, size: int) -> dict[int, _SharedMap]:
-    return {start: each for start, each in _SPACE.shared.items() if address - each.size < start < address + size}
+def _create(address: int, size: int, protection: int, flags: int, lent: int, offset: int) -> int:
+    """Create a map whose address and success do not depend on the real computer."""
+    if not PROCESS.is_executable:
+        return PROCESS.execute("mmap", address or place(size), size, protection, flags, lent, offset)
+    if flags & MAP_HUGETLB or size < 0:
+        raise os_error(ENOMEM)
+    if flags & MAP_SYNC:
+        raise os_error(EOPNOTSUPP)
+    flags &= ~MAP_LOCKED
+    if flags & (MAP_FIXED | MAP_FIXED_NOREPLACE):
+        if address + size > END_ADDRESS:
+            raise os_error(ENOMEM)
+        return PROCESS.execute("mmap", address, size, protection, flags, lent, offset)
+    if flags & MAP_32BIT:
+        refuse_feature("mmap with MAP_32BIT")
+
+    # If the address is taken, Linux would choose a random one. Doubling the step gets past a large map quickly.
+    address -= address % mmap.PAGESIZE
+    step = max(size, 1)
+    while step <= END_ADDRESS - FIRST_ADDRESS:
+        if not 0 < address <= END_ADDRESS - size:
+            address = place(step)
+            step *= 2
+        try:
+            return PROCESS.execute("mmap", address, size, protection, flags | MAP_FIXED_NOREPLACE, lent, offset)
+        except FileExistsError:
+            address = 0
+    raise os_error(ENOMEM)
+
+
+def identify_shared(address: int) -> Hashable | None:
+    """Return a key that is the same in all processes that share this byte, or None if it is private."""
+    for start, each in _find_shared(address, 1).items():
+        return each.backing.key, each.offset + address - start
+    return None
+
+
+def _find_shared(address: int, size: int) -> dict[int, SharedMap]:
+    return {start: each for start, each in SHARED_MAPS.items() if address - each.size < start < address + size}
+
+
+def _forget_shared(address: int, size: int) -> None:
+    """Remove a range from the shared maps, and keep their parts on either side."""
+    end = whole_pages(address, address + size).stop
+    for start, each in _find_shared(address, size).items():
+        if start < address:
+            SHARED_MAPS[start] = replace(each, size=address - start)
+        else:
+            del SHARED_MAPS[start]
+        if end < start + each.size:
+            SHARED_MAPS[end] = SharedMap(each.backing, each.offset + end - start, start + each.size - end)
 
 
 def _track_writes(address: int, size: int, protection: int) -> None:
     if protection & mmap.PROT_WRITE:
         for each in _find_shared(address, size).values():
-            JOURNAL.track_unseen_writes(originals.fstat(each.descriptor).st_ino)
+            if each.backing.descriptor is not None:
+                JOURNAL.track_unseen_writes(originals.fstat(each.backing.descriptor).st_ino)
 
 
 @system_call("mprotect")
@@ -84,38 +184,62 @@ def _protect(address: int, size: int, protection: int) -> None:
 @system_call("munmap")
 def _unmap(address: int, size: int) -> None:
     PROCESS.execute("munmap", address, size)
-    for start, each in _find_shared(address, size).items():
-        if address <= start and start + each.size <= address + size:
-            os.close(_SPACE.shared.pop(start).descriptor)
+    _forget_shared(address, size)
 
 
 @system_call("mremap")
 def _remap(address: int, size: int, new_size: int, flags: int, target: int) -> int:
+    if PROCESS.is_executable:
+        if flags & ~(MREMAP_MAYMOVE | MREMAP_FIXED):
+            raise os_error(EINVAL)
+        if flags == MREMAP_MAYMOVE and new_size <= size:  # Linux shrinks a map in place
+            flags = 0
     if flags == MREMAP_MAYMOVE:
         flags |= MREMAP_FIXED
-        target = _map(0, new_size, 0, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, 0) or 0  # reserves the range
+        target = map_memory(0, new_size, 0, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, 0)  # reserves the range
     target = PROCESS.execute("mremap", address, size, new_size, flags, target)
-    if moved := _SPACE.shared.pop(address, None):
-        _SPACE.shared[target] = _SharedMap(moved.descriptor, moved.offset, new_size)
+    moved = _find_shared(address, 1)
+    _forget_shared(address, size)
+    _forget_shared(target, new_size)
+    for start, each in moved.items():
+        SHARED_MAPS[target] = SharedMap(each.backing, each.offset + address - start, new_size)
     return target
+
+
+@system_call("brk", only=EXECUTABLE)
+def _keep_break() -> None:
+    """Leave the end of the heap where it is. Allocators then use `mmap`."""
 
 
 @system_call("madvise")
 def _advise(address: int, size: int, advice: int) -> None:
-    if advice == mmap.MADV_DONTNEED:  # it clears private memory; the others are hints
+    if advice == mmap.MADV_DONTNEED or (advice in FORK_ADVICE and PROCESS.is_executable):
         PROCESS.execute("madvise", address, size, advice)
+    elif advice not in HINTS and PROCESS.is_executable:
+        raise os_error(EINVAL)
+
+
+@system_call("mincore", only=EXECUTABLE)
+def _report_resident(address: int, size: int, buffer: int) -> None:
+    """Report every mapped page as resident, since the truth depends on the real computer."""
+    PROCESS.execute("mincore", address, size, buffer)
+    pages = len(whole_pages(0, size)) // mmap.PAGESIZE
+    PROCESS.write(buffer, b"\1" * pages)
 
 
 @system_call("msync")
 def _sync(address: int, size: int, flags: int) -> None:
     if address % mmap.PAGESIZE:
         raise os_error(EINVAL)
+    if PROCESS.is_executable:  # this checks the flags, and that the range is mapped
+        PROCESS.execute("msync", address, size, flags & ~MS_SYNC)
     if not flags & MS_SYNC:
         return
     is_synced = None
     for start, each in _find_shared(address, size).items():
-        first = each.offset + max(address - start, 0)
-        end = each.offset + min(address + size - start, each.size)
-        is_synced = begin_fsync(each.descriptor, whole_pages(first, end))
+        if each.backing.descriptor is not None:
+            first = each.offset + max(address - start, 0)
+            end = each.offset + min(address + size - start, each.size)
+            is_synced = begin_fsync(each.backing.descriptor, whole_pages(first, end))
     if is_synced:  # syncs complete in order
         raise Blocked(is_synced, lambda: 0)

@@ -6,13 +6,15 @@ import os
 from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE
 from typing import Final
 
-from ...go_layout import EXECUTABLE
+from ...go_layout import EXECUTABLE as GO_EXECUTABLE
 from ..files import file_status_at
+from ..link import LINK
 from ..network.descriptors import os_error
 from ..paths import path_of
+from .dispatch import system_call
 from .files import lookup_file
 from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, is_mount, read_path, require_own, to_real, to_virtual
-from .process import HANDLERS, PROCESS, system_call
+from .process import PROCESS
 from .system import USER_ID, wall_ns
 
 AT_REMOVEDIR: Final = 0x200
@@ -92,7 +94,7 @@ def _symlink(target: int, directory: int, address: int) -> None:
 @system_call("readlinkat")
 def _readlink(directory: int, address: int, buffer: int, size: int) -> int:
     if PROCESS.read_text(address) == "/proc/self/exe":
-        target = EXECUTABLE
+        target = to_virtual(LINK.executable_command[0]) if PROCESS.is_executable else GO_EXECUTABLE
     else:
         target = to_virtual(os.readlink(read_path(directory, address, follows=False)))
     return PROCESS.write(buffer, os.fsencode(target)[:size])
@@ -154,17 +156,3 @@ def _chdir(address: int) -> None:
 @system_call("fchdir")
 def _fchdir(number: int) -> None:
     os.fchdir(lookup_file(number).descriptor)
-
-
-# x86-64 still has these older calls, and Go code that was translated from C uses them.
-HANDLERS.update(
-    open=lambda path, flags, mode: HANDLERS["openat"](AT_FDCWD, path, flags, mode),
-    stat=lambda path, buffer: HANDLERS["fstatat"](AT_FDCWD, path, buffer, 0),
-    lstat=lambda path, buffer: HANDLERS["fstatat"](AT_FDCWD, path, buffer, AT_SYMLINK_NOFOLLOW),
-    access=lambda path, mode: HANDLERS["faccessat"](AT_FDCWD, path, mode),
-    mkdir=lambda path, mode: _mkdir(AT_FDCWD, path, mode),
-    unlink=lambda path: _remove(AT_FDCWD, path, 0),
-    rmdir=lambda path: _remove(AT_FDCWD, path, AT_REMOVEDIR),
-    rename=lambda path, target: _rename(AT_FDCWD, path, AT_FDCWD, target),
-    readlink=lambda path, buffer, size: _readlink(AT_FDCWD, path, buffer, size),
-)

@@ -24,6 +24,7 @@ from .process import PROCESS
 
 AT_FDCWD: Final = -100
 AT_SYMLINK_NOFOLLOW: Final = 0x100
+AT_EMPTY_PATH: Final = 0x1000
 
 DEVICES: Final = frozenset({"/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"})
 HIDDEN: Final = re.compile(r"/(proc|sys|dev|etc|run|usr(/local)?/share/mime)(/|$)")

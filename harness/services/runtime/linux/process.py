@@ -12,11 +12,14 @@ from collections.abc import Callable
 from enum import IntEnum, auto
 from errno import EFAULT
 from os import pread
-from typing import Any, Final
+from typing import Any, Final, Literal
 
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..originals import pwrite, read, socket, write
+from .table import NUMBERS
+
+Runtime = Literal["go", "executable"]
 
 
 class Request(IntEnum):
@@ -58,6 +61,8 @@ class Process:
     """The server's process.
 
     Attributes:
+        runtime: Whether it is a Go server or an executable.
+        id: For an executable, the simulated id of the process that is running.
         errors: The file with what the runtime itself prints, such as a panic.
         scratch: The address of a large buffer that the program does not use.
         context: The address of the registers of a trapped call while it is handled, or 0.
@@ -65,14 +70,21 @@ class Process:
     """
 
     def __init__(self) -> None:
-        self.connection = self._memory = self.errors = -1
+        self.connection = self.memory = self.errors = -1
         self.scratch = self.context = 0
-        self.numbers: dict[str, int] = {}
+        self.runtime: Runtime = "go"
+        self.id = 0
+        self.numbers = NUMBERS
+
+    @property
+    def is_executable(self) -> bool:
+        return self.runtime == "executable"
 
     def start(self) -> None:
         """Set the server's clocks, and wait for its first request."""
-        self.connection, self._memory, self.errors = LINK.passed_descriptors
-        self.numbers = {name: number for number, name in LINK.go_system_calls.items()}
+        self.connection, self.memory, self.errors = LINK.passed_descriptors
+        if self.runtime == "go":  # it also runs on arm64, so its toolchain supplies the numbers
+            self.numbers = {name: number for number, name in LINK.go_system_calls.items()}
         clocks = b'{"monotonic_ns":%d,"wall_ns":%d}\n' % (LINK.now_ns, LINK.now_ns + LINK.wall_offset_ns)
         self.scratch = self._exchange(clocks)[2]
 
@@ -118,14 +130,14 @@ class Process:
 
     def read(self, address: int, size: int) -> bytes:
         try:
-            return pread(self._memory, size, address)
+            return pread(self.memory, size, address)
         except OSError:
             raise os_error(EFAULT) from None
 
     def write(self, address: int, data: bytes) -> int:
         """Write to the server's memory, and return the number of bytes."""
         try:
-            return pwrite(self._memory, data, address)
+            return pwrite(self.memory, data, address)
         except OSError:
             raise os_error(EFAULT) from None
 
@@ -155,16 +167,3 @@ class Process:
 
 
 PROCESS: Final = Process()
-
-Handler = Callable[..., int | None]
-HANDLERS: Final[dict[str, Handler]] = {}
-
-
-def system_call(*names: str) -> Callable[[Handler], Handler]:
-    """Register a handler. It takes the first arguments of the call, returns None for 0, and raises `OSError` to fail."""
-
-    def register(handler: Handler) -> Handler:
-        HANDLERS.update(dict.fromkeys(names, handler))
-        return handler
-
-    return register

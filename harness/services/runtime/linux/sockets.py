@@ -27,9 +27,10 @@ from ..network.descriptors import allocate, os_error
 from ..network.sockets import Socket
 from ..syncs import JOURNAL
 from .descriptors import Pollable, add, lookup
+from .dispatch import system_call
 from .interfaces import NetlinkSocket
 from .paths import to_real, to_virtual
-from .process import MESSAGE_HEADER, PROCESS, Blocked, system_call
+from .process import MESSAGE_HEADER, PROCESS, Blocked
 
 T = TypeVar("T")
 

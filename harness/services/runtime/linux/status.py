@@ -14,9 +14,10 @@ from ..file_status import BLOCK_BYTES
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from .descriptors import lookup
+from .dispatch import system_call
 from .files import lookup_file
-from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, system_file, to_virtual
-from .process import PROCESS, system_call
+from .paths import AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, system_file, to_virtual
+from .process import PROCESS
 from .system import IS_X86, USER_ID
 
 OUTSIDE_TIME_NS: Final = 1_500_000_000 * 10**9
@@ -59,6 +60,9 @@ def _fstat(number: int, buffer: int) -> None:
 @system_call("fstatat", "newfstatat")
 def _stat(directory: int, address: int, buffer: int, flags: int) -> None:
     path = PROCESS.read_text(address)
+    if not path and flags & AT_EMPTY_PATH and PROCESS.is_executable:
+        _fstat(directory, buffer)
+        return
     if (contents := system_file(path)) is not None:
         status = os.stat_result((stat.S_IFREG | 0o444, 0, 0, 1, 0, 0, len(contents), 0, 0, 0))
     else:

@@ -191,6 +191,7 @@ class Endpoint(File):
 
 def _has_file(path: str) -> bool:
     """Return whether a Unix socket appears as a file. Outside the machine's folder, all machines would share it."""
-    if LINK.go_system_calls:  # saved runs of Python programs have no such files in the home and temporary folders
+    # Saved runs of Python programs have no such files in the home and temporary folders.
+    if LINK.go_system_calls or LINK.executable_command:
         return is_own(path)
     return bool(LINK.folder) and path.startswith(f"{LINK.folder}/")

@@ -13,8 +13,8 @@ from typing import Final
 
 from .. import seccomp
 from ..link import LINK
-from .process import PROCESS
-from .system import IS_X86
+from ..linux.process import PROCESS
+from ..linux.system import IS_X86
 
 ALLOWED: Final = (
     *("mmap", "munmap", "mremap", "mprotect", "madvise", "prctl"),

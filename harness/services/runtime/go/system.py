@@ -1,0 +1,55 @@
+"""System calls about processes, processors and clocks. A Go server has one process, with one thread."""
+
+from __future__ import annotations
+
+import os
+from errno import ESRCH
+from signal import Signals
+
+from ..errors import refuse
+from ..link import LINK
+from ..linux.dispatch import GO, system_call
+from ..linux.process import PROCESS
+from ..linux.system import WALL_CLOCKS, getpid, wall_ns
+from ..network.descriptors import os_error
+
+
+@system_call("getpid", "gettid", "getpgrp", "getpgid", only=GO)
+def _getpid() -> int:
+    return getpid()
+
+
+@system_call("getppid", only=GO)
+def _getppid() -> int:
+    return os.getppid()
+
+
+@system_call("sched_yield", only=GO)
+def _yield() -> None:
+    """Do nothing, since there is only one thread."""
+
+
+@system_call("gettimeofday", only=GO)
+def _gettimeofday(buffer: int) -> None:
+    PROCESS.pack("qq", buffer, *divmod(wall_ns() // 1000, 10**6))
+
+
+@system_call("clock_gettime", only=GO)
+def _clock_gettime(clock: int, buffer: int) -> None:
+    now_ns = wall_ns() if clock in WALL_CLOCKS else LINK.now_ns
+    PROCESS.pack("qq", buffer, *divmod(now_ns, 10**9))
+
+
+@system_call("kill", only=GO)
+def _kill(pid: int, signal: int) -> None:
+    if signal:
+        name = next((each.name for each in Signals if each == signal), f"signal {signal}")
+        refuse(f"sending {name}", "turn off the feature that sends it, or use `upheld live`")
+    if pid != getpid():
+        raise os_error(ESRCH)
+
+
+@system_call("execve", only=GO)
+def _execute(path: int) -> None:
+    name = os.path.basename(PROCESS.read_text(path))
+    refuse(f"the subprocess {name!r}", "turn off the feature that starts it, or use `upheld live`")

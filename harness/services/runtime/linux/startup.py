@@ -1,0 +1,24 @@
+"""Prepares the machine to answer the system calls of a server."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from ..syncs import JOURNAL
+from . import legacy, memory_maps, names, sockets, status  # noqa: F401  # they register their system calls
+from .descriptors import add, open_output
+from .files import DiskFile
+from .paths import mount
+from .process import PROCESS, Runtime
+
+
+def start(here: Path, runtime: Runtime) -> None:
+    """Set up the server's folders and standard streams, and wait for its first request."""
+    PROCESS.runtime = runtime
+    JOURNAL.sees_all_writes = True
+    mount(here)
+    add(DiskFile(os.open(os.devnull, os.O_RDONLY)))
+    open_output()
+    open_output()
+    PROCESS.start()
