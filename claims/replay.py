@@ -15,9 +15,9 @@ from ..harness.campaigns.nearby import NearbyResult, let_clients_finish, name_re
 from ..harness.campaigns.options import Options
 from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import RunGroup
-from ..harness.campaigns.source import code_digest
+from ..harness.campaigns.source import code_digest, describe_executables
 from ..harness.campaigns.store import Store
-from ..harness.campaigns.toolchain import find_external_program, find_toolchain_changes
+from ..harness.campaigns.toolchain import find_origin_changes
 from ..harness.modules import program_of
 from ..harness.plan import Plan, read_plan
 from ..harness.programs.bridge.executable import find_executable
@@ -197,14 +197,16 @@ def _replay_script(path: Path, plan: Plan, registry: Registry, store: Store | No
 
 
 def _is_same_code(plan: Plan, origin: str) -> bool | None:
-    """Compare the code with the plan's digest of it. A script may load files that the digest does not cover."""
+    """Compare the code with the plan's digest of it. A script or an executable may load files that the digest does not cover."""
     if not plan.expect.source:
         return None
     program = program_of(origin)
-    if find_toolchain_changes(plan.expect.toolchain, find_external_program(origin)):
+    if find_origin_changes(plan.expect.toolchain, origin):
         return None  # The digest is of the executable, and even the same one runs differently on another processor.
     if plan.expect.source != code_digest([origin]):
         return False
+    if describe_executables(origin):
+        return None
     return None if program and not find_executable(program).is_self_contained else True
 
 

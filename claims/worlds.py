@@ -14,8 +14,9 @@ from ..harness.campaigns.checking import apply_checker
 from ..harness.campaigns.determinism import check_program
 from ..harness.campaigns.killed_runs import require_finishes
 from ..harness.campaigns.nearby import name_nearby_run, name_replay
+from ..harness.campaigns.source import describe_executables
 from ..harness.campaigns.store import Store
-from ..harness.campaigns.toolchain import explain_toolchain_changes, find_external_program, find_toolchain_changes
+from ..harness.campaigns.toolchain import explain_toolchain_changes, find_origin_changes
 from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
@@ -79,8 +80,12 @@ def _explain_program_replay(result: ReplayResult, system: System, origin: str, o
     is_different = result.expected not in {"", result.digest}
     if program and is_different:
         check_program(result.run.plan, system, str(program))
-    if changes := find_toolchain_changes(result.run.plan.expect.toolchain, find_external_program(origin)):
+    if changes := find_origin_changes(result.run.plan.expect.toolchain, origin):
         options.warn(explain_toolchain_changes(changes, is_different=is_different))
+    elif is_different and result.is_same_code is None and describe_executables(origin):
+        options.warn(
+            "the run differs, but the executable and its libraries do not; a file that it reads may have changed"
+        )
     if changes or not program:
         return
     command = shell.join(program.command)

@@ -281,7 +281,7 @@ class Expectation(msgspec.Struct, frozen=True, omit_defaults=True):
     `setup` holds the options of `upheld maelstrom`, with which that plan can be drawn again.
     `found` is set for the distinct failures of a campaign.
     `options` is None if the test had the default ones.
-    `toolchain` has the Go toolchain and the processor, if the nodes are a Go package (`campaigns.toolchain`).
+    `toolchain` has the processor, and the Go toolchain or the executables' digests, if the nodes have any (`campaigns.toolchain`).
     """
 
     digest: str = ""

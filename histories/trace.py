@@ -26,6 +26,9 @@ SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET, PROTOBUF)
 """The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, the
 change to a file that triggered a crash, a connection that the network reset, and the text of a gRPC message."""
 
+CALL_CHECKSUM: Final = "calls"
+"""A diagnostic of a run with a full trace. The facts are the number of an executable's system calls, and their checksum."""
+
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""
 

@@ -20,12 +20,12 @@ SPLIT_HINT: Final = (
 
 
 def hints_for(service: Service) -> ProposeHints | None:
-    """Return what proposes the hint, or None for Go servers.
+    """Return what proposes the hint, or None for Go servers and executables.
 
-    Any change to the traffic reorders their goroutines, so a rerun that passes would be no evidence.
+    Any change to the traffic reorders their threads, so a rerun that passes would be no evidence.
     """
     cluster = cluster_of(service)
-    return None if cluster and cluster.has_go_server else _propose_whole_writes
+    return None if cluster and not cluster.has_only_python else _propose_whole_writes
 
 
 def _propose_whole_writes(run: Run, _: Anomaly, /) -> Iterator[Hint]:

@@ -22,6 +22,7 @@ import msgspec
 from ...checkers.garbage import collector_paused
 from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
+from ...histories.trace import CALL_CHECKSUM
 from ...histories.values import to_json
 from ...usercode.sources import record_imports, sources_in_use
 from ..modules import import_origin, names_built_in, program_of
@@ -33,6 +34,7 @@ from ..simulator.run import Run, run_plan
 from ..styles.calibration import CODE_MEASUREMENTS
 from ..system import System
 from .executors.processes import OUT_OF_MEMORY
+from .source import describe_executables
 from .toolchain import find_external_program
 
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
@@ -63,6 +65,11 @@ SERVICE_ADVICE: Final = (
     "uses of id(), and C extensions that read a clock or draw random numbers)"
 )
 
+EXECUTABLE_ADVICE: Final = (
+    "two runs of one plan differ (check whether the server reads files or folders that change during the test, "
+    "or takes random numbers from the processor with rdrand)"
+)
+
 
 class RunSnapshot(msgspec.Struct, frozen=True):
     """The parts of a run that must be identical in every run of its plan.
@@ -72,12 +79,14 @@ class RunSnapshot(msgspec.Struct, frozen=True):
         order: The bytes of `Run.order`.
         trace: Every note, message and timer.
         history: Every event.
+        calls: The checksum of each executable's system calls, whenever it waits.
     """
 
     digest: str
     order: bytes
     trace: Timeline
     history: Timeline
+    calls: Timeline = ()
 
 
 def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None = None) -> tuple[str, ...]:
@@ -87,6 +96,9 @@ def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None 
         NondeterministicRun: The runs of a plan differ; see `check_determinism`.
         UsageError: A system cannot be loaded.
     """
+    # An executable can differ in ways that reach no client, and so leave the digest alone.
+    if any(describe_executables(reference.rpartition(":")[0]) for _, reference in cases):
+        return tuple(_check_alone(plan, reference, pinned_hash_seed) for plan, reference in cases)
     local = [_digests(plan, reference) for plan, reference in cases]
     hash_seed = _fresh_hash_seeds(pinned_hash_seed)[0]
     fresh = msgspec.msgpack.decode(_from_fresh_process(cases, hash_seed, "digests"), type=list[str])
@@ -95,6 +107,12 @@ def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None 
             check_determinism(plan, reference, pinned_hash_seed)
             raise NondeterministicRun(_subject(plan), "its runs differ intermittently")
     return tuple(fresh)
+
+
+def _check_alone(plan: Plan, reference: str, pinned_hash_seed: str | None) -> str:
+    if describe_executables(reference.rpartition(":")[0]):
+        return check_determinism(plan, reference, pinned_hash_seed).digest
+    return check_digests([(plan, reference)], pinned_hash_seed)[0]
 
 
 def _digests(plan: Plan, reference: str) -> set[str]:
@@ -127,7 +145,8 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
     if plan.python and (other := next((each for each in (*repeats, fresh) if each != first), None)):
         difference = describe_difference(first, other)
-        raise NondeterministicRun(_subject(plan), f"{SERVICE_ADVICE}. {difference}")
+        advice = EXECUTABLE_ADVICE if first.calls else SERVICE_ADVICE
+        raise NondeterministicRun(_subject(plan), f"{advice}. {difference}")
     for repeat in repeats:
         if first != repeat:
             reason = "consecutive runs in one process differ"
@@ -203,6 +222,11 @@ def take_snapshot(run: Run) -> RunSnapshot:
         order=run.order.tobytes(),
         trace=tuple((note.time, str(note)) for note in run.evidence.trace),
         history=tuple((event.time or 0, _format_event(event)) for event in run.evidence.history),
+        calls=tuple(
+            (note.time, f"{note.node} has made {note.facts[0]} system calls with the checksum {note.facts[1]}")
+            for note in run.evidence.diagnostics
+            if note.kind == CALL_CHECKSUM
+        ),
     )
 
 
@@ -213,7 +237,7 @@ def _format_event(event: Event) -> str:
 
 
 def describe_difference(first: RunSnapshot, second: RunSnapshot) -> str:
-    """Describe the earliest difference in trace or history or, if both match, in the order of simulator events."""
+    """Describe the earliest difference in trace or history or, if both match, in system calls or the order of events."""
     differences = [
         difference
         for left, right in ((first.trace, second.trace), (first.history, second.history))
@@ -222,7 +246,7 @@ def describe_difference(first: RunSnapshot, second: RunSnapshot) -> str:
     if differences:
         return min(differences)[1]
     left, right = _events(first.order), _events(second.order)
-    difference = _first_difference(left, right)
+    difference = _first_difference(first.calls, second.calls) or _first_difference(left, right)
     return difference[1] if difference is not None else "The runs differ only in the canonical encoding of their values"
 
 
@@ -261,8 +285,9 @@ def _from_fresh_process(
     """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
     references = [reference for _, reference in cases]
-    # The toolchain of a program may need the real home.
-    has_program = any(find_external_program(each.rpartition(":")[0]) for each in references)
+    # The toolchain of a program may need the real home, and an executable may be installed there.
+    origins = [each.rpartition(":")[0] for each in references]
+    has_program = any(find_external_program(each) or describe_executables(each) for each in origins)
     texts = [write_plan(plan) for plan, _ in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Mapping
 from functools import cache
 from hashlib import blake2b
 from pathlib import Path
-from typing import Final
+from typing import Final, Protocol, runtime_checkable
 
 from ...usercode.digests import UserCode, find_user_code
 from ...usercode.line_recording import LineRecorder
 from ...usercode.loading import import_code
 from ...usercode.packages import installed_files
-from ..modules import program_of, split_origin
+from ..modules import import_origin, program_of, split_origin
 from ..programs.bridge.executable import find_executable
 from ..system import System
 
@@ -22,12 +22,32 @@ RUNTIME_PACKAGES: Final = ("impl", "platforms", "histories", "usercode", "specs"
 _RECORDERS: Final[dict[str, tuple[System, LineRecorder]]] = {}
 
 
+@runtime_checkable
+class ExecutableHost(Protocol):
+    """A host whose nodes may be executables."""
+
+    def describe_executables(self) -> dict[str, str]:
+        """Return the digests of the executables and of their libraries, by name."""
+        ...
+
+
+def describe_executables(origin: str) -> dict[str, str]:
+    """Return the digests of the executables and libraries that the service of an origin runs, or {} if it has none."""
+    if program_of(origin) or not split_origin(origin)[1]:
+        return {}
+    for variant in import_origin(origin).SYSTEM.variants.values():
+        if isinstance(variant.host, ExecutableHost):
+            return variant.host.describe_executables()
+    return {}
+
+
 def code_digest(origins: Iterable[str]) -> str:
     """Return a hexadecimal digest of upheld, of the user's code that these origins depend on, and of package versions."""
     origins = list(origins)
     code = load_user_code(origins)
     programs = sorted(find_executable(program).digest for program in map(program_of, origins) if program)
-    parts = (runtime_digest(), code.digest, str(code.versions), *programs)
+    executables = sorted({digest for origin in origins for digest in describe_executables(origin).values()})
+    parts = (runtime_digest(), code.digest, str(code.versions), *programs, *executables)
     return blake2b(" ".join(parts).encode(), digest_size=16).hexdigest()
 
 

@@ -58,7 +58,7 @@ from ..world import (
     encode_manifest,
 )
 from .source import code_digest
-from .toolchain import describe_toolchain, find_external_program
+from .toolchain import describe_origin_toolchain
 
 Verdicts: TypeAlias = Mapping[str, Verdict] | Sequence[Mapping[str, Any]]
 """The verdict of each claim, or one object per claim with `claim` and the fields from `describe`."""
@@ -101,7 +101,7 @@ class Store:
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module, the digest of its code and its toolchain."""
         source = code_digest(filter(None, [origin]))
-        expect = replace(plan.expect, source=source, toolchain=describe_toolchain(find_external_program(origin)))
+        expect = replace(plan.expect, source=source, toolchain=describe_origin_toolchain(origin))
         return replace(self.with_module(plan, name, origin), expect=expect)
 
     def with_module(self, plan: Plan, name: str, origin: str) -> Plan:

@@ -1,6 +1,7 @@
-"""The Go toolchain and the processor on which a run of a Go package depends, besides its plan and its code.
+"""The Go toolchain, the executables and the processor on which a run depends, besides its plan and its code.
 
 The compiler and the runtime decide the order of goroutines, and the runtime chooses its hash function by the processor.
+An executable and its libraries may also choose their code by the processor.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from ..modules import ProgramOrigin, program_of, split_origin
 from ..plan import Program
 from ..programs.go.build import read_go_variables
 from ..programs.go.package import GoPackage, find_package
-from .source import user_sources
+from .source import describe_executables, user_sources
 
 GO_VARIABLES: Final = ("GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT")
 
@@ -42,7 +43,23 @@ def describe_toolchain(program: Program | ProgramOrigin | GoPackage | None) -> d
 
 def find_toolchain_changes(saved: Mapping[str, str], program: Program | ProgramOrigin | GoPackage | None) -> list[str]:
     """Return a phrase such as `GOVERSION go1.24.4 (now go1.25.0)` for each saved setting that has changed."""
-    current = describe_toolchain(program) if saved else {}
+    return _list_changes(saved, describe_toolchain(program)) if saved else []
+
+
+def describe_origin_toolchain(origin: str) -> dict[str, str]:
+    """Return `describe_toolchain` for the program of an origin, with the digests of its service's executables."""
+    toolchain = describe_toolchain(find_external_program(origin))
+    if executables := describe_executables(origin):
+        toolchain |= {**executables, "processor": _name_processor()}
+    return toolchain
+
+
+def find_origin_changes(saved: Mapping[str, str], origin: str) -> list[str]:
+    """Return a phrase for each saved entry of `describe_origin_toolchain` that has changed."""
+    return _list_changes(saved, describe_origin_toolchain(origin)) if saved else []
+
+
+def _list_changes(saved: Mapping[str, str], current: Mapping[str, str]) -> list[str]:
     return [
         f"{name} {saved[name] or 'unset'} (now {value or 'unset'})"
         for name, value in current.items()

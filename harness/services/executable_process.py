@@ -1,51 +1,75 @@
-"""Starts the processes of a machine that runs an executable; see `runtime.native`."""
+"""Starts the processes of a machine that runs an executable; see `runtime.executable`."""
 
 from __future__ import annotations
 
 import os
 import re
-import shutil
-import subprocess
-from functools import cache
+from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any
+from typing import Any, Final
 
-from ...histories.errors import UsageError
+import psutil
+
 from ..commands.description import ClusterDescription, CommandLine
-from ..programs.go.servers import ServerBuild
-from ..programs.go.virtual_time import ENVIRONMENT
-from .go_process import RUNTIME_VARIABLES, GoMachineProcess, go_command
-from .processes import ForkServer
+from . import stub
+from .executables import Executable, traps_cpuid
+from .go_layout import HERE
+from .processes import ENVIRONMENT, ForkServer
+from .server_process import ServerProcess, login_variables, with_fixed_paths
 
-SOURCE = Path(__file__).parent / "runtime/executable/stub.c"
-FLAGS = "-O1 -fPIE -static -nostdlib -fno-stack-protector -Wl,-Ttext-segment=0x600000000000"
-
-
-@cache
-def _stub() -> ServerBuild:
-    """A release would have the stub and the table of calls in its wheel."""
-    stub = SOURCE.with_suffix("")
-    if not stub.exists() or stub.stat().st_mtime < SOURCE.stat().st_mtime:
-        subprocess.run(["cc", *FLAGS.split(), SOURCE, "-o", stub], check=True)
-    table = Path("/usr/include/x86_64-linux-gnu/asm/unistd_64.h").read_text()
-    return ServerBuild(stub, {}, (), {int(number): name for name, number in re.findall(r"__NR_(\w+) (\d+)", table)})
+PYTHON_NAME: Final = re.compile(r"python[\d.]*t?")
+PYTHON_VARIABLES: Final = {**ENVIRONMENT, "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
+"""A Python server gets the settings of the Python runtime, and must not write beside its modules."""
 
 
-def find_executable(command: CommandLine, cluster: ClusterDescription) -> str:
-    name = command.words[0]
-    if path := shutil.which(cluster.here / name if "/" in name else name):
-        with open(path, "rb") as file:
-            if file.read(5) == b"\x7fELF\x02":
-                return os.path.realpath(path)
-    raise UsageError(f"{name} was not found, or is a script; name the executable, or use `upheld live`")
+def executable_command(
+    command: CommandLine, executable: Executable, cluster: ClusterDescription, folder: Path, hash_seed: int
+) -> CommandLine:
+    """Return the arguments and the whole environment of a server, given its command in a `GoLayout`."""
+    name, *arguments = with_fixed_paths(command.words, cluster, folder)
+    if "/" not in command.words[0]:
+        name = str(executable.path)  # the server has another PATH, and may look for its own files
+    environment = {"TZ": "UTC", **login_variables(folder.name), **command.environment}
+    if PYTHON_NAME.fullmatch(Path(command.words[0]).name):
+        entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
+        folders = [str(Path(HERE, each)) for each in entries if each]
+        environment = {**PYTHON_VARIABLES, "PYTHONHASHSEED": str(hash_seed), **environment}
+        environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE])
+    return CommandLine(environment, [name, *arguments])
 
 
-def start_native(
-    server: ForkServer, boot: dict[str, Any], path: str, command: CommandLine, cluster: ClusterDescription, folder: Path
-) -> GoMachineProcess:
-    environment, words = go_command(command, SimpleNamespace(arguments=command.words[1:]), cluster, folder)
-    common = {name: value for name, value in environment.items() if name not in {*RUNTIME_VARIABLES, *ENVIRONMENT}}
-    variables = [f"{name}={value}" for name, value in {"TZ": "UTC", **common, **command.environment}.items()]
-    boot = {**boot, "executable_command": (path, [command.words[0], *words[1:]], variables)}
-    return GoMachineProcess(server, boot, _stub(), CommandLine({}, ["upheld-stub"]))
+class ExecutableProcess(ServerProcess):
+    """The processes of a machine and of the stub into which it loads an executable."""
+
+    subject = "the stub for executables"
+    start_advice = "install upheld on a file system from which programs may run"
+
+    def __init__(
+        self, server: ForkServer, boot: Mapping[str, Any], executable: Executable, command: CommandLine
+    ) -> None:
+        executable.require_unchanged()
+        self._executable = executable
+        variables = [f"{name}={value}" for name, value in command.environment.items()]
+        boot = {
+            **boot,
+            "executable_command": (str(executable.path.resolve()), command.words, variables),
+            "sums_calls": boot["is_traced"],
+            "traps_cpuid": traps_cpuid(),
+        }
+        super().__init__(server, boot, stub.STUB, CommandLine({}, ["upheld-stub"]))
+
+    def kill(self) -> int:
+        if not self._server.is_warm:
+            self._note_loaded_libraries()
+        return super().kill()
+
+    def _note_loaded_libraries(self) -> None:
+        """Record the libraries that the server has loaded with `dlopen`, except those that it wrote itself."""
+        known = {each.resolve() for each in (stub.STUB, *self._executable.files)}
+        with suppress(psutil.Error):
+            for region in psutil.Process(self._program.pid).memory_maps(grouped=False):
+                file = Path(region.path)
+                is_code = "x" in region.perms and file.is_file()
+                if is_code and file not in known and not file.is_relative_to(self._server.folder):
+                    self._executable.loaded.add(file)

@@ -18,6 +18,7 @@ from ...specs.model import Model
 from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
 from .definition import Service, cluster_of
+from .executables import Executables
 from .go_layout import GoLayout
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
@@ -40,7 +41,7 @@ _STATE: Final = _ThreadState()
 
 @dataclass(frozen=True, eq=False, kw_only=True)
 class ServiceHost:
-    """Implements `system.Host`.
+    """Implements `system.Host` and `campaigns.source.ExecutableHost`.
 
     Attributes:
         reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
@@ -49,7 +50,7 @@ class ServiceHost:
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
         described: The service, if commands start its nodes.
-        builds: The Go servers that those commands run.
+        builds, executables: The Go servers and the executables that those commands run.
         packages: The installed top-level packages that the warm-up imported.
     """
 
@@ -60,6 +61,7 @@ class ServiceHost:
     is_strict: bool = False
     described: Service | None = None
     builds: GoBuilds = field(default_factory=GoBuilds)
+    executables: Executables = field(default_factory=Executables)
     packages: set[str] = field(default_factory=set)
 
     def node(self, context: Context) -> ServiceNode:
@@ -74,6 +76,9 @@ class ServiceHost:
         if self.described:
             client = SuiteCommandClient if self.is_strict else CommandClient
         return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
+
+    def describe_executables(self) -> dict[str, str]:
+        return self.executables.describe()
 
     def prepare(self, python: Interpreter) -> None:
         """Start and warm up the fork server, unless it is running."""
@@ -113,6 +118,7 @@ class ServiceHost:
             layout=Layout(cluster, service.addresses, plan.node_ids),
             go_layout=GoLayout(cluster, service.addresses, plan.node_ids),
             builds=self.builds,
+            executables=self.executables,
             targets=service.targets,
         )
 

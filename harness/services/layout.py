@@ -37,13 +37,13 @@ def read_program(command: CommandLine) -> PythonProgram:
         if name.startswith("PYTHON") and name not in {*IGNORED_OPTIONS, "PYTHONPATH"}:
             raise UsageError(f"the simulator cannot set {name} for one node; remove it, or use `upheld live`")
     match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
-        case ["-m", module, *arguments] if command.is_python:
+        case ["-m", module, *arguments]:
             return PythonProgram(module, arguments, is_module=True)
-        case [script, *arguments] if command.is_python and script.endswith(".py"):
+        case [script, *arguments] if script.endswith(".py"):
             return PythonProgram(script, arguments, is_module=False)
     raise UsageError(
-        f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py`, `python -m MODULE` and "
-        "`go run PACKAGE`; give it the source, or test this service on real processes with `upheld live`"
+        f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py` and `python -m MODULE`; "
+        "use one of these, or test this service on real processes with `upheld live`"
     )
 
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 import os
 import pickle
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -32,7 +32,7 @@ from ...modules import ProgramOrigin, program_of, split_origin
 from ...programs.bridge.executable import find_executable
 from .. import hash_seeds
 from ..run_group import RunGroup, RunResult
-from ..source import runtime_digest
+from ..source import describe_executables, runtime_digest
 from ..store import Store
 from .contract import Job, SeedResult
 from .local import Local
@@ -53,11 +53,13 @@ class Session:
     runtime: str = field(default_factory=runtime_digest)
     code: UserCode = field(default_factory=partial(find_user_code, ()))
     programs: dict[ProgramOrigin, str] = field(default_factory=dict)  # the digest of each
+    executables: dict[str, dict[str, str]] = field(default_factory=dict)  # `describe_executables` by origin
 
 
 def pack(job: Job, session: Session) -> tuple[Job, Session]:
     """Return the job to send, and the session with the user's code that the job refers to."""
     origins, programs = set(session.code.origins), dict(session.programs)
+    executables = dict(session.executables)
 
     def to_reference(value: Any) -> Any:
         if isinstance(value, str):
@@ -68,6 +70,8 @@ def pack(job: Job, session: Session) -> tuple[Job, Session]:
             origins.update([origin] if is_file or origin in sys.modules else [])
             return value if is_file else None
         if isinstance(value, RunGroup):
+            if digests := describe_executables(value.origin):
+                executables[value.origin] = digests
             return replace(value, store=None)  # the histories of runs in progress would not reach the client
         return value.root.resolve() if isinstance(value, Store) else None
 
@@ -75,7 +79,7 @@ def pack(job: Job, session: Session) -> tuple[Job, Session]:
     if find_user_code(origins - session.code.origins).origins:
         session = replace(session, code=find_user_code(origins))
         session.code.require_unchanged()
-    return job, replace(session, programs=programs)
+    return job, replace(session, programs=programs, executables=executables)
 
 
 def _dumps(value: object, to_reference: Callable[[Any], Any]) -> bytes:
@@ -191,9 +195,16 @@ class _Child:
             for program, digest in self.session.programs.items()
             if find_executable(program).digest != digest
         ]
+        problems = problems or list(self._compare_executables())
         if problems:
             raise UsageError(f"worker {self.name} has different code: {'; '.join(problems)}. Install the same versions")
         return loads(work, self._from_client)
+
+    def _compare_executables(self) -> Iterator[str]:
+        for origin, wanted in self.session.executables.items():
+            found = describe_executables(self.mirror + origin if Path(origin).is_absolute() else origin)
+            for name in sorted({name for name, _ in found.items() ^ wanted.items()}):
+                yield f"`{name}` has other contents there"
 
     def _from_client(self, reference: Any) -> Any:
         if isinstance(reference, Path):

@@ -92,7 +92,8 @@ class Measurer:
 
     def interpreter(self) -> Interpreter:
         """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
-        return replace(self._python, versions=versions_of(frozenset(self._host.packages)))
+        versions = versions_of(frozenset(self._host.packages), self._host.executables.list_loaded())
+        return replace(self._python, versions=versions)
 
     def warm_up(self, python: Interpreter) -> None:
         """Start the service on a new fork server, which then imports the libraries that it uses."""

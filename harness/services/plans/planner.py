@@ -24,6 +24,7 @@ from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
+from ..executables import Executables
 from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
@@ -68,9 +69,10 @@ class Planner:
         self._has_final_writes = has_final_writes
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         builds = GoBuilds()
+        executables = Executables()
         if cluster := cluster_of(service):
             nodes = [f"n{number + 1}" for number in range(service.nodes)]
-            find_programs(service, cluster, Layout(cluster, service.addresses, nodes), builds)
+            find_programs(service, cluster, Layout(cluster, service.addresses, nodes), builds, executables)
         has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
             reference=reference,
@@ -80,6 +82,7 @@ class Planner:
             is_strict=is_strict,
             described=service if cluster else None,
             builds=builds,
+            executables=executables,
         )
         variant = Variant(
             nodes=host.node,

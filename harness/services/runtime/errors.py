@@ -22,6 +22,9 @@ GRPC_ERROR: Final = re.compile(
 MESSAGE_MAX: Final = 300
 STANDARD_LIBRARY: Final = "the standard library"
 
+OR_AS_EXECUTABLE: Final = ". If only nodes need it, you can also use Service.from_command(..., as_executable=True)"
+"""The end of the advice for a call that an executable may make. It is left out on a client."""
+
 IS_REPORTED: Final = "_upheld_is_reported"
 """The attribute that marks an exception, since it may pass several of the places that report one."""
 
@@ -77,6 +80,8 @@ def refuse(call: str, advice: str, frame: FrameType | None = None) -> NoReturn:
 
 def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int]]) -> str:
     lines = LINK.locate_caller() if LINK.locate_caller else locate_frames(frames)
+    if LINK.name not in LINK.nodes:
+        advice = advice.removesuffix(OR_AS_EXECUTABLE)
     return scrub(f"{', through '.join(lines)}: {call} cannot be simulated; {advice}")
 
 

@@ -18,18 +18,18 @@ from io import FileIO
 from traceback import walk_stack
 from typing import Any, Final
 
-from .errors import refusing
+from .errors import OR_AS_EXECUTABLE, refusing
 from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
-from .refusals import NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
+from .refusals import FORK_ADVICE, NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
 from .seccomp import real_pid
 
 ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
 """Packages that appear not to be installed to code that can do without them."""
 
-LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio" in uvicorn)'
-GEVENT_ADVICE: Final = "run the program with threads or asyncio"
+LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio" in uvicorn)' + OR_AS_EXECUTABLE
+GEVENT_ADVICE: Final = "run the program with threads or asyncio" + OR_AS_EXECUTABLE
 INTERPRETER_ADVICE: Final = "it would use the real clock and network, so use a thread"
 LIBPQ_ADVICE: Final = "libpq does its I/O in C, so use asyncpg or pg8000"
 
@@ -43,7 +43,7 @@ REFUSED: Final = {
     "psycopg2": ("connect", "psycopg2.connect()", LIBPQ_ADVICE),
     "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
     "OpenSSL.SSL": ("Connection.__init__", "a TLS handshake", TLS_ADVICE),
-    "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", PROCESS_ADVICE),
+    "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", FORK_ADVICE),
     "multiprocessing.context": ("BaseContext.Pool", "multiprocessing.Pool()", PROCESS_ADVICE),
     "concurrent.futures.process": ("ProcessPoolExecutor.submit", "ProcessPoolExecutor.submit()", PROCESS_ADVICE),
     "_interpreters": ("create", "a subinterpreter", INTERPRETER_ADVICE),

@@ -11,14 +11,18 @@ from traceback import walk_stack
 from typing import Final, NoReturn
 
 from .audit import on_event
-from .errors import refuse, refusing
+from .errors import OR_AS_EXECUTABLE, refuse, refusing
 from .patching import patch
 
 NETWORK_ADVICE: Final = (
     "use a library that does its I/O through Python's socket or asyncio module, such as asyncpg, grpclib or httpx"
+    + OR_AS_EXECUTABLE
 )
 PROCESS_ADVICE: Final = "a machine is one process, so use a thread or another node, and run servers with one worker"
-TLS_ADVICE: Final = "its bytes differ in every run, so turn TLS off in the test (http:// instead of https://)"
+FORK_ADVICE: Final = PROCESS_ADVICE + OR_AS_EXECUTABLE
+TLS_ADVICE: Final = (
+    "its bytes differ in every run, so turn TLS off in the test (http:// instead of https://)" + OR_AS_EXECUTABLE
+)
 
 PROBING_MODULES: Final = frozenset({"platform", "ctypes.util", "uuid", "_osx_support"})
 """Modules that run programs to learn about the computer, and do without them if they are missing."""
@@ -55,7 +59,8 @@ def _refuse_tls() -> None:
 def install() -> None:
     patch(subprocess.Popen, __init__=_popen)
     patch(_posixsubprocess, fork_exec=refusing("starting a process", PROCESS_ADVICE))
-    for name in ("fork", "forkpty", "execv", "execve", "posix_spawn", "posix_spawnp"):
+    patch(os, fork=refusing("os.fork()", FORK_ADVICE))
+    for name in ("forkpty", "execv", "execve", "posix_spawn", "posix_spawnp"):
         patch(os, **{name: refusing(f"os.{name}()", PROCESS_ADVICE)})
     patch(os, system=_system)
     for name in ("connect", "bind", "sendto"):

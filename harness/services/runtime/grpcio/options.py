@@ -8,10 +8,12 @@ from collections.abc import Iterable
 from math import ceil
 from typing import Any, Final
 
-from ..errors import refuse
+from ..errors import OR_AS_EXECUTABLE, refuse
 from ..link import LINK
 
-ADVICE: Final = "the simulator has only plain unary gRPC calls, so test real processes with `upheld live`"
+ADVICE: Final = (
+    "the simulator has only plain unary gRPC calls, so test real processes with `upheld live`" + OR_AS_EXECUTABLE
+)
 
 NEVER_MS: Final = 2**31 - 1
 

@@ -1,0 +1,184 @@
+"""Finds the executables of a service and their libraries, and identifies them by their contents.
+
+These files are too large to be treated like the user's sources, so they are only compared, and never sent to a worker.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import struct
+import subprocess
+import sys
+from collections import defaultdict
+from collections.abc import Iterable
+from pathlib import Path
+from typing import BinaryIO, Final
+
+from ...histories.errors import UsageError
+from ...usercode.ownership import display_path
+from ..commands.description import CommandLine
+from ..platform_support import Feature, require_platform
+from . import stub
+from .versions import digest_file
+
+ELF_HEADER: Final = struct.Struct("<5s11xHH12xQ16xH6x")
+"""The magic number with the class, the type, the machine, and the offset and number of the program headers."""
+
+PROGRAM_HEADER: Final = struct.Struct("<I4xQ16xQ16x")
+"""The type of a segment, and its offset and size in the file."""
+
+ELF_64: Final = b"\x7fELF\x02"
+ET_EXEC: Final = 2
+ET_DYN: Final = 3
+EM_X86_64: Final = 62
+PT_INTERP: Final = 3
+
+LINKER_VARIABLES: Final = frozenset({"LD_LIBRARY_PATH", "LD_PRELOAD"})
+LISTED_LIBRARY: Final = re.compile(r"^\s*(?:\S+ => )?(/.*) \(0x[0-9a-f]+\)$", re.MULTILINE)
+
+
+def traps_cpuid() -> bool:
+    """Return False if the user wants the runs of a processor that cannot trap `cpuid`."""
+    return os.environ.get("UPHELD_TRAP_CPUID") != "0"
+
+
+class Executable:
+    """The program of a command.
+
+    Attributes:
+        path: Where it was found. Links are not resolved, since a program may depend on its name.
+        files: The digests of the program, and of the libraries that it is linked with.
+        loaded: The further libraries that it loaded during the warm-up.
+    """
+
+    def __init__(self, command: CommandLine, here: Path) -> None:
+        _require_stub()
+        self.path = _locate(command, here)
+        files = [self.path, *_list_libraries(self.path, command)]
+        self._stamps = {file: _stamp(file) for file in files}
+        self.files = {file: digest_file(file) for file in files}
+        self.loaded: set[Path] = set()
+
+    def require_unchanged(self) -> None:
+        """Raise `UsageError` if a file has other contents by now, so that all runs have the same code."""
+        for file, stamp in self._stamps.items():
+            if _stamp(file) != stamp and digest_file(file) != self.files[file]:
+                raise UsageError(f"{display_path(file)} has changed since the test began; start again")
+
+
+class Executables:
+    """The executables of one service."""
+
+    def __init__(self) -> None:
+        self._found: dict[tuple[str | None, ...], Executable] = {}
+        self._inputs: dict[Path, str] = {}
+
+    def of(self, command: CommandLine, here: Path) -> Executable:
+        """Return the program of a command, or raise `UsageError` if the simulator cannot run it."""
+        key = (command.words[0], *map(command.environment.get, ("PATH", *LINKER_VARIABLES)))
+        if key not in self._found:
+            self._found[key] = Executable(command, here)
+        return self._found[key]
+
+    def add_input(self, file: Path) -> None:
+        """Record an installed file that a command names."""
+        if file not in self._inputs:
+            self._inputs[file] = digest_file(file)
+
+    def list_loaded(self) -> Iterable[Path]:
+        return sorted({file for each in self._found.values() for file in each.loaded})
+
+    def describe(self) -> dict[str, str]:
+        """Return the digests of the files by their names. Folders are left out, since they differ between computers."""
+        digests = defaultdict(set)
+        for files in (*(each.files for each in self._found.values()), self._inputs):
+            for file, digest in files.items():
+                # One interpreter has several names, and `sys.executable` is the one by which it was started.
+                name = "python" if file == Path(sys.executable) else file.name
+                digests[name].add(digest)
+        return {name: " and ".join(sorted(each)) for name, each in digests.items()}
+
+
+def _require_stub() -> None:
+    require_platform(Feature.SERVICES)
+    if not stub.is_supported():
+        raise UsageError("a simulated executable needs an x86-64 processor; use such a computer, or `upheld live`")
+    if not stub.STUB.exists():
+        raise UsageError(
+            "upheld was installed without the stub that runs executables; install it again with a C compiler (cc) "
+            "and the Linux headers, and without UPHELD_ENGINE=pure"
+        )
+
+
+def _locate(command: CommandLine, here: Path) -> Path:
+    name = command.words[0]
+    if command.is_python:
+        return Path(sys.executable)
+    if "/" in name:
+        path = here / name
+    elif found := shutil.which(name, path=command.environment.get("PATH")):
+        path = Path(found).absolute()
+    else:
+        raise UsageError(f"the command runs {name}, which is not on the PATH; install it, or give a path like ./{name}")
+    if not os.path.isfile(path):  # noqa: PTH113  # accepts names of any length
+        # With this cause, a dask worker explains which files it receives.
+        raise UsageError(
+            f"the command runs {name}, which was not found; build it, and name it relative to the service's file"
+        ) from FileNotFoundError(path)
+    return path
+
+
+def _list_libraries(path: Path, command: CommandLine) -> list[Path]:
+    """Ask the program's dynamic linker for its libraries, as `ldd` does. This does not start the program."""
+    name = command.words[0]
+    try:
+        with path.open("rb") as file:
+            linker = _read_linker(file, name)
+        if linker is None:
+            return []
+        listing = subprocess.run(  # noqa: S603  # the linker of the user's program
+            [linker, "--list", path.resolve()],
+            env={each: value for each, value in command.environment.items() if each in LINKER_VARIABLES},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            check=False,
+        )
+    except (OSError, ValueError, struct.error) as error:
+        raise UsageError(f"cannot load {name}: {error}; check that it runs on this computer") from error
+    if listing.returncode:
+        problem = listing.stderr.decode(errors="replace").strip().partition("\n")[0]
+        raise UsageError(f"cannot load {name}: {problem}; if it needs LD_LIBRARY_PATH, set that in the command")
+    return [Path(each) for each in LISTED_LIBRARY.findall(os.fsdecode(listing.stdout))]
+
+
+def _read_linker(file: BinaryIO, name: str) -> bytes | None:
+    """Return the path of the dynamic linker, or None for a static executable. Raise `UsageError` for any other file."""
+    header = file.read(ELF_HEADER.size)
+    if not header.startswith(ELF_64[:-1]):
+        raise UsageError(
+            f"{name} is a script, or otherwise no Linux executable; name its interpreter, as in `node server.js`. "
+            "For a shell script, give the command that it runs, or use `upheld live`"
+        )
+    magic, kind, machine, table, count = ELF_HEADER.unpack(header)
+    if magic != ELF_64 or machine != EM_X86_64 or kind not in {ET_EXEC, ET_DYN}:
+        raise UsageError(f"{name} is not an executable for x86-64; build it for that processor")
+    file.seek(table)
+    segments = [PROGRAM_HEADER.unpack(file.read(PROGRAM_HEADER.size)) for _ in range(count)]
+    length = os.fstat(file.fileno()).st_size
+    if any(size and offset + size > length for _, offset, size in segments):
+        raise UsageError(f"{name} is truncated; build or install it again")
+    for segment_type, offset, size in segments:
+        if segment_type == PT_INTERP:
+            file.seek(offset)
+            return file.read(size).partition(b"\0")[0]
+    return None
+
+
+def _stamp(file: Path) -> tuple[int, int] | None:
+    try:
+        status = file.stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_ctime_ns
