@@ -107,8 +107,8 @@ class _Server:
         try:
             if blocked and not _has_ended(blocked):
                 return interrupt(thread, may_restart=not isinstance(blocked, Wait))
-            if blocked and blocked.resume:
-                return blocked.resume()
+            if blocked and blocked.resume and (result := blocked.resume()) is not None:
+                return result
             if number in self._handlers:
                 return self._handlers[number]()
             name = NAMES.get(number, str(number))

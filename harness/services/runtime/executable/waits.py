@@ -66,58 +66,7 @@ def _yield() -> None:
     raise Wait(bool, int, TASKS.now_ns + YIELD_NS)
 
 
-@system_call("epoll_ctl", only=EXECUTABLE)
-def _control(number: int, operation: int, target: int, address: int) -> None:
-    owner, opened = lookup(number).file, lookup(target)
-    if not isinstance(opened, Pollable):
-        raise os_error(EPERM)
-    interest = owner.interests.get((target, opened.file))
-    if bool(interest) == (operation == EPOLL_ADD):
-        raise os_error(EEXIST if interest else ENOENT)
-    if operation == EPOLL_DELETE:
-        interest.remove()
-        return
-    interest = interest or Interest(owner, target, opened.file)
-    mask, interest.data = PROCESS.unpack("=IQ", address)
-    interest.mask = mask | ALWAYS_REPORTED
-    interest.refresh(ALL_EVENTS)
-
-
-@system_call("epoll_wait", "epoll_pwait", only=EXECUTABLE)
-def _epoll(number: int, address: int, limit: int, timeout: int) -> int:
-    owner = lookup(number).file
-
-    def finish() -> int:
-        found = zip(list(owner.pending), owner.collect(limit), strict=False)
-        return PROCESS.write(address, b"".join(struct.pack("=IQ", bits, each.data) for each, (_, bits) in found)) // 12
-
-    return _wait(owner.pending.__len__, finish, _after_ms(timeout))
-
-
-def _events(opened: object, mask: int) -> int:
-    if opened is None:
-        return POLLNVAL
-    return (opened.file.ready if isinstance(opened, Pollable) else POLLIN | POLLOUT) & (mask | ALWAYS_REPORTED)
-
-
-def _poll(address: int, count: int, until_ns: int) -> int:
-    entries = enumerate(struct.iter_unpack("ihh", PROCESS.read(address, 8 * count)))
-    watched = {index: (TABLE.get(number), mask) for index, (number, mask, _) in entries if number >= 0}
-
-    def finish() -> int:
-        for index in range(count):
-            PROCESS.pack("h", address + 8 * index + 6, _events(*watched[index]) if index in watched else 0)
-        return sum(bool(_events(*each)) for each in watched.values())
-
-    return _wait(lambda: any(_events(*each) for each in watched.values()), finish, until_ns)
-
-
 for name, handler in dict(
     nanosleep=lambda address: _sleep(1, 0, address),
-    poll=lambda address, count, timeout: _poll(address, count, _after_ms(timeout)),
-    ppoll=lambda address, count, timeout: _poll(address, count, deadline(timeout)),
-    epoll_create=lambda: add(Pollable(allocate(InterestList()))),
-    epoll_create1=lambda: add(Pollable(allocate(InterestList()))),
-    eventfd2=lambda value, flags: add(Pollable(os.eventfd(value, flags), flags)),
 ).items():
     system_call(name, only=EXECUTABLE)(handler)

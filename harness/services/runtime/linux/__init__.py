@@ -1,8 +1,23 @@
-"""Lets a machine act as the operating system of a Go server.
+"""Lets a machine act as the operating system of a server that is not a Python program.
 
-The server is a second process, on the hosting runtime of `programs.go`, which has virtual time and one thread. It
-forwards each system call here, where the call uses the sockets and files that a Python program would. Both kinds of
-program therefore share one model of the network and of the disk. The server itself can open nothing (`confinement`).
+The server is a second process, which makes no system call of its own. It sends the number and the arguments of each
+call to the machine, and waits (`process`). A handler reads and writes the server's memory, and uses the sockets and
+files that a Python program would. All kinds of program therefore share one model of the network and of the disk.
+The server's process holds no real file or socket. Only calls on its memory run there, when a handler asks for them.
 
-`server` has the main loop, and `process` the protocol. The other modules each register a group of system calls.
+Two runtimes use this layer, each with its own main loop: `go` for `go run`, and `executable` for any other program.
+They own threads, signals and clocks. A handler never waits: it raises `Blocked`, and the loop runs another thread
+until the call can continue (`waits`).
+
+`table` lists the calls, and `dispatch` finds their handlers. A call, command or flag is treated in one of three ways:
+
+- It is implemented, with a result that does not depend on the real computer. A hint about performance has no effect.
+- It fails as on a kernel or file system without it, if programs can be expected to do without (see `absent`).
+- It is refused by name, which ends the command. This is the default for a call without a handler.
+
+Saved runs of Go servers depend on the exact results that they got. A handler therefore tests `PROCESS.is_executable`
+if C libraries need a more complete answer than Go has had.
+
+`paths` decides which real files a server may read and change, and `system_files` replaces those that describe the
+computer. `resources` has the state that `fork` copies. Most other modules register a group of calls.
 """

@@ -5,14 +5,11 @@ The numbers are the server's own, so they repeat, and the server cannot reach th
 
 from __future__ import annotations
 
-import fcntl
 import os
 import re
-import termios
 from collections import deque
-from collections.abc import Callable
 from contextlib import suppress
-from errno import EAGAIN, EBADF, EINVAL, ENOTTY, ESPIPE
+from errno import EAGAIN, EBADF, EINTR, EINVAL, ESPIPE
 from functools import partial
 from itertools import count
 from select import POLLIN, POLLOUT
@@ -21,12 +18,16 @@ from typing import Final
 
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
-from .dispatch import refuse_feature, system_call
-from .process import PROCESS, Blocked
+from .dispatch import EXECUTABLE, GO, check_flags, system_call
+from .process import PROCESS, Blocked, Resume
+from .waits import CLOCK, NEVER, Wait, deadline_after
 
 USAGE_HEADING: Final = re.compile(r"^(?=usage)", re.IGNORECASE | re.MULTILINE)
 OUTPUT_WRITES_KEPT: Final = 200
-TERMINAL_REQUESTS: Final = frozenset({termios.TCGETS, termios.TIOCGWINSZ, termios.TIOCGPGRP})
+DESCRIPTORS_MAX: Final = 1 << 16
+CLOSE_RANGE_CLOEXEC: Final = 4
+CREATION_FLAGS: Final = os.O_NONBLOCK | os.O_CLOEXEC
+"""The flags of most calls that create a descriptor, under names such as SOCK_CLOEXEC."""
 
 
 class OpenFile:
@@ -34,6 +35,7 @@ class OpenFile:
 
     def __init__(self, descriptor: int, flags: int = 0) -> None:
         self.descriptor = descriptor
+        self.flags = flags
         self.is_blocking = not flags & os.O_NONBLOCK
         self.references = 0
 
@@ -47,31 +49,57 @@ class OpenFile:
     def write(self, data: bytes, offset: int | None = None) -> int:
         raise NotImplementedError
 
-    def control(self, command: int, argument: int) -> int:
-        """Perform a command of `fcntl` that depends on the kind of file."""
-        return fcntl.fcntl(self.descriptor, command, argument)
+    def release_locks(self) -> None:
+        """Handle the closing of one of its descriptors by the running process."""
 
     def close(self) -> None:
         os.close(self.descriptor)
 
 
 class Pollable(OpenFile):
-    """A socket, pipe or other simulated file. The machine never waits for it, since only one goroutine must block."""
+    """A socket, pipe or other simulated file. The machine never waits for it, since only one thread must block."""
 
     def __init__(self, descriptor: int, flags: int = 0) -> None:
         super().__init__(descriptor, flags)
         self.file = FILES[descriptor]
         self.file.is_blocking = False
 
-    def require(self, event: int, resume: Callable[[], int] | None = None) -> None:
-        """Block the goroutine or fail, unless the file is ready for the event."""
+    def timeout_ns(self, _event: int, /) -> int:
+        """Return for how long a call may wait for the event, or 0 if there is no limit."""
+        return 0
+
+    def require(self, event: int, resume: Resume | None = None, *, done: int = 0, expiry: int = EAGAIN) -> None:
+        """Block the thread or fail, unless the file is ready for the event.
+
+        If `done` bytes are already transferred, a signal or timeout makes the call return that number. Otherwise, a
+        timeout makes it fail with the error `expiry`.
+        """
         events = event | ALWAYS_REPORTED
-        if not self.file.ready & events:
-            raise Blocked(lambda: self.file.ready & events, resume) if self.is_blocking else os_error(EAGAIN)
+        if self.file.ready & events:
+            return
+        if not self.is_blocking:
+            raise os_error(EAGAIN)
+
+        def is_ready() -> int:
+            return self.file.ready & events
+
+        timeout_ns = self.timeout_ns(event)
+        if not timeout_ns and not done:
+            raise Blocked(is_ready, resume)
+        until_ns = deadline_after(timeout_ns) if timeout_ns else NEVER
+
+        def finish() -> int | None:
+            if until_ns <= CLOCK.now_ns and not is_ready():
+                return done or -expiry
+            return resume() if resume else None
+
+        raise Wait(is_ready, finish, until_ns, on_signal=lambda: done or -EINTR)
 
     def read(self, size: int, offset: int | None = None) -> bytes:
         if offset is not None or self.file.access == os.O_WRONLY:
             raise os_error(EBADF if offset is None else ESPIPE)
+        if not size and PROCESS.is_executable:
+            return b""
         self.require(POLLIN)
         return self.file.take(size)
 
@@ -85,7 +113,7 @@ class Pollable(OpenFile):
         """In blocking mode, continue a short write until it is whole or fails. Return the total number of bytes."""
         with suppress(OSError):
             while self.is_blocking and written < len(data):
-                self.require(POLLOUT, partial(self.write_rest, data, written))
+                self.require(POLLOUT, partial(self.write_rest, data, written), done=written)
                 written += self.file.put(memoryview(data)[written:])
         return written
 
@@ -130,16 +158,21 @@ class Output(File):
 
 OUTPUT: Final = Output()
 TABLE: Final[dict[int, OpenFile]] = {}
+CLOSE_ON_EXEC: Final[dict[int, bool]] = {}
+"""This flag of each descriptor is only reported, since there is no `exec`."""
 
 
 def open_output() -> int:
     return add(Pollable(allocate(OUTPUT)))
 
 
-def add(file: OpenFile, lowest: int = 0) -> int:
-    """Return a new descriptor of the server for the file."""
+def add(file: OpenFile, lowest: int = 0, flags: int | None = None) -> int:
+    """Return a new descriptor of the server for the file. A duplicate has its own `flags`."""
+    if flags is None:
+        flags = file.flags
     number = next(each for each in count(lowest) if each not in TABLE)
     TABLE[number] = file
+    CLOSE_ON_EXEC[number] = bool(flags & os.O_CLOEXEC)
     file.references += 1
     return number
 
@@ -155,23 +188,49 @@ def close(number: int) -> None:
     file = lookup(number)
     del TABLE[number]
     file.references -= 1
+    file.release_locks()
     if not file.references:
         file.close()
 
 
+@system_call("close_range", only=EXECUTABLE)
+def _close_range(first: int, last: int, flags: int) -> None:
+    check_flags(flags, CLOSE_RANGE_CLOEXEC)
+    if first > last:
+        raise os_error(EINVAL)
+    for number in sorted(each for each in TABLE if first <= each <= last):
+        if flags:
+            CLOSE_ON_EXEC[number] = True
+        else:
+            close(number)
+
+
 @system_call("dup")
 def _dup(number: int) -> int:
-    return add(lookup(number))
+    return add(lookup(number), flags=0)
 
 
-@system_call("dup2", "dup3")
+@system_call("dup2")
+@system_call("dup3", only=GO)
 def _dup2(number: int, target: int) -> int:
     file = lookup(number)
-    if TABLE.get(target) is file:
+    if not 0 <= target < DESCRIPTORS_MAX and PROCESS.is_executable:
+        raise os_error(EBADF)
+    if target == number:
         return target
     if target in TABLE:
         close(target)
-    return add(file, target)
+    return add(file, target, flags=0)
+
+
+@system_call("dup3", only=EXECUTABLE)
+def _dup3(number: int, target: int, flags: int) -> int:
+    check_flags(flags, os.O_CLOEXEC)
+    if target == number:
+        raise os_error(EINVAL)
+    _dup2(number, target)
+    CLOSE_ON_EXEC[target] = bool(flags)
+    return target
 
 
 @system_call("read")
@@ -208,46 +267,24 @@ def _writev(number: int, address: int, length: int) -> int:
     return lookup(number).write(PROCESS.gather(PROCESS.read_vectors(address, length)))
 
 
-@system_call("sendfile", "splice", "copy_file_range")
-def _copy() -> None:
-    """Fail as for files that do not support the call. Go then copies with `read` and `write`."""
-    raise os_error(EINVAL)
+@system_call("preadv")
+def _preadv(number: int, address: int, length: int, offset: int) -> int:
+    vectors = PROCESS.read_vectors(address, length)
+    return PROCESS.scatter(vectors, lookup(number).read(sum(size for _, size in vectors), offset))
+
+
+@system_call("pwritev")
+def _pwritev(number: int, address: int, length: int, offset: int) -> int:
+    return lookup(number).write(PROCESS.gather(PROCESS.read_vectors(address, length)), offset)
 
 
 @system_call("pipe2")
 def _pipe(address: int, flags: int) -> None:
+    check_flags(flags, CREATION_FLAGS)
     PROCESS.pack("ii", address, *(add(Pollable(each, flags)) for each in os.pipe()))
 
 
-@system_call("fcntl")
-def _fcntl(number: int, command: int, argument: int) -> int:
-    file = lookup(number)
-    match command:
-        case fcntl.F_DUPFD | fcntl.F_DUPFD_CLOEXEC:
-            return add(file, argument)
-        case fcntl.F_GETFL:
-            flags = fcntl.fcntl(file.descriptor, command)
-            return flags & ~os.O_NONBLOCK if file.is_blocking else flags | os.O_NONBLOCK
-        case fcntl.F_SETFL:
-            file.is_blocking = not argument & os.O_NONBLOCK
-            return fcntl.fcntl(file.descriptor, command, argument & os.O_APPEND | os.O_NONBLOCK)
-        case fcntl.F_GETFD | fcntl.F_SETFD:
-            return fcntl.fcntl(file.descriptor, command, argument)
-        case fcntl.F_SETPIPE_SZ:
-            raise os_error(EINVAL)
-    return file.control(command, argument)
-
-
-@system_call("ioctl")
-def _ioctl(number: int, request: int, address: int) -> None:
-    file = lookup(number)
-    if request in TERMINAL_REQUESTS:
-        raise os_error(ENOTTY)
-    if request == termios.FIONBIO:
-        file.is_blocking = not PROCESS.unpack("i", address)[0]
-        return
-    if request == termios.FIOCLEX:
-        return
-    if request != termios.FIONREAD or not isinstance(file, Pollable):
-        refuse_feature(f"ioctl request {request:#x}")
-    PROCESS.pack("i", address, file.file.available())
+@system_call("eventfd2")
+def _create_counter(value: int, flags: int) -> int:
+    check_flags(flags, CREATION_FLAGS | os.EFD_SEMAPHORE)
+    return add(Pollable(os.eventfd(value, flags), flags))

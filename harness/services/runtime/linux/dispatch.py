@@ -9,7 +9,8 @@ from functools import cache
 from typing import Final, NoReturn, TypeVar
 
 from ..errors import refuse
-from .process import PROCESS, Runtime
+from ..network.descriptors import os_error
+from .process import PROCESS, Resume, Runtime
 from .table import SIGNATURES
 
 Handler = Callable[..., int | None]
@@ -51,11 +52,11 @@ def _layout_of(name: str) -> struct.Struct:
     return struct.Struct("".join(ARGUMENT_LAYOUTS[letter] for letter in SIGNATURES.get(name, "")))
 
 
-def perform(name: str, arguments: Sequence[int], resume: Callable[[], int] | None = None) -> int:
+def perform(name: str, arguments: Sequence[int], resume: Resume | None = None) -> int:
     """Make a call, or continue it with `resume` after a wait. Return its result, or a negative error number."""
     try:
-        if resume:
-            return resume()
+        if resume and (result := resume()) is not None:
+            return result
         handlers = HANDLERS[PROCESS.runtime]
         if name not in handlers:
             refuse_feature(f"the system call {name}")
@@ -70,3 +71,9 @@ def perform(name: str, arguments: Sequence[int], resume: Callable[[], int] | Non
 def refuse_feature(name: str) -> NoReturn:
     """Refuse a call, or one of its commands or flags."""
     refuse(name, "turn off the feature that uses it, or use `upheld live`")
+
+
+def check_flags(flags: int, known: int) -> None:
+    """Fail as Linux does if an executable passes a flag that is not known."""
+    if flags & ~known and PROCESS.is_executable:
+        raise os_error(EINVAL)

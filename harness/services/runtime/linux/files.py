@@ -1,12 +1,10 @@
-"""System calls that open, write, sync and lock the files of the machine's disk."""
+"""System calls that open, write and sync the files of the machine's disk."""
 
 from __future__ import annotations
 
 import fcntl
 import os
-import struct
 from collections import deque
-from collections.abc import Callable
 from errno import EBADF, EINVAL, EOPNOTSUPP, ESPIPE
 from mmap import PAGESIZE
 from stat import S_ISDIR, S_ISLNK, S_ISREG
@@ -16,19 +14,19 @@ from .. import originals
 from ..file_changes import on_contents_changed
 from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
-from ..paths import STREAMS, is_own, path_of
+from ..network.file_calls import SENDFILE_MAX_BYTES
+from ..paths import STREAMS, is_own
 from ..syncs import JOURNAL, begin_fsync
 from .descriptors import OpenFile, add, lookup, open_output
-from .dispatch import refuse_feature, system_call
-from .paths import DEVICES, read_path, require_own, system_file
+from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
+from .paths import DEVICES, read_name, read_path, require_own
 from .process import PROCESS, Blocked
+from .record_locks import RECORD_LOCKS, unlock_all
 from .system import getpid
+from .system_files import system_file
+from .waits import follow_with
 
 FALLOC_FL_KEEP_SIZE: Final = 1
-LOCK: Final = struct.Struct("hhqqi0q")
-LOCK_QUERIES: Final = (fcntl.F_GETLK, fcntl.F_OFD_GETLK)
-WAITING_LOCKS: Final = {fcntl.F_SETLKW: fcntl.F_SETLK, fcntl.F_OFD_SETLKW: fcntl.F_OFD_SETLK}
-"""For each command that waits for a lock, the one that does not."""
 
 
 class DiskFile(OpenFile):
@@ -60,18 +58,11 @@ class DiskFile(OpenFile):
                 raise Blocked(is_synced, lambda: written)
         return written
 
-    def control(self, command: int, argument: int) -> int:
-        if command not in {*WAITING_LOCKS, *WAITING_LOCKS.values(), *LOCK_QUERIES}:
-            refuse_feature(f"fcntl command {command} on a file")
-        if command not in LOCK_QUERIES:  # etcd asks about /dev/null, to learn whether the kernel has the command
-            require_own("locking", path_of(self.descriptor))
-        lock = PROCESS.read(argument, LOCK.size)
-        if command in WAITING_LOCKS:
-            _wait_for_lock(lambda: fcntl.fcntl(self.descriptor, WAITING_LOCKS[command], lock))
-        else:
-            *fields, pid = LOCK.unpack(fcntl.fcntl(self.descriptor, command, lock))
-            PROCESS.pack(LOCK.format, argument, *fields, getpid() if pid > 0 else pid)
-        return 0
+    def release_locks(self) -> None:
+        if RECORD_LOCKS:
+            unlock_all(self.descriptor, getpid())
+            if not self.references:
+                unlock_all(self.descriptor, self)
 
 
 class RandomDevice(DiskFile):
@@ -95,13 +86,13 @@ def lookup_file(number: int, error: int = EINVAL) -> DiskFile:
 
 @system_call("openat")
 def _open(directory: int, address: int, flags: int, mode: int) -> int:
-    name = PROCESS.read_text(address)
+    name = read_name(address)
     if name in STREAMS - DEVICES:
         return open_output()
     if (contents := system_file(name)) is not None:
         if flags & CHANGE_FLAGS:
             require_own("writing to", name)
-        file = DiskFile(os.memfd_create("system"))
+        file = DiskFile(os.memfd_create("system"), flags & os.O_CLOEXEC)
         os.pwrite(file.descriptor, contents, 0)
         return add(file)
     if flags & os.O_TMPFILE == os.O_TMPFILE:
@@ -111,7 +102,7 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
     )
     if path in DEVICES:
         device = RandomDevice if path in RANDOM_DEVICES else DiskFile
-        return add(device(os.open(path, flags & os.O_ACCMODE)))
+        return add(device(os.open(path, flags & os.O_ACCMODE), flags & os.O_CLOEXEC))
     if flags & CHANGE_FLAGS:
         require_own("writing to", path)
     status = None if is_own(path) else file_status_at(path)
@@ -127,6 +118,8 @@ def _seek(number: int, offset: int, whence: int) -> int:
     file = lookup_file(number, ESPIPE)
     if whence > os.SEEK_END:  # holes depend on the real file system
         raise os_error(EINVAL)
+    if offset and file.unlisted is not None and PROCESS.is_executable:
+        refuse_feature("seekdir()")
     file.unlisted = None
     return os.lseek(file.descriptor, offset, whence)
 
@@ -167,29 +160,29 @@ def _advise(number: int) -> None:
     lookup_file(number, ESPIPE)
 
 
-@system_call("flock")
-def _flock(number: int, operation: int) -> None:
-    descriptor = lookup_file(number).descriptor
-    if not operation & fcntl.LOCK_EX and not is_own(path_of(descriptor)):
-        return  # no machine can hold a lock that conflicts with it
-    require_own("locking", path_of(descriptor))
-    if operation & fcntl.LOCK_NB:
-        fcntl.flock(descriptor, operation)
-    else:
-        _wait_for_lock(lambda: fcntl.flock(descriptor, operation | fcntl.LOCK_NB))
+@system_call("memfd_create")
+def _create_in_memory(_name: int, flags: int) -> int:
+    check_flags(flags, os.MFD_CLOEXEC)
+    return add(DiskFile(os.memfd_create("server"), os.O_CLOEXEC if flags else 0))
 
 
-def _wait_for_lock(try_lock: Callable[[], object]) -> None:
-    """Block the goroutine while `try_lock` finds the lock taken. Its repeated call then acquires what it already holds."""
+@system_call("sendfile", only=EXECUTABLE)
+def _send_file(target_number: int, source_number: int, offset_address: int, size: int) -> int:
+    target = lookup(target_number)
+    source = lookup_file(source_number)
+    start = PROCESS.unpack("q", offset_address)[0] if offset_address else os.lseek(source.descriptor, 0, os.SEEK_CUR)
 
-    def is_settled() -> bool:
-        try:
-            try_lock()
-        except OSError as error:
-            return not isinstance(error, BlockingIOError)
-        return True
+    def advance(result: int) -> None:
+        end = start + max(result, 0)
+        if offset_address:
+            PROCESS.pack("q", offset_address, end)
+        else:
+            os.lseek(source.descriptor, end, os.SEEK_SET)
 
-    try:
-        try_lock()
-    except BlockingIOError:
-        raise Blocked(is_settled) from None
+    limit = SENDFILE_MAX_BYTES  # more than a socket takes at once
+    if target.is_blocking:
+        limit += os.fstat(source.descriptor).st_size
+    data = source.read(min(size, limit), start)
+    if not data:
+        return 0
+    return follow_with(advance, lambda: target.write(data))

@@ -18,6 +18,7 @@ NEWER_CALLS: Final[dict[str, tuple[str, Conversion]]] = {
     "chmod": ("fchmodat", lambda path, mode: (AT_FDCWD, path, mode)),
     "chown": ("fchownat", lambda path, user, group: (AT_FDCWD, path, user, group, 0)),
     "creat": ("openat", lambda path, mode: (AT_FDCWD, path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)),
+    "eventfd": ("eventfd2", lambda value: (value, 0)),
     "lchown": ("fchownat", lambda path, user, group: (AT_FDCWD, path, user, group, AT_SYMLINK_NOFOLLOW)),
     "link": ("linkat", lambda path, target: (AT_FDCWD, path, AT_FDCWD, target, 0)),
     "lstat": ("newfstatat", lambda path, buffer: (AT_FDCWD, path, buffer, AT_SYMLINK_NOFOLLOW)),

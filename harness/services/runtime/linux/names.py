@@ -11,15 +11,28 @@ from ..files import file_status_at
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..paths import path_of
-from .dispatch import system_call
+from .dispatch import GO, check_flags, system_call
 from .files import lookup_file
-from .paths import AT_FDCWD, AT_SYMLINK_NOFOLLOW, is_mount, read_path, require_own, to_real, to_virtual
+from .paths import (
+    AT_FDCWD,
+    AT_SYMLINK_NOFOLLOW,
+    OWN_EXECUTABLE,
+    is_mount,
+    read_name,
+    read_path,
+    require_own,
+    to_real,
+    to_virtual,
+)
 from .process import PROCESS
 from .system import USER_ID, wall_ns
+from .system_files import system_status
+from .waits import read_duration
 
 AT_REMOVEDIR: Final = 0x200
 AT_SYMLINK_FOLLOW: Final = 0x400
 RENAME_NOREPLACE: Final = 1
+TIMEVAL_BYTES: Final = 16
 UTIME_NOW: Final = (1 << 30) - 1
 UTIME_OMIT: Final = (1 << 30) - 2
 
@@ -52,6 +65,7 @@ def _mkdir(directory: int, address: int, mode: int) -> None:
 
 @system_call("unlinkat")
 def _remove(directory: int, address: int, flags: int) -> None:
+    check_flags(flags, AT_REMOVEDIR)
     if flags & AT_REMOVEDIR and os.path.basename(PROCESS.read_text(address).rstrip("/")) == ".":
         raise os_error(EINVAL)
     remove = os.rmdir if flags & AT_REMOVEDIR else os.unlink
@@ -82,6 +96,7 @@ def _rename_with_flags(directory: int, address: int, target_directory: int, targ
 
 @system_call("linkat")
 def _link(directory: int, address: int, target_directory: int, target: int, flags: int) -> None:
+    check_flags(flags, AT_SYMLINK_FOLLOW)
     source = _read_existing("a hard link to", directory, address, follows=bool(flags & AT_SYMLINK_FOLLOW))
     os.link(source, _read_new(target_directory, target), follow_symlinks=False)
 
@@ -93,7 +108,10 @@ def _symlink(target: int, directory: int, address: int) -> None:
 
 @system_call("readlinkat")
 def _readlink(directory: int, address: int, buffer: int, size: int) -> int:
-    if PROCESS.read_text(address) == "/proc/self/exe":
+    name = read_name(address)
+    if PROCESS.is_executable and system_status(name):
+        raise os_error(EINVAL)
+    if name == OWN_EXECUTABLE:
         target = to_virtual(LINK.executable_command[0]) if PROCESS.is_executable else GO_EXECUTABLE
     else:
         target = to_virtual(os.readlink(read_path(directory, address, follows=False)))
@@ -105,7 +123,8 @@ def _truncate(address: int, size: int) -> None:
     os.truncate(_read_existing("truncating", AT_FDCWD, address, follows=True), size)
 
 
-@system_call("fchmodat", "fchmodat2")
+@system_call("fchmodat")
+@system_call("fchmodat2", only=GO)
 def _chmod(directory: int, address: int, mode: int) -> None:
     os.chmod(_read_existing("changing the mode of", directory, address, follows=True), mode)
 
@@ -125,7 +144,8 @@ def _fchown(_: int, user: int, group: int) -> None:
 
 
 @system_call("fchownat")
-def _chown(directory: int, address: int, user: int, group: int) -> None:
+def _chown(directory: int, address: int, user: int, group: int, flags: int) -> None:
+    check_flags(flags, AT_SYMLINK_NOFOLLOW)
     _read_existing("changing the owner of", directory, address)
     _fchown(directory, user, group)
 
@@ -133,11 +153,29 @@ def _chown(directory: int, address: int, user: int, group: int) -> None:
 @system_call("utimensat")
 def _set_times(directory: int, address: int, times: int, flags: int) -> None:
     """Set the modification time, which `stat` reports as all three times."""
-    path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
+    check_flags(flags, AT_SYMLINK_NOFOLLOW)
+    if not address and PROCESS.is_executable:
+        path = require_own("changing the times of", path_of(lookup_file(directory).descriptor))
+    else:
+        path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
     seconds, nanoseconds = PROCESS.unpack("16xqq", times) if times else (0, UTIME_NOW)
     if nanoseconds != UTIME_OMIT:
         time_ns = wall_ns() if nanoseconds == UTIME_NOW else seconds * 10**9 + nanoseconds
         os.utime(path, ns=(time_ns, time_ns), follow_symlinks=False)
+
+
+@system_call("utime")
+def _set_seconds(address: int, times: int) -> None:
+    _touch(address, PROCESS.unpack("8xq", times)[0] * 10**9 if times else wall_ns())
+
+
+@system_call("utimes")
+def _set_microseconds(address: int, times: int) -> None:
+    _touch(address, read_duration(times + TIMEVAL_BYTES, 1000) if times else wall_ns())
+
+
+def _touch(address: int, time_ns: int) -> None:
+    os.utime(_read_existing("changing the times of", AT_FDCWD, address, follows=True), ns=(time_ns, time_ns))
 
 
 @system_call("getcwd")

@@ -9,14 +9,12 @@ from errno import ENOENT, ENOTDIR
 from pathlib import Path
 from typing import Final
 
-from ....commands.addresses import LOOPBACK
 from ...go_layout import HERE
 from ...tree import HOME, TEMPORARY
 from ..errors import refuse
+from ..files import file_status_at
 from ..link import LINK
-from ..network.declared import NAMES
 from ..network.descriptors import os_error
-from ..network.names import hosts
 from ..originals import lstat
 from ..paths import is_own, own_root, path_of, resolve
 from .descriptors import lookup
@@ -28,7 +26,11 @@ AT_EMPTY_PATH: Final = 0x1000
 
 DEVICES: Final = frozenset({"/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"})
 HIDDEN: Final = re.compile(r"/(proc|sys|dev|etc|run|usr(/local)?/share/mime)(/|$)")
-"""The folders that describe the real computer. The server finds only `DEVICES` and `system_file` in them."""
+"""The folders that describe the real computer. The server finds `system_files` in them, and what `is_visible`."""
+
+PACKAGED_FILES: Final = frozenset({"/etc/ld.so.cache", "/etc/mime.types", "/etc/protocols", "/etc/services"})
+OWN_EXECUTABLE: Final = "/proc/self/exe"
+SHARED_TEMPORARY: Final = re.compile(r"(/tmp)(?:/+([^/]*)|$)")  # nothing is created there
 
 _mounts: Final[dict[str, str]] = {}
 """The real folder for each folder that the server sees elsewhere."""
@@ -49,6 +51,11 @@ def to_real(path: str) -> str:
     for virtual, real in _mounts.items():
         if f"{path}/".startswith(f"{virtual}/"):
             return real + path.removeprefix(virtual)
+    # Many programs ignore TMPDIR. For them, /tmp is the node's own, except for the names that the real one has.
+    if PROCESS.is_executable and (match := SHARED_TEMPORARY.match(path)):
+        folder, name = match.groups()
+        if not name or not file_status_at(f"{folder}/{name}"):
+            return LINK.folder + TEMPORARY + path.removeprefix(folder)
     return path
 
 
@@ -59,19 +66,23 @@ def to_virtual(path: str) -> str:
     return path
 
 
-def system_file(name: str) -> bytes | None:
-    """Return the contents of a simulated file in /etc, or None if this is not one."""
-    if name == "/etc/nsswitch.conf":
-        return b"hosts: files\n"
-    if name == "/etc/hosts":
-        addresses = {"localhost": LOOPBACK, **{host: address for address, host in hosts().items()}, **NAMES}
-        return "".join(f"{address} {host}\n" for host, address in addresses.items()).encode()
-    return None
+def read_name(address: int) -> str:
+    """Return a path as the server gave it, with one spelling for the root and for its own folder in /proc."""
+    name = PROCESS.read_text(address)
+    if not PROCESS.is_executable:
+        return name
+    name = re.sub(r"^(/\.?)+/", "/", name)
+    own_folder = f"/proc/{PROCESS.id}/"
+    if name.startswith(own_folder):
+        return "/proc/self/" + name.removeprefix(own_folder)
+    return name
 
 
 def read_path(directory: int, address: int, *, follows: bool = True, creates: bool = False) -> str:
     """Return the real path for the arguments of a call such as `openat`. Only its last part can be a link."""
-    name = PROCESS.read_text(address)
+    name = read_name(address)
+    if name == OWN_EXECUTABLE and PROCESS.is_executable:
+        return str(LINK.executable_command[0])
     if not name:
         raise os_error(ENOENT)
     if not name.startswith("/"):
@@ -89,10 +100,21 @@ def read_path(directory: int, address: int, *, follows: bool = True, creates: bo
     return path
 
 
+def is_visible(path: str) -> bool:
+    """Return whether the server may see a real path."""
+    if not HIDDEN.match(path) or path in DEVICES or to_virtual(path) != path:
+        return True
+    if not PROCESS.is_executable:
+        return False
+    if path in PACKAGED_FILES:
+        return True
+    # A folder in /etc belongs to an installed package, which may not work without it.
+    top = re.match(r"/etc($|/[^/]*)", path)
+    return top is not None and os.path.isdir(top[0])
+
+
 def _require_visible(path: str, *, creates: bool) -> None:
-    if LINK.executable_command and re.match(r"/etc($|/(ld\.so\.cache|java-|alternatives))", path):  # parts of programs
-        return
-    is_hidden = HIDDEN.match(path) and path not in DEVICES and to_virtual(path) == path
+    is_hidden = not is_visible(path)
     if is_hidden and creates and not path.startswith(("/proc/", "/sys/")):  # nothing can be created in those
         require_own("creating", path)
     if is_hidden or not path:

@@ -1,4 +1,4 @@
-"""The connection to the server's process, and its memory. `programs/go/serving.go` is the other end.
+"""The connection to the server's process, and its memory. The other end is `serving.go` or `stub.c`.
 
 The two processes take turns. A request is a number, the address of a goroutine and six arguments. Numbers below
 `Request.BOOT` are system calls, whose result is a negative error number if they fail.
@@ -19,6 +19,7 @@ from ..network.descriptors import os_error
 from ..originals import pwrite, read, socket, write
 from .table import NUMBERS
 
+Resume = Callable[[], int | None]
 Runtime = Literal["go", "executable"]
 
 
@@ -50,9 +51,12 @@ class ServerEnded(Exception):
 
 
 class Blocked(Exception):
-    """A system call must wait until `is_ready()`. It then continues with `resume`, or is repeated if that is None."""
+    """A system call must wait until `is_ready()`. It then continues with `resume`, or is repeated if that is None.
 
-    def __init__(self, is_ready: Callable[[], object], resume: Callable[[], int] | None = None) -> None:
+    It is also repeated if `resume` returns None.
+    """
+
+    def __init__(self, is_ready: Callable[[], object], resume: Resume | None = None) -> None:
         self.is_ready = is_ready
         self.resume = resume
 
@@ -63,6 +67,7 @@ class Process:
     Attributes:
         runtime: Whether it is a Go server or an executable.
         id: For an executable, the simulated id of the process that is running.
+        stack_end: For an executable, the address above the stack of its first thread.
         errors: The file with what the runtime itself prints, such as a panic.
         scratch: The address of a large buffer that the program does not use.
         context: The address of the registers of a trapped call while it is handled, or 0.
@@ -74,6 +79,7 @@ class Process:
         self.scratch = self.context = 0
         self.runtime: Runtime = "go"
         self.id = 0
+        self.stack_end = 0
         self.numbers = NUMBERS
 
     @property

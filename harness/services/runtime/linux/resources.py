@@ -9,11 +9,12 @@ import os
 from typing import Any, Final
 
 from ..paths import real_open
-from .descriptors import TABLE, close
+from .descriptors import CLOSE_ON_EXEC, TABLE, close
 from .memory_maps import SHARED_MAPS
 from .process import PROCESS
+from .system import LIMITS
 
-TABLES: Final[tuple[dict[int, Any], ...]] = (TABLE, SHARED_MAPS)
+TABLES: Final[tuple[dict[int, Any], ...]] = (TABLE, CLOSE_ON_EXEC, SHARED_MAPS, LIMITS)
 
 
 class Resources:

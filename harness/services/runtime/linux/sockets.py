@@ -1,4 +1,4 @@
-"""System calls on sockets. They convert arguments, and leave the behavior to the machine's `network`."""
+"""System calls that create and connect sockets. They leave the behavior to the machine's `network`."""
 
 from __future__ import annotations
 
@@ -8,35 +8,43 @@ from _socket import (
     AF_INET,
     AF_NETLINK,
     AF_UNIX,
+    AF_UNSPEC,
     MSG_DONTWAIT,
     MSG_WAITALL,
     SO_RCVTIMEO,
     SO_SNDTIMEO,
+    SOCK_DGRAM,
     SOL_SOCKET,
     inet_aton,
     inet_ntoa,
     socketpair,
 )
 from collections.abc import Callable
-from errno import EAFNOSUPPORT, ENOTSOCK, EPROTONOSUPPORT
+from errno import EAFNOSUPPORT, EAGAIN, ENOENT, ENOTSOCK, EPROTONOSUPPORT
 from select import POLLIN, POLLOUT
 from typing import Any, Final, TypeVar
 
 from ..errors import refuse
 from ..network.descriptors import allocate, os_error
+from ..network.endpoints import Endpoint
+from ..network.names import PROTOCOLS
 from ..network.sockets import Socket
+from ..paths import is_own
+from ..seccomp import SYSTEM_SOCKETS
 from ..syncs import JOURNAL
-from .descriptors import Pollable, add, lookup
-from .dispatch import system_call
+from .descriptors import CREATION_FLAGS, Pollable, add, lookup
+from .dispatch import check_flags, system_call
 from .interfaces import NetlinkSocket
 from .paths import to_real, to_virtual
-from .process import MESSAGE_HEADER, PROCESS, Blocked
+from .process import PROCESS
+from .system import BACKLOG_MAX
+from .waits import SECOND_NS
 
 T = TypeVar("T")
 
 IPPROTO_MPTCP: Final = 262
 TIMEOUT_OPTIONS: Final = {POLLIN: ("SO_RCVTIMEO", SO_RCVTIMEO), POLLOUT: ("SO_SNDTIMEO", SO_SNDTIMEO)}
-TIMEOUT_BYTES: Final = struct.calcsize("ll")
+TIMEOUT: Final = struct.Struct("ll")
 
 
 class OpenSocket(Pollable):
@@ -44,50 +52,56 @@ class OpenSocket(Pollable):
 
     def __init__(self, descriptor: int, flags: int) -> None:
         super().__init__(descriptor, flags)
+        assert isinstance(self.file, Endpoint)
+        self.endpoint = self.file
         self.socket = Socket(fileno=descriptor)
         self.socket.setblocking(False)
 
     def is_drained(self) -> bool:
         return self.file.ready == POLLOUT and not self.is_blocking
 
-    def require(self, event: int, resume: Callable[[], int] | None = None) -> None:
-        try:
-            super().require(event, resume)
-        except Blocked:
-            name, option = TIMEOUT_OPTIONS[event]
-            if self.socket.getsockopt(SOL_SOCKET, option, TIMEOUT_BYTES) != bytes(TIMEOUT_BYTES):
-                refuse(f"waiting with {name}", "use the deadlines of package net")
-            raise
+    def timeout_ns(self, event: int, /) -> int:
+        name, option = TIMEOUT_OPTIONS[event]
+        value = self.endpoint.options.get((SOL_SOCKET, option), b"")
+        if not any(value):
+            return 0
+        if not PROCESS.is_executable:
+            refuse(f"waiting with {name}", "use the deadlines of package net")
+        seconds, microseconds = TIMEOUT.unpack_from(value)
+        return max(1, int(seconds * SECOND_NS + microseconds * 1000))
+
+    def may_block(self, flags: int) -> bool:
+        return self.is_blocking and not flags & MSG_DONTWAIT
 
     def attempt(self, event: int, flags: int, call: Callable[..., T], *arguments: object) -> T:
-        """Call a method of the socket. If that must wait, block the goroutine until the event, or fail."""
-        may_block = self.is_blocking and not flags & MSG_DONTWAIT
-        if may_block and flags & MSG_WAITALL:
+        """Call a method of the socket. If that must wait, block the thread until the event, or fail."""
+        if flags & MSG_WAITALL and self.may_block(flags) and not PROCESS.is_executable:
             refuse("waiting with MSG_WAITALL", "use io.ReadFull")
         try:
             return call(*arguments)
-        except BlockingIOError:
-            if not may_block:
+        except BlockingIOError as error:
+            if not self.may_block(flags):
                 raise
-        self.require(event)
+            expiry = error.errno or EAGAIN
+        self.require(event, expiry=expiry)
         return call(*arguments)  # a repeated `connect` reports the result
 
-    def send(self, data: bytes, ancillary: bytes, flags: int, address: object) -> int:
-        sent = self.attempt(POLLOUT, flags, self.socket.sendmsg, [data], ancillary, flags, address)
+    def send(self, data: bytes, flags: int, address: object) -> int:
+        sent = self.attempt(POLLOUT, flags, self.socket.sendmsg, [data], (), flags, address)
         return sent if flags & MSG_DONTWAIT else self.write_rest(data, sent)
 
     def close(self) -> None:
         self.socket.close()
 
 
-def _lookup(number: int) -> OpenSocket:
+def lookup_socket(number: int) -> OpenSocket:
     file = lookup(number)
     if not isinstance(file, OpenSocket):
         raise os_error(ENOTSOCK)
     return file
 
 
-def _read_address(address: int, size: int) -> Any:
+def read_address(address: int, size: int) -> Any:
     """Return a `sockaddr` in the form of Python's socket module, or None for a null pointer."""
     if not address:
         return None
@@ -103,7 +117,7 @@ def _read_address(address: int, size: int) -> Any:
     raise os_error(EAFNOSUPPORT)
 
 
-def _write_address(socket: Socket, value: Any, buffer: int, size_address: int) -> None:
+def write_address(socket: Socket, value: Any, buffer: int, size_address: int) -> None:
     if not buffer:
         return
     data = struct.pack("H", socket.family)
@@ -115,6 +129,8 @@ def _write_address(socket: Socket, value: Any, buffer: int, size_address: int) -
         data += struct.pack("!H4s8x", value[1], inet_aton(value[0]))
     else:
         data += os.fsencode(to_virtual(os.fsdecode(value)))
+        if value and isinstance(value, str) and PROCESS.is_executable:  # a path, not an abstract name
+            data += b"\0"
     PROCESS.write(buffer, data[: PROCESS.unpack("I", size_address)[0]])
     PROCESS.pack("I", size_address, len(data))
 
@@ -122,6 +138,8 @@ def _write_address(socket: Socket, value: Any, buffer: int, size_address: int) -
 @system_call("socket")
 def _socket(family: int, kind: int, protocol: int) -> int:
     if protocol == IPPROTO_MPTCP:  # Go tries it first
+        raise os_error(EPROTONOSUPPORT)
+    if family == AF_INET and protocol not in {0, PROTOCOLS.get(kind & ~CREATION_FLAGS)} and PROCESS.is_executable:
         raise os_error(EPROTONOSUPPORT)
     if family == AF_NETLINK and not protocol:
         return add(OpenSocket(allocate(NetlinkSocket(family)), kind))
@@ -135,90 +153,58 @@ def _socketpair(family: int, kind: int, protocol: int, buffer: int) -> None:
 
 @system_call("bind")
 def _bind(number: int, address: int, size: int) -> None:
-    socket = _lookup(number).socket
+    socket = lookup_socket(number).socket
     if socket.family != AF_NETLINK:
-        socket.bind(_read_address(address, size))
+        socket.bind(read_address(address, size))
     JOURNAL.has_new_names |= socket.family == AF_UNIX
 
 
 @system_call("listen")
 def _listen(number: int, backlog: int) -> None:
-    _lookup(number).socket.listen(backlog)
+    if backlog < 0 and PROCESS.is_executable:
+        backlog = BACKLOG_MAX
+    lookup_socket(number).socket.listen(backlog)
 
 
 @system_call("accept4")
 def _accept(number: int, buffer: int, size_address: int, flags: int) -> int:
-    listener = _lookup(number)
+    check_flags(flags, CREATION_FLAGS)
+    listener = lookup_socket(number)
     descriptor, peer = listener.attempt(POLLIN, 0, listener.socket._accept)
-    _write_address(listener.socket, peer, buffer, size_address)
+    write_address(listener.socket, peer, buffer, size_address)
     return add(OpenSocket(descriptor, flags))
 
 
 @system_call("connect")
 def _connect(number: int, address: int, size: int) -> None:
-    file = _lookup(number)
-    file.attempt(POLLOUT, 0, file.socket.connect, _read_address(address, size))
+    file = lookup_socket(number)
+    if PROCESS.is_executable:
+        family = PROCESS.unpack("H", address)[0]
+        if family == AF_UNSPEC and file.socket.type == SOCK_DGRAM:
+            file.endpoint.remote = None
+            return
+        if family == AF_UNIX and _is_system_socket(read_address(address, size)):
+            raise os_error(ENOENT)
+    file.attempt(POLLOUT, 0, file.socket.connect, read_address(address, size))
+
+
+def _is_system_socket(name: str | bytes) -> bool:
+    """Return whether libc tries this socket by itself, so that the attempt is not worth reporting."""
+    return not is_own(os.fsdecode(name)) and any(part in os.fsencode(name) for part in SYSTEM_SOCKETS)
 
 
 @system_call("shutdown")
 def _shutdown(number: int, how: int) -> None:
-    _lookup(number).socket.shutdown(how)
+    lookup_socket(number).socket.shutdown(how)
 
 
 @system_call("getsockname")
 def _getsockname(number: int, buffer: int, size_address: int) -> None:
-    socket = _lookup(number).socket
-    _write_address(socket, socket.getsockname(), buffer, size_address)
+    socket = lookup_socket(number).socket
+    write_address(socket, socket.getsockname(), buffer, size_address)
 
 
 @system_call("getpeername")
 def _getpeername(number: int, buffer: int, size_address: int) -> None:
-    socket = _lookup(number).socket
-    _write_address(socket, socket.getpeername(), buffer, size_address)
-
-
-@system_call("setsockopt")
-def _setsockopt(number: int, level: int, name: int, address: int, size: int) -> None:
-    _lookup(number).socket.setsockopt(level, name, PROCESS.read(address, size))
-
-
-@system_call("getsockopt")
-def _getsockopt(number: int, level: int, name: int, buffer: int, size_address: int) -> None:
-    value = _lookup(number).socket.getsockopt(level, name, PROCESS.unpack("I", size_address)[0])
-    if isinstance(value, bytes):  # unless the buffer is empty
-        PROCESS.pack("I", size_address, PROCESS.write(buffer, value))
-
-
-@system_call("sendto")
-def _sendto(number: int, buffer: int, size: int, flags: int, address: int, address_size: int) -> int:
-    return _lookup(number).send(PROCESS.read(buffer, size), b"", flags, _read_address(address, address_size))
-
-
-@system_call("sendmsg")
-def _sendmsg(number: int, header: int, flags: int) -> int:
-    address, address_size, vectors, count, ancillary, ancillary_size, _ = PROCESS.unpack(MESSAGE_HEADER, header)
-    data = PROCESS.gather(PROCESS.read_vectors(vectors, count))
-    target = _read_address(address, address_size)
-    return _lookup(number).send(data, PROCESS.read(ancillary, ancillary_size), flags, target)
-
-
-@system_call("recvfrom")
-def _recvfrom(number: int, buffer: int, size: int, flags: int, address: int, size_address: int) -> int:
-    file = _lookup(number)
-    data = bytearray(size)
-    length, sender = file.attempt(POLLIN, flags, file.socket.recvfrom_into, data, size, flags)
-    _write_address(file.socket, sender, address, size_address)
-    PROCESS.write(buffer, bytes(data[:length]))
-    return length  # with MSG_TRUNC, that of the whole datagram
-
-
-@system_call("recvmsg")
-def _recvmsg(number: int, header: int, flags: int) -> int:
-    file = _lookup(number)
-    address, _, array, count, *_ = PROCESS.unpack(MESSAGE_HEADER, header)
-    vectors = PROCESS.read_vectors(array, count)
-    capacity = sum(size for _, size in vectors)
-    data, _, result_flags, sender = file.attempt(POLLIN, flags, file.socket.recvmsg, capacity, 0, flags)
-    _write_address(file.socket, sender, address, header + struct.calcsize("P"))
-    PROCESS.pack("ni", header + struct.calcsize("PIPnP"), 0, result_flags)
-    return PROCESS.scatter(vectors, data)
+    socket = lookup_socket(number).socket
+    write_address(socket, socket.getpeername(), buffer, size_address)

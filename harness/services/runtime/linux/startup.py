@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 from ..syncs import JOURNAL
-from . import legacy, memory_maps, names, sockets, status  # noqa: F401  # they register their system calls
+from . import absent, controls, legacy, locks, memory_maps, messages, names, polling, socket_options, status, timers  # noqa: F401  # they register their system calls
 from .descriptors import add, open_output
 from .files import DiskFile
 from .paths import mount

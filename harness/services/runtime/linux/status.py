@@ -7,18 +7,28 @@ import stat
 import struct
 from collections import deque
 from contextlib import suppress
-from errno import EACCES, ENOTDIR
-from typing import Final
+from errno import EACCES, EINVAL, ENOTDIR
+from typing import Final, NamedTuple
 
 from ..file_status import BLOCK_BYTES
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from .descriptors import lookup
-from .dispatch import system_call
+from .dispatch import EXECUTABLE, GO, check_flags, system_call
 from .files import lookup_file
-from .paths import AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, read_path, system_file, to_virtual
+from .paths import (
+    AT_EMPTY_PATH,
+    AT_FDCWD,
+    AT_SYMLINK_NOFOLLOW,
+    OWN_EXECUTABLE,
+    is_visible,
+    read_name,
+    read_path,
+    to_virtual,
+)
 from .process import PROCESS
 from .system import IS_X86, USER_ID
+from .system_files import system_status
 
 OUTSIDE_TIME_NS: Final = 1_500_000_000 * 10**9
 """The time of all files outside the machine's folders."""
@@ -27,6 +37,13 @@ DIRECTORY_ENTRY: Final = struct.Struct("=QqHB")
 EXT4_MAGIC: Final = 0xEF53
 DISK_BLOCKS: Final = 1 << 26
 NAME_MAX: Final = 255
+STATFS: Final = "7q8xqq"
+ST_VALID: Final = 0x20
+AT_NO_AUTOMOUNT: Final = 0x800
+AT_STATX_SYNC_TYPE: Final = 0x6000
+STATX_BASIC_STATS: Final = 0x7FF
+STATX: Final = "=II8xIIIH2xQQQ8x qI4x 16x qI4x qI4x 12xI112x"
+"""The layout of `struct statx`, without attributes and a time of birth."""
 
 _outside_inodes: Final[dict[str, int]] = {}
 
@@ -35,7 +52,16 @@ def _inode_of(status: os.stat_result, path: str) -> int:
     return status.st_ino if is_own(path) else _outside_inodes.setdefault(path, (1 << 24) + len(_outside_inodes))
 
 
-def _write_status(address: int, status: os.stat_result, path: str) -> None:
+class _Status(NamedTuple):
+    inode: int
+    mode: int
+    links: int
+    size: int
+    sectors: int
+    time: tuple[int, int]
+
+
+def _simulate(status: os.stat_result, path: str) -> _Status:
     mode, size = status.st_mode, status.st_size
     if stat.S_ISDIR(mode):
         size = BLOCK_BYTES
@@ -44,37 +70,61 @@ def _write_status(address: int, status: os.stat_result, path: str) -> None:
     links = status.st_nlink if is_own(path) and stat.S_ISREG(mode) else 1
     time = divmod(status.st_mtime_ns if is_own(path) else OUTSIDE_TIME_NS, 10**9)
     sectors = -(-size // BLOCK_BYTES) * 8
+    return _Status(_inode_of(status, path), mode, links, size, sectors, time)
+
+
+def _write_status(address: int, status: _Status) -> None:
+    inode, mode, links, size, sectors, time = status
     rest = (USER_ID, USER_ID, size, BLOCK_BYTES, sectors, *time, *time, *time)
     if IS_X86:
-        PROCESS.pack("QQQIII12xqqq6q", address, 1, _inode_of(status, path), links, mode, *rest)
+        PROCESS.pack("QQQIII12xqqq6q", address, 1, inode, links, mode, *rest)
     else:
-        PROCESS.pack("QQIIII16xqiq6q", address, 1, _inode_of(status, path), mode, links, *rest)
+        PROCESS.pack("QQIIII16xqiq6q", address, 1, inode, mode, links, *rest)
+
+
+def _status_of(number: int) -> _Status:
+    descriptor = lookup(number).descriptor
+    return _simulate(os.fstat(descriptor), path_of(descriptor))
+
+
+def _status_at(directory: int, address: int, flags: int) -> _Status:
+    check_flags(flags, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE)
+    name = read_name(address)
+    if not name and flags & AT_EMPTY_PATH and PROCESS.is_executable:
+        return _simulate(os.stat("."), os.getcwd()) if directory == AT_FDCWD else _status_of(directory)
+    if status := system_status(name):
+        return _simulate(status, name)
+    follows = not flags & AT_SYMLINK_NOFOLLOW or name.endswith("/")
+    path = read_path(directory, address, follows=follows)
+    simulated = _simulate(os.stat(path, follow_symlinks=follows), path)
+    if name == OWN_EXECUTABLE and not follows:
+        return simulated._replace(mode=stat.S_IFLNK | 0o777, size=0)
+    return simulated
 
 
 @system_call("fstat")
 def _fstat(number: int, buffer: int) -> None:
-    descriptor = lookup(number).descriptor
-    _write_status(buffer, os.fstat(descriptor), path_of(descriptor))
+    _write_status(buffer, _status_of(number))
 
 
 @system_call("fstatat", "newfstatat")
 def _stat(directory: int, address: int, buffer: int, flags: int) -> None:
-    path = PROCESS.read_text(address)
-    if not path and flags & AT_EMPTY_PATH and PROCESS.is_executable:
-        _fstat(directory, buffer)
-        return
-    if (contents := system_file(path)) is not None:
-        status = os.stat_result((stat.S_IFREG | 0o444, 0, 0, 1, 0, 0, len(contents), 0, 0, 0))
-    else:
-        follows = not flags & AT_SYMLINK_NOFOLLOW or path.endswith("/")
-        path = read_path(directory, address, follows=follows)
-        status = os.stat(path, follow_symlinks=follows)
-    _write_status(buffer, status, path)
+    _write_status(buffer, _status_at(directory, address, flags))
 
 
-@system_call("faccessat", "faccessat2")
+@system_call("statx", only=EXECUTABLE)
+def _statx(directory: int, address: int, flags: int, _wanted: int, buffer: int) -> None:
+    inode, mode, links, size, sectors, time = _status_at(directory, address, flags)
+    fields = (STATX_BASIC_STATS, BLOCK_BYTES, links, USER_ID, USER_ID, mode, inode, size, sectors)
+    PROCESS.pack(STATX, buffer, *fields, *time, *time, *time, 1)
+
+
+@system_call("faccessat")
+@system_call("faccessat2", only=GO)
 def _access(directory: int, address: int, mode: int) -> None:
-    owner_permissions = os.stat(read_path(directory, address)).st_mode >> 6
+    status = system_status(read_name(address)) if PROCESS.is_executable else None
+    status = status or os.stat(read_path(directory, address))
+    owner_permissions = status.st_mode >> 6
     if mode & ~owner_permissions:
         raise os_error(EACCES)
 
@@ -83,32 +133,45 @@ def _access(directory: int, address: int, mode: int) -> None:
 def _list(number: int, buffer: int, size: int) -> int:
     directory = lookup_file(number, ENOTDIR)
     if directory.unlisted is None:
-        directory.unlisted = deque(os.listdir(directory.descriptor))
+        directory.unlisted = deque(_list_names(directory.descriptor))
     folder = path_of(directory.descriptor)
     entries = b""
     while directory.unlisted:
         with suppress(FileNotFoundError):  # it was removed in the meantime
             entry = _encode_entry(folder, directory.unlisted[0])
             if len(entries) + len(entry) > size:
+                if not entries and PROCESS.is_executable:
+                    raise os_error(EINVAL)
                 break
             entries += entry
         directory.unlisted.popleft()
     return PROCESS.write(buffer, entries)
 
 
+def _list_names(descriptor: int) -> list[str]:
+    names = os.listdir(descriptor)
+    if not PROCESS.is_executable:
+        return names
+    folder = path_of(descriptor)
+    return [".", "..", *(name for name in names if is_visible(os.path.join(folder, name)))]
+
+
 def _encode_entry(folder: str, name: str) -> bytes:
-    path = os.path.join(folder, name)
+    path = os.path.normpath(os.path.join(folder, name))
     status = os.lstat(path)
     encoded = os.fsencode(name)
     length = (DIRECTORY_ENTRY.size + len(encoded)) // 8 * 8 + 8  # with a final zero, and aligned
-    header = DIRECTORY_ENTRY.pack(_inode_of(status, path), 0, length, stat.S_IFMT(status.st_mode) >> 12)
+    position = int(PROCESS.is_executable)  # `lseek` refuses any but 0, so `seekdir` cannot rewind by mistake
+    header = DIRECTORY_ENTRY.pack(_inode_of(status, path), position, length, stat.S_IFMT(status.st_mode) >> 12)
     return (header + encoded).ljust(length, b"\0")
 
 
 @system_call("fstatfs")
 def _fstatfs(_: int, buffer: int) -> None:
     free = DISK_BLOCKS // 2
-    PROCESS.pack("7q8xqq", buffer, EXT4_MAGIC, BLOCK_BYTES, DISK_BLOCKS, free, free, free, free, NAME_MAX, BLOCK_BYTES)
+    PROCESS.pack(STATFS, buffer, EXT4_MAGIC, BLOCK_BYTES, DISK_BLOCKS, free, free, free, free, NAME_MAX, BLOCK_BYTES)
+    if PROCESS.is_executable:
+        PROCESS.pack("q32x", buffer + struct.calcsize(STATFS), ST_VALID)
 
 
 @system_call("statfs")

@@ -1,16 +1,17 @@
-"""System calls about the process and the computer, and those that are refused with specific advice."""
+"""System calls about the user, the limits and the computer."""
 
 from __future__ import annotations
 
 import os
 import platform
-from errno import ENOSYS
+from errno import EINVAL, EPERM
 from resource import RLIM_INFINITY, RLIMIT_NOFILE, RLIMIT_STACK
 from typing import Final
 
 from ..link import LINK
 from ..network.descriptors import os_error
-from .dispatch import system_call
+from .descriptors import DESCRIPTORS_MAX
+from .dispatch import EXECUTABLE, system_call
 from .process import PROCESS
 
 IS_X86: Final = platform.machine() == "x86_64"
@@ -18,8 +19,12 @@ USER_ID: Final = 1000
 MEMORY_BYTES: Final = 8 << 30
 STACK_BYTES: Final = 8 << 20
 PROCESSORS: Final = 4
-DESCRIPTORS_MAX: Final = 1 << 16
+BACKLOG_MAX: Final = 4096
+DEFAULT_PRIORITY: Final = 20
 WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and its coarse version
+
+LIMITS: Final = {RLIMIT_STACK: (STACK_BYTES, STACK_BYTES)}
+"""The soft and hard limits of the running executable, unless they are the defaults. They are not enforced."""
 
 
 def wall_ns() -> int:
@@ -37,7 +42,24 @@ def _getuid() -> int:
     return USER_ID
 
 
-@system_call("getgroups", "setrlimit", "setpriority", "mlock", "munlock", "mlockall", "munlockall")
+@system_call("getresuid", "getresgid")
+def _get_all_ids(real: int, effective: int, saved: int) -> None:
+    for buffer in (real, effective, saved):
+        PROCESS.pack("I", buffer, USER_ID)
+
+
+@system_call("setuid", "setgid", "setreuid", "setregid", "setresuid", "setresgid", only=EXECUTABLE)
+def _set_ids(real: int, effective: int = -1, saved: int = -1) -> None:
+    if not {real, effective, saved} <= {-1, USER_ID}:
+        raise os_error(EPERM)
+
+
+@system_call("setgroups", "chroot", only=EXECUTABLE)
+def _fail_as_unprivileged() -> None:
+    raise os_error(EPERM)
+
+
+@system_call("getgroups", "setpriority", "mlock", "munlock", "mlockall", "munlockall")
 def _succeed() -> None:
     """Accept a call whose effect the server cannot observe."""
 
@@ -65,26 +87,38 @@ def _getrusage(_: int, buffer: int) -> None:
 
 @system_call("getrlimit")
 def _getrlimit(resource: int, buffer: int) -> None:
-    limit = DESCRIPTORS_MAX if resource == RLIMIT_NOFILE else RLIM_INFINITY % 2**64
-    if resource == RLIMIT_STACK and PROCESS.is_executable:
-        limit = STACK_BYTES
-    PROCESS.pack("QQ", buffer, limit, limit)
+    _prlimit(0, resource, 0, buffer)
+
+
+@system_call("setrlimit")
+def _setrlimit(resource: int, address: int) -> None:
+    _prlimit(0, resource, address, 0)
 
 
 @system_call("prlimit64")
-def _prlimit(_pid: int, resource: int, _new: int, buffer: int) -> None:
-    _getrlimit(resource, buffer)
+def _prlimit(process: int, resource: int, new: int, old: int) -> None:
+    default = DESCRIPTORS_MAX if resource == RLIMIT_NOFILE else RLIM_INFINITY % 2**64
+    before = default, default
+    if PROCESS.is_executable:
+        if process not in {0, getpid()}:
+            raise os_error(EPERM)
+        before = LIMITS.get(resource, before)
+        if new:
+            soft, hard = PROCESS.unpack("QQ", new)
+            if soft > hard:
+                raise os_error(EINVAL)
+            LIMITS[resource] = soft, hard
+    PROCESS.pack("QQ", old, *before)
+
+
+@system_call("getpriority")
+def _getpriority() -> int:
+    return DEFAULT_PRIORITY
 
 
 @system_call("getrandom")
 def _getrandom(buffer: int, size: int) -> int:
     return PROCESS.write(buffer, os.urandom(size))
-
-
-@system_call("pidfd_open", "statx", "openat2", "io_uring_setup", "capget", "pkey_alloc")
-def _fail_as_too_new() -> None:
-    """Fail as an older kernel would. Callers of these then use the older calls."""
-    raise os_error(ENOSYS)
 
 
 @system_call("sched_getaffinity")

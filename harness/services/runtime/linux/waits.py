@@ -14,11 +14,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from errno import EINTR, EINVAL
-from typing import Final
+from functools import partial
+from typing import Final, TypeVar
 
 from ..link import LINK
 from ..network.descriptors import os_error
-from .process import PROCESS, Blocked
+from .process import PROCESS, Blocked, Resume
+
+T = TypeVar("T", bound=int | None)
 
 NEVER: Final = 1 << 62
 SECOND_NS: Final = 10**9
@@ -45,7 +48,7 @@ class Wait(Blocked):
     def __init__(
         self,
         is_ready: Callable[[], object],
-        resume: Callable[[], int] | None,
+        resume: Resume | None,
         until_ns: int = NEVER,
         *,
         mask: int | None = None,
@@ -64,6 +67,21 @@ def wait_until(is_ready: Callable[[], object], finish: Callable[[], int], until_
         return finish()
     mask = PROCESS.unpack("Q", mask_address)[0] if mask_address else None
     raise Wait(is_ready, finish, until_ns, mask=mask)
+
+
+def follow_with(action: Callable[[int], object], call: Callable[[], T]) -> T:
+    """Make a call, and pass its result to `action` once it has one, which may be after several waits."""
+    try:
+        result = call()
+    except Blocked as blocked:
+        if blocked.resume:
+            blocked.resume = partial(follow_with, action, blocked.resume)
+        if isinstance(blocked, Wait):
+            blocked.on_signal = partial(follow_with, action, blocked.on_signal)
+        raise
+    if result is not None:
+        action(result)
+    return result
 
 
 def read_duration(address: int, unit_ns: int = 1) -> int:

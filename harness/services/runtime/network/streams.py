@@ -194,6 +194,9 @@ class Stream(Endpoint):
     def available(self) -> int:
         return len(self._buffer)
 
+    def unsent(self) -> int:
+        return self._in_flight
+
     def receive(self, size: int, flags: int) -> tuple[bytes, None, int]:
         if not self._buffer and not self._has_eof and (self.error or self.state == "new"):
             raise os_error(self.take_error() or ENOTCONN)

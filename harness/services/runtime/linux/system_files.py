@@ -1,0 +1,106 @@
+"""The simulated files that describe the computer and the process. Their figures are constant."""
+
+from __future__ import annotations
+
+import os
+import stat
+from collections.abc import Callable
+from mmap import PAGESIZE
+from typing import Final
+
+from ....commands.addresses import LOOPBACK
+from ...tree import HOME
+from ..link import LINK
+from ..network.declared import NAMES
+from ..network.names import hosts
+from ..paths import STREAMS
+from .paths import DEVICES
+from .process import PROCESS
+from .system import BACKLOG_MAX, MEMORY_BYTES, PROCESSORS, STACK_BYTES, USER_ID, getpid
+
+RESIDENT_BYTES: Final = 64 << 20
+RESIDENT_PAGES: Final = RESIDENT_BYTES // PAGESIZE
+PROCESS_STATUS_FIELDS: Final = 52
+
+
+def _list_hosts() -> str:
+    addresses = {"localhost": LOOPBACK, **{host: address for address, host in hosts().items()}, **NAMES}
+    return "".join(f"{address} {host}\n" for host, address in addresses.items())
+
+
+def _format_sizes(**sizes: int) -> str:
+    return "".join(f"{name}: {size // 1024} kB\n" for name, size in sizes.items())
+
+
+def _describe_memory() -> str:
+    free = MEMORY_BYTES // 2
+    unused = dict.fromkeys(("Buffers", "Cached", "SwapTotal", "SwapFree"), 0)
+    return _format_sizes(MemTotal=MEMORY_BYTES, MemFree=free, MemAvailable=free, **unused)
+
+
+def _describe_processors() -> str:
+    return "".join(f"processor\t: {number}\nmodel name\t: upheld\n\n" for number in range(PROCESSORS))
+
+
+def _describe_activity() -> str:
+    lines = [f"cpu{suffix}{' 0' * 10}\n" for suffix in (" ", *range(PROCESSORS))]
+    return "".join(lines) + f"btime {LINK.wall_offset_ns // 10**9}\n"
+
+
+def _describe_process() -> str:
+    """Return the id, name, state, sizes and stack, at the positions that proc(5) gives."""
+    fields = {1: getpid(), 2: "(server)", 3: "R", 23: RESIDENT_BYTES, 24: RESIDENT_PAGES, 28: PROCESS.stack_end - 1}
+    return " ".join(str(fields.get(index + 1, 0)) for index in range(PROCESS_STATUS_FIELDS)) + "\n"
+
+
+def _list_maps() -> str:
+    """List only the stack, whose bounds glibc finds in this way."""
+    return f"{PROCESS.stack_end - STACK_BYTES:x}-{PROCESS.stack_end:x} rw-p 00000000 00:00 0 [stack]\n"
+
+
+GO_FILES: Final[dict[str, Callable[[], str]]] = {
+    "/etc/hosts": _list_hosts,
+    "/etc/nsswitch.conf": lambda: "hosts: files\n",
+}
+EXECUTABLE_FILES: Final[dict[str, Callable[[], str]]] = {
+    "/etc/hosts": _list_hosts,
+    "/etc/nsswitch.conf": lambda: "hosts: files\npasswd: files\ngroup: files\n",
+    "/etc/resolv.conf": lambda: f"nameserver {LOOPBACK}\n",
+    "/etc/hostname": lambda: f"{LINK.name}\n",
+    "/etc/passwd": lambda: f"upheld:x:{USER_ID}:{USER_ID}::/{LINK.name}{HOME}:/bin/sh\n",
+    "/etc/group": lambda: f"upheld:x:{USER_ID}:\n",
+    "/proc/cpuinfo": _describe_processors,
+    "/proc/loadavg": lambda: f"0.00 0.00 0.00 1/1 {getpid()}\n",
+    "/proc/meminfo": _describe_memory,
+    "/proc/stat": _describe_activity,
+    "/proc/self/cmdline": lambda: "".join(f"{word}\0" for word in LINK.executable_command[1]),
+    "/proc/self/maps": _list_maps,
+    "/proc/self/stat": _describe_process,
+    "/proc/self/statm": lambda: f"{RESIDENT_PAGES} {RESIDENT_PAGES} 0 0 0 0 0\n",
+    "/proc/self/status": lambda: _format_sizes(VmSize=RESIDENT_BYTES, VmRSS=RESIDENT_BYTES),
+    "/proc/sys/net/core/somaxconn": lambda: f"{BACKLOG_MAX}\n",
+    "/sys/devices/system/cpu/online": lambda: f"0-{PROCESSORS - 1}\n",
+    "/sys/devices/system/cpu/possible": lambda: f"0-{PROCESSORS - 1}\n",
+}
+FOLDERS: Final = frozenset({"/dev", "/proc", "/proc/self"})
+"""These cannot be opened, but `realpath` must find them on its way to a file."""
+
+
+def system_file(name: str) -> bytes | None:
+    """Return the contents of a simulated file, or None if this is not one."""
+    files = EXECUTABLE_FILES if PROCESS.is_executable else GO_FILES
+    return os.fsencode(files[name]()) if name in files else None
+
+
+def system_status(name: str) -> os.stat_result | None:
+    """Return the status of a simulated file, folder or stream, or None if this is not one."""
+    contents = system_file(name)
+    if contents is not None:
+        mode = stat.S_IFREG | 0o444
+    elif name in FOLDERS and PROCESS.is_executable:
+        mode = stat.S_IFDIR | 0o555
+    elif name in STREAMS - DEVICES and PROCESS.is_executable:
+        mode = stat.S_IFIFO | 0o600
+    else:
+        return None
+    return os.stat_result((mode, 0, 0, 1, 0, 0, len(contents or b""), 0, 0, 0))
