@@ -78,6 +78,7 @@ nav:
       - Other languages: languages.md
       - Go with goroutines: goroutines.md
       - Go servers: go-servers.md
+      - Executables: executables.md
       - Threads: stress.md
       - Maelstrom: maelstrom.md
       - Servers: servers.md

@@ -1,4 +1,4 @@
-"""Tests for unmodified Python and Go services in the deterministic simulator.
+"""Tests for unmodified Python programs, Go servers and executables in the deterministic simulator.
 
 See docs/services.md and docs/reference/services.md.
 """

@@ -27,12 +27,12 @@ PR_SET_CHILD_SUBREAPER = 36
 RATIO_MAX = 1.1
 
 CHECKOUT = Path(__file__).resolve().parents[1]
-INPUTS = ("tests/races/bounded_caches.py", "tests/promises/programs/documented/file_store.py")
+INPUTS = ("tests/races/bounded_caches.py", "benchmarks/lib/synced_kv.py", "examples/servers/kv.py")
 CASES = {
     "stress": "stress bounded_caches.py:locked_map",
     "stress-kv": "stress bounded_caches.py:locked_map --model kv",
     "stress-queue": "stress queue:Queue --model queue",
-    "service-kv": "run file_store.py",
+    "service-kv": "run synced_kv.py",
 }
 
 IDENTIFY = "import upheld.native; print(upheld.__path__[0]); print('pure' if upheld.native.core is None else 'native')"

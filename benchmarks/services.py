@@ -4,12 +4,14 @@ It needs aiohttp. The baseline makes the same requests over real loopback socket
 
 With `--imports numpy`, it instead compares the CPU time of `upheld run` on a small service with and without that import.
 With `--other ENV/bin/python`, it compares that time with another installed release, for that service and for aiohttp.
+With `--redis`, it compares the CPU time of a run of one Redis with that of the small service.
 """
 
 from __future__ import annotations
 
 import argparse
 import asyncio
+import shutil
 import socket
 import statistics
 import sys
@@ -23,7 +25,7 @@ from typing import Any
 from aiohttp import ClientSession, web
 
 import upheld
-from upheld.services import Machine, Service, ServiceCall
+from upheld.services import DEFAULT_FAULTS, Machine, Service, ServiceCall
 
 NODES = 3
 REQUESTS_PER_S = 10
@@ -31,9 +33,11 @@ SECOND = 10**9
 START_NS = SECOND // 2
 """The time of the first request, by which every node listens. It does not count as simulated time."""
 
-SMALL_SERVICE = Path(__file__).parent.parent / "tests/promises/programs/documented/file_store.py"
-"""The first example of the manual."""
-SHARDED_SERVICE = Path(__file__).parent.parent / "tests/services/cases/aiohttp_shards.py"
+CHECKOUT = Path(__file__).parent.parent
+SMALL_SERVICE = CHECKOUT / "benchmarks/lib/synced_kv.py"
+SMALL_SERVER = CHECKOUT / "examples/servers/kv.py"
+REDIS_SERVICE = CHECKOUT / "examples/executables/redis_service.py"
+SHARDED_SERVICE = CHECKOUT / "tests/services/cases/aiohttp_shards.py"
 
 
 def application() -> web.Application:
@@ -105,6 +109,7 @@ def command_cpu_s(source: str, runs: int, python: str = sys.executable) -> float
 
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "small.py").write_text(source)
+        shutil.copy(SMALL_SERVER, folder)
         command = [python, "-m", "upheld", "run", "small.py", "--runs", str(runs)]
         return measure_cpu_s(command, folder)
 
@@ -129,6 +134,38 @@ def compare_releases(other: Path, runs: int, repeats: int) -> None:
             print(f"{service.name}: {this_s:.1f} CPU s for {runs} runs, {this_s / other_s:.2f} times the other release")
 
 
+def tree_cpu_s() -> float:
+    """Return the CPU time so far of this process and its descendants, whether they still run or were waited for."""
+    import psutil  # noqa: PLC0415  # every machine imports this file
+
+    processes = [psutil.Process(), *psutil.Process().children(recursive=True)]
+    return sum(sum(each.cpu_times()[:4]) for each in processes)
+
+
+def run_cpu_s(origin: str, nodes: int, seed: int) -> float:
+    """Return the CPU time of a run with the default faults, without measuring the service or checking the run."""
+    from upheld.claims.registry import open_registry  # noqa: PLC0415  # every machine imports this file
+
+    system = open_registry([origin]).system(origin)
+    plan = upheld.generate_plan(system, workload="service", profile=",".join(DEFAULT_FAULTS), nodes=nodes, seed=seed)
+    start_s = tree_cpu_s()
+    upheld.run_plan(plan, system)
+    return tree_cpu_s() - start_s
+
+
+def compare_redis(seeds: int) -> None:
+    """Alternate between the services, so that they share the load of the machine."""
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.copy(SMALL_SERVER, folder)
+        small = shutil.copy(SMALL_SERVICE, folder)
+        cases = [(f"{REDIS_SERVICE}:ALWAYS", 1), (small, 1), (small, NODES)]
+        rounds = [[run_cpu_s(origin, nodes, seed) for origin, nodes in cases] for seed in range(seeds)]
+    redis_s, *others = map(statistics.mean, zip(*rounds, strict=True))
+    print(f"one Redis: {redis_s:.2f} CPU s for a run")
+    for nodes, cpu_s in zip((1, NODES), others, strict=True):
+        print(f"kv.py with nodes={nodes}: {cpu_s:.2f} CPU s; Redis takes {redis_s / cpu_s:.2f} times as much")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, nargs="+", default=[6, 60], help="virtual time of a run")
@@ -137,7 +174,11 @@ def main() -> None:
     parser.add_argument("--other", type=Path, metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--runs", type=int, default=100, help="runs of a command, with --imports or --other")
     parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports or --other")
+    parser.add_argument("--redis", action="store_true", help="compare the runs of Redis and kv.py, for --seeds")
     options = parser.parse_args()
+    if options.redis:
+        compare_redis(options.seeds)
+        return
     if options.other:
         compare_releases(options.other, options.runs, options.repeats)
         return

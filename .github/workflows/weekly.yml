@@ -25,6 +25,7 @@ jobs:
           - differential
           - docs
           - etcd-raft
+          - executables
           - go
           - go-servers
           - isolation
@@ -44,7 +45,7 @@ jobs:
           - zoo
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    # browser, live and windows install Debian's packages as root, and live also creates network namespaces.
+    # browser, executables, live and windows install Debian's packages as root, and live also creates network namespaces.
     # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
       image: rust:1-bookworm

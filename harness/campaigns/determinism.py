@@ -15,6 +15,7 @@ from array import array
 from collections.abc import Mapping, Sequence
 from functools import partial
 from itertools import zip_longest
+from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
 import msgspec
@@ -34,7 +35,7 @@ from ..simulator.run import Run, run_plan
 from ..styles.calibration import CODE_MEASUREMENTS
 from ..system import System
 from .executors.processes import OUT_OF_MEMORY
-from .source import describe_executables
+from .source import describe_executables, load_user_code
 from .toolchain import find_external_program
 
 Timeline: TypeAlias = tuple[tuple[int, str], ...]
@@ -110,9 +111,21 @@ def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None 
 
 
 def _check_alone(plan: Plan, reference: str, pinned_hash_seed: str | None) -> str:
-    if describe_executables(reference.rpartition(":")[0]):
+    origin = reference.rpartition(":")[0]
+    if not describe_executables(origin):
+        return check_digests([(plan, reference)], pinned_hash_seed)[0]
+    entries = _list_folders(origin)
+    try:
         return check_determinism(plan, reference, pinned_hash_seed).digest
-    return check_digests([(plan, reference)], pinned_hash_seed)[0]
+    except NondeterministicRun:
+        if _list_folders(origin) == entries:
+            raise
+    # Interpreters list the user's folder, in which the campaign may just have created its store.
+    return check_determinism(plan, reference, pinned_hash_seed).digest
+
+
+def _list_folders(origin: str) -> set[Path]:
+    return {entry for folder in load_user_code([origin]).folders for entry in Path(folder).iterdir()}
 
 
 def _digests(plan: Plan, reference: str) -> set[str]:

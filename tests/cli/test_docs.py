@@ -27,6 +27,7 @@ PAGES = sorted(
 )
 MARKS = {
     "CONTRIBUTING.md": [pytest.mark.long],
+    "executables.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("redis-server"), reason="needs Redis")],
     "go-servers.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")],
     "servers.md": [pytest.mark.long],
     "services.md": [pytest.mark.long],

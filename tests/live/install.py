@@ -33,8 +33,8 @@ def install_mongodb(prefix: str) -> None:
         subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", "mongodb"], check=True)
 
 
-def install_packages() -> None:
-    missing = [package for pattern, package in PACKAGES.items() if not any(Path("/usr").glob(pattern))]
+def install_packages(packages: dict[str, str]) -> None:
+    missing = [package for pattern, package in packages.items() if not any(Path("/usr").glob(pattern))]
     if not missing:
         return
     if shutil.which("apt-get") is None or os.geteuid() != 0 or not POLICY.exists():
@@ -45,5 +45,5 @@ def install_packages() -> None:
 
 
 if __name__ == "__main__":
-    install_packages()
+    install_packages(PACKAGES)
     install_mongodb(sys.argv[1])

@@ -149,7 +149,7 @@ def test_an_invalid_argument_is_named(name, value):
 @pytest.mark.parametrize(
     ("command", "arguments", "message"),
     [
-        ("run", "'redis-server', ask", "cannot run `redis-server`"),
+        ("run", "'python -c pass', ask", "cannot run `python -c pass`"),
         ("run", "'python -O x.py', ask", "`upheld live`"),
         ("run", "'PYTHONHOME=lib python x.py', ask", "cannot set PYTHONHOME"),
         ("run", "'python gone.py', ask", "gone.py, which was not found"),

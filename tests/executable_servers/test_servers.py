@@ -1,0 +1,137 @@
+"""Redis, and small stores on several runtimes, get their known verdicts, and their failures repeat exactly."""
+
+import json
+import shutil
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from upheld import generate_plan, run_plan
+from upheld.harness.campaigns.determinism import load_system
+
+HERE = Path(__file__).resolve().parent
+PROGRAMS = HERE.parent / "executables" / "programs"
+EXAMPLES = HERE.parents[1] / "examples" / "executables"
+
+STORES = ("TOKIO", "NODE", "JVM", "ZMQ")
+STORE_RUNS = 10
+REDIS_RUNS = 100
+PROCESSES = 4
+REPEATS = 5
+
+pytestmark = [pytest.mark.long, pytest.mark.linux("runs simulated services")]
+
+
+@pytest.fixture(scope="module")
+def built(tmp_path_factory):
+    """Return a folder with all servers and their descriptions."""
+    folder = shutil.copytree(HERE / "stores", tmp_path_factory.mktemp("built") / "stores")
+    shutil.copytree(EXAMPLES, folder, dirs_exist_ok=True)
+    shutil.copy(PROGRAMS / "store_service.py", folder)
+    for words in (
+        ["cc", "-static", "-pthread", PROGRAMS / "store.c", "-o", "store"],
+        ["javac", "Store.java"],
+        ["jar", "cfe", "store.jar", "Store", "Store.class"],
+        ["cargo", "build", "--quiet", "--manifest-path", "tokio/Cargo.toml", "--target-dir", "../target"],
+    ):
+        subprocess.run(words, cwd=folder, check=True)
+    shutil.copy(folder.parent / "target/debug/store", folder / "tokio-store")
+    return folder
+
+
+@pytest.fixture(autouse=True)
+def project(built, tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(built, tmp_path / "project"))
+    monkeypatch.delenv("UPHELD_STORE", raising=False)
+
+
+def command(*arguments, status, module="upheld"):
+    """Run a command in a new process, with its default budgets, and assert its exit status."""
+    words = [sys.executable, "-m", module, *map(str, arguments)]
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert done.returncode == status, done.stdout + done.stderr
+    return done
+
+
+def run(service, *options, status):
+    """Return the result for the claim of a service."""
+    return json.loads(command("run", service, "--json", *options, status=status).stdout)["claims"][0]
+
+
+def assert_repeats(service, failure):
+    """Assert that a run with faults has the same trace and system calls in several processes and folders."""
+
+    def repeat(number):
+        copy = shutil.copytree(".", Path.cwd().with_name("copy" * (number + 1)))
+        words = [sys.executable, HERE / "repeat.py", copy / service, failure["plan"], str(REPEATS)]
+        return subprocess.check_output(words, text=True).split()
+
+    assert failure["plan_faults"]
+    with ThreadPoolExecutor(PROCESSES) as pool:  # together they keep the processors busy
+        lines = [line for each in pool.map(repeat, range(PROCESSES)) for line in each]
+    assert lines == lines[:1] * PROCESSES * REPEATS
+    assert lines[0].startswith(failure["digest"])
+
+
+@pytest.mark.parametrize("service", ["redis_service.py:EVERYSEC", *(f"stores.py:{each}_NO_SYNC" for each in STORES)])
+def test_an_unsynced_write_is_lost_and_the_run_repeats(service):
+    [failure] = run(service, "--faults", "power-loss", "--runs", STORE_RUNS, status=1)["failures"]
+    assert failure["anomaly"] == "not-linearizable"
+    assert "lost unsynced writes" in command("replay", "latest", status=1).stdout
+    assert ("libjvm.so" in Path(failure["plan"]).read_text()) == ("JVM" in service)  # it comes from dlopen
+    assert_repeats(service, failure)
+
+
+@pytest.mark.parametrize("store", STORES)
+def test_a_store_that_syncs_is_upheld(store):
+    assert run(f"stores.py:{store}", "--runs", STORE_RUNS, status=0)["faults"]["power-loss"]
+
+
+def test_redis_that_syncs_is_upheld_with_rewrites():
+    result = run("redis_service.py:REWRITING", "--faults", "power-loss", "--runs", REDIS_RUNS, status=0)
+    assert result["runs"] + result["runs_vacuous"] >= REDIS_RUNS
+    system = load_system(f"{Path.cwd()}/redis_service.py:REWRITING:SYSTEM")
+    plan = generate_plan(system, workload="service", profile="power-loss", seed=0)
+    assert any(
+        "AOF rewrite finished successfully" in str(note) for note in run_plan(plan, system, trace="full").evidence.trace
+    )
+
+
+def test_a_failover_of_sentinel_loses_a_write_and_the_run_repeats():
+    [failure] = run("sentinel_service.py", "--runs", 20, status=1)["failures"]
+    assert failure["anomaly"] == "eventual:missing-update"
+    assert "+switch-master" in Path(failure["plan"]).with_name("trace.jsonl").read_text()
+    assert_repeats("sentinel_service.py:SERVICE", failure)
+
+
+def test_redis_is_upheld_where_cpuid_cannot_be_trapped(monkeypatch):
+    monkeypatch.setenv("UPHELD_TRAP_CPUID", "0")
+    assert "random numbers" in command("run", "redis_service.py:ALWAYS", "--runs", 3, status=0).stdout
+
+
+def test_the_python_runtime_names_the_setting():
+    assert "as_executable=True" in command("run", "stores.py:ZMQ_IN_PYTHON", status=2).stderr
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        pytest.param(("live", "--faults", "stop-all", "--seconds", 4), id="live"),
+        pytest.param(("run", "--runs", 4, "--executor", "dask", "--jobs", 1), id="dask"),
+    ],
+)
+def test_a_static_executable_is_upheld_in_other_ways(arguments):
+    assert "✓ upheld" in command(*arguments, "stores.py:STATIC", status=0).stdout
+
+
+def test_a_suite_finds_the_lost_write():
+    assert "must return" in command("conform", "linearizable-store", "stores.py:STATIC_NO_SYNC", "-x", status=1).stdout
+
+
+def test_the_fixture_finds_the_lost_write():
+    test = "\ndef test_it(check_service):\n    check_service(UNSYNCED)\n"
+    Path("test_store.py").write_text(Path("store_service.py").read_text() + test)
+    assert "upheld replay" in command("test_store.py", module="pytest", status=1).stdout
