@@ -29,8 +29,8 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         location: The user's line, as `file.py:17`. The folder is omitted because it differs between machines.
         occasion: What it was handling, as a phrase such as `while handling the timer 'election'`, or "".
         is_programming_error: Whether it is a mistake in the user's code, as opposed to a deliberate crash.
-        details: For a program, the lines that show the event and its standard error.
-        violates: In a service, what it shows to be false, or "". A runtime check is one of Go's, as for nil pointers.
+        details: For a program, the lines that show the event and its standard error. For a server, its last output.
+        violates: In a service, what it shows to be false, or "". A runtime check is one of Go's or the processor's.
         is_handled: Whether a service caught and logged it.
     """
 

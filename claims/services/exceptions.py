@@ -39,6 +39,7 @@ def _explain(error: NodeError, time_ns: int) -> tuple[str, ...]:
     if error.violates == "invariant":
         return f"The invariant is violated {place}:", raised
     if error.violates == "runtime-check":
-        return f"A runtime error ended the server {place}:", raised
+        output = ["  Its last output:", *(f"    {line}" for line in error.details)] if error.details else []
+        return f"A runtime error ended the server {place}:", raised, *output
     problem = "An assertion failed" if error.violates else "An exception was raised"
     return f"{problem} {place}{error.occasion and ', '}{error.occasion}:", raised

@@ -1,5 +1,13 @@
-"""Lets a machine act as the operating system of any x86-64 executable, with the files and sockets of `runtime.go`.
+"""Lets a machine act as the kernel of any x86-64 executable. `runtime.linux` supplies its files, sockets and memory.
 
-`stub.c` is an empty process with one thread, which forwards every system call. `loader` maps the program into it.
-`tasks` and `signals` keep its threads as saved registers, `waits` has the calls that block, and `server` the main loop.
+The simulator starts `stub.c`, an empty process whose seccomp filter turns each system call into a signal. `loader` maps
+the program into that process. The stub's signal handler answers the clocks, and forwards all other calls to `server`.
+
+A process has one real thread, so Linux schedules nothing. A thread of the program is a copy of the registers that Linux
+saved for the handler (`frames`), and the machine switches threads by replacing them. It can do that only in a call, so
+the code between two calls is atomic. `fork` is real, but the processes take turns like threads.
+
+`tasks` has the state of the threads and processes, and `scheduling` lets the seed choose among them. `processes`,
+`signals`, `delivery`, `futexes`, `clocks` and `attributes` register system calls. `failures` explains ends and hangs,
+and `checksum` serves the determinism check.
 """

@@ -1,149 +1,153 @@
-"""The main loop: it answers the system calls of one thread at a time, and lets the seed choose the next."""
+"""The main loop of a machine with an executable: it answers the requests of one thread at a time."""
 
 from __future__ import annotations
 
 import os
-import struct
 from _socket import MSG_NOSIGNAL
-from errno import EINVAL, EPIPE
+from collections.abc import Callable
+from contextlib import suppress
+from errno import ENOMEM, EPIPE
 from pathlib import Path
-from random import Random
-from signal import SIGPIPE, SIGQUIT
-from typing import NoReturn
+from signal import SIGPIPE
+from typing import Final, NoReturn
 
-from ..errors import refuse
-from ..linux.descriptors import add, open_output
-from ..linux.files import DiskFile
-from ..linux.paths import mount
-from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
-from ..linux.dispatch import EXECUTABLE, decode, perform
-from ..linux.startup import start as start_calls
-from ..linux.table import NAMES
+from ..clocks import UPTIME_NS
+from ..errors import refusing
 from ..link import LINK
+from ..linux.dispatch import EXECUTABLE, decode, perform
+from ..linux.memory_maps import MAP_HUGETLB
+from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
+from ..linux.startup import start
+from ..linux.system import MEMORY_BYTES
+from ..linux.table import NAMES
+from ..linux.waits import CLOCK, Wait
 from ..scheduler import SCHEDULER
-from ..syncs import JOURNAL
-from . import libc, waits  # noqa: F401  # they register their system calls
+from . import attributes, signal_files  # noqa: F401  # they register their system calls
+from .checksum import Checksum
+from .delivery import deliver_fault, deliver_signals, end_if_killed, is_interrupted
+from .failures import FAILURES, list_waiting_calls
+from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
 from .loader import load
-from .signals import INFO, deliver, interrupt, next_signal
-from .tasks import KEEP, NEVER, RIP, RSP, TASKS, Thread, Wait
+from .scheduling import Scheduler, back_off, block
+from .signals import SI_USER, Signal, send
+from .tasks import TASKS, Thread
 
-RESUME, SPIN, PREEMPT, FAULT = 1, (1 << 16) + 1, (1 << 16) + 2, (1 << 16) + 8
-CALLS_MAX, BUSY_NS = 1_000, 1_000_000
-"""After so many calls without a wait, so much time passes."""
+ARCH_SET_CPUID: Final = 0x1012
 
-STALL_RATES, STALLS_NS = (0.0, 0.01, 0.05), (0, 0, 200_000, 2_000_000)
-ARRIVAL_STALL_RATES, ARRIVAL_STALLS_NS = (0.0, 0.25, 0.75), (1_000_000, 1_000_000, 8_000_000)
-"""As a Go server does, one may wait when data arrives, and then handle all that came together."""
+RACES_UNEXPLORED: Final = "threads switched only at system calls, so other races were not explored"
+RANDOMNESS_VISIBLE: Final = "cpuid cannot be trapped here, so a server that uses rdrand may not replay"
+
+REQUESTS: Final[dict[int, tuple[str, Callable[[], int]]]] = {
+    SPIN: ("a loop that reads the clock", lambda: back_off(KEEP)),
+    FAULT: ("a fault", deliver_fault),
+    FOREIGN_CALL: ("int 0x80", refusing("a 32-bit system call (int 0x80)", "use `upheld live`")),
+    STUCK: ("a loop", FAILURES.on_stuck),
+}
+"""The name and the handler of each request that is no system call."""
+
+SEND_FLAGS: Final = {"sendto": 3, "sendmsg": 2, "sendmmsg": 3}
+"""The position of the flags among the arguments."""
 
 
 def run_server(here: Path) -> NoReturn:
-    JOURNAL.sees_all_writes = True
-    LINK.locate_caller = lambda: [os.path.basename(LINK.executable_command[1][0])]
-    LINK.emit("approximated", "threads switched only at system calls and a few atomic instructions, so races may go unnoticed")
+    """Load the program into the stub that the simulator has started for this machine, and serve it until either ends."""
+    path, words, variables = LINK.executable_command
+    FAILURES.program = os.path.basename(words[0])
+    LINK.locate_caller = lambda: [FAILURES.program]
+    LINK.on_query = list_waiting_calls
+    LINK.emit("approximated", RACES_UNEXPLORED)
+    CLOCK.now_ns = LINK.now_ns
     try:
-        start_calls(here, EXECUTABLE)
-        TASKS.start()
-        if PROCESS.unpack("16xq", PROCESS.scratch)[0]:
-            LINK.emit("approximated", "this processor cannot hide its random numbers from the server")
-        with SCHEDULER.frozen():
-            start, stack = load(*LINK.executable_command)
-            PROCESS.write(TASKS.frame + 40, bytes(RSP - 40))
-            TASKS.set({RIP: start, RSP: stack})
-            _Server().run()
+        start(here, EXECUTABLE)
     except ServerEnded:
-        LINK.end("refused", "the server was ended from outside the simulation, or seccomp is not available")
+        LINK.end("refused", "simulating an executable needs seccomp filters; allow them here, or use `upheld live`")
+    # The scheduler of Python threads would count calls on sockets, and stall the machine as a spinning thread.
+    with suppress(ServerEnded), SCHEDULER.frozen():
+        STUB.start()
+        TASKS.start(os.fsencode(FAILURES.program))
+        _trap_cpuid()
+        FAILURES.image = load(path, words, variables)
+        _Server().run()
+    LINK.end("refused", f"{FAILURES.program} was ended from outside the simulation; check whether memory ran out")
 
 
-def _on_fault() -> int:
-    number = PROCESS.unpack("i", TASKS.frame + INFO)[0]
-    if number == SIGQUIT:  # from the watchdog
-        refuse("a loop without a system call", "if it polls, add a sleep to it")
-    return deliver(number, is_fault=True)
-
-
-def _stall(duration_ns: int) -> None:
-    TASKS.current.stalled_ns = TASKS.now_ns + duration_ns
-    raise Blocked(lambda: True, lambda: KEEP)
+def _trap_cpuid() -> None:
+    if LINK.traps_cpuid:
+        with suppress(OSError):
+            PROCESS.execute("arch_prctl", ARCH_SET_CPUID, 0)
+            return
+    LINK.emit("approximated", RANDOMNESS_VISIBLE)
 
 
 class _Server:
     def __init__(self) -> None:
-        self._rng = Random(LINK.seed)
-        self._stall_rate, self._calls = self._rng.choice(STALL_RATES), 0
-        self._arrival_stall_rate = self._rng.choice(ARRIVAL_STALL_RATES)
-        self._handlers = {FAULT: _on_fault, SPIN: lambda: _stall(0), PREEMPT: lambda: _stall(30_000_000)}
+        self._scheduler = Scheduler()
+        self._checksum = Checksum() if LINK.sums_calls else None
+        self._names = NAMES | {number: name for number, (name, _) in REQUESTS.items()}
+        self._request_handlers = dict(REQUESTS.values())
 
     def run(self) -> NoReturn:
-        result = 0
+        thread = TASKS.current
+        result = KEEP
         while True:
-            thread = TASKS.current
-            reply = (RESUME, 0) if result == KEEP else (RETURN, result)
-            has_received = NAMES.get(thread.call[0]) == "recvfrom" and result > 0
-            atomics = self._rng.randint(1, 6) if has_received and self._rng.random() < self._arrival_stall_rate / 3 else 0
-            number, TASKS.now_ns, *words = PROCESS.reply(*reply, TASKS.now_ns, LINK.wall_offset_ns, thread.pointer, atomics)
-            thread.call = number, words
-            self._calls += 1
-            if self._calls > CALLS_MAX:
-                thread.stalled_ns = TASKS.now_ns + BUSY_NS
-                self._switch()
-            elif len(TASKS.threads) > 1 and self._rng.random() < self._stall_rate:
-                thread.stalled_ns = LINK.now_ns + self._rng.choice(STALLS_NS)
-                self._switch()
-            while (result := self._step(TASKS.current)) is None:
-                self._switch()
+            self._run_to_next_call(thread, result)
+            if self._scheduler.maybe_stall(thread):
+                thread = self._scheduler.switch()
+            while True:
+                try:
+                    result = self._answer(thread)
+                    break
+                except Blocked as blocked:
+                    block(thread, blocked)
+                thread = self._scheduler.switch()
 
-    def _step(self, thread: Thread) -> int | None:
-        """Make or continue the thread's call. Return its result, or None if the thread waits."""
-        try:
-            result = self._call(thread)
-            thread.futex = None
-            return deliver(number, result) if (number := next_signal(thread)) else result
-        except Blocked as blocked:
-            thread.blocked = blocked.with_traceback(None)
-            return None
+    def _run_to_next_call(self, thread: Thread, result: int) -> None:
+        kind = RETURN
+        if result == KEEP:
+            kind = RESUME
+            result = 0
+        request = PROCESS.reply(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, UPTIME_NS, thread.pointer)
+        number, CLOCK.now_ns, *words = request
+        thread.call = self._names.get(number) or str(number)
+        thread.arguments = decode(thread.call, words)
 
-    def _call(self, thread: Thread) -> int:
-        (number, arguments), blocked, thread.blocked = thread.call, thread.blocked, None
-        try:
-            if blocked and not _has_ended(blocked):
-                return interrupt(thread, may_restart=not isinstance(blocked, Wait))
-            if blocked and blocked.resume and (result := blocked.resume()) is not None:
-                return result
-            if number in self._handlers:
-                return self._handlers[number]()
-            name = NAMES.get(number, str(number))
-            if (result := perform(name, decode(name, arguments))) == -EPIPE:
-                raise BrokenPipeError(EPIPE, "")
-            return result
-        except OSError as error:
-            flags = {"sendto": arguments[3], "sendmsg": arguments[2]}.get(NAMES.get(number), 0)
-            if error.errno == EPIPE and not flags & MSG_NOSIGNAL:
-                thread.pending |= 1 << SIGPIPE - 1
-            return -(error.errno or EINVAL)
-        except (ValueError, OverflowError, struct.error):
-            return -EINVAL
-
-    def _switch(self) -> None:
-        while not (ready := [each for each in TASKS.threads if _can_run(each)]):
-            until_ns = min(
-                each.stalled_ns if each.stalled_ns > LINK.now_ns else getattr(each.blocked, "until_ns", NEVER)
-                for each in TASKS.threads
-            )
-            LINK.exchange(None if until_ns == NEVER else max(until_ns, LINK.now_ns + 1_000))
-            if LINK.now_ns < until_ns and self._rng.random() < self._arrival_stall_rate and any(map(_can_run, TASKS.threads)):
-                end_ns = LINK.now_ns + self._rng.choice(ARRIVAL_STALLS_NS)
-                while LINK.now_ns < end_ns:
-                    LINK.exchange(end_ns)
-            self._calls, TASKS.now_ns = 0, max(TASKS.now_ns, LINK.now_ns)
-        TASKS.switch(self._rng.choice(ready))
+    def _answer(self, thread: Thread) -> int:
+        """Make or continue the call of the current thread, and return the result for the stub, or raise `Blocked`."""
+        process = thread.process
+        if thread.pending or process.pending:
+            end_if_killed(thread)
+        if thread.blocked:
+            result = _continue_call(thread, thread.blocked)
+        else:
+            result = perform(thread.call, thread.arguments, self._request_handlers.get(thread.call))
+        if result < 0:
+            _on_error(thread, -result)
+        if self._checksum:
+            self._checksum.add(thread, result)
+        if thread.pending or process.pending:
+            return deliver_signals(thread, result)
+        return result
 
 
-def _has_ended(blocked: Blocked) -> object:
-    return blocked.is_ready() or getattr(blocked, "until_ns", NEVER) <= LINK.now_ns
+def _continue_call(thread: Thread, blocked: Blocked) -> int:
+    has_signal = (thread.pending or thread.process.pending) and is_interrupted(thread)
+    thread.blocked = None
+    if has_signal and not blocked.is_ready():
+        if isinstance(blocked, Wait):
+            return perform(thread.call, thread.arguments, blocked.on_signal)
+        return RESTART
+    if thread.saved_mask is not None:
+        thread.mask = thread.saved_mask
+        thread.saved_mask = None
+    return perform(thread.call, thread.arguments, blocked.resume)
 
 
-def _can_run(thread: Thread) -> object:
-    blocked = thread.blocked
-    if thread.stalled_ns > LINK.now_ns:
-        return False
-    return not blocked or _has_ended(blocked) or (next_signal(thread) and (isinstance(blocked, Wait) or not blocked.resume))
+def _on_error(thread: Thread, error: int) -> None:
+    if error == EPIPE:
+        flags = thread.arguments[SEND_FLAGS[thread.call]] if thread.call in SEND_FLAGS else 0
+        if not flags & MSG_NOSIGNAL:
+            send(thread, Signal(SIGPIPE, SI_USER, PROCESS.id))
+    elif error == ENOMEM and thread.call == "mmap":
+        address, size, _, flags, *_ = thread.arguments
+        if not address and 0 < size < MEMORY_BYTES and not flags & MAP_HUGETLB:
+            FAILURES.was_denied_memory = True

@@ -17,6 +17,7 @@ from errno import EINTR, EINVAL
 from functools import partial
 from typing import Final, TypeVar
 
+from ..clocks import UPTIME_NS
 from ..link import LINK
 from ..network.descriptors import os_error
 from .process import PROCESS, Blocked, Resume
@@ -29,7 +30,7 @@ SECOND_NS: Final = 10**9
 
 @dataclass
 class Clock:
-    """The monotonic time that an executable sees. Each reading advances it, so it may be ahead of `LINK.now_ns`."""
+    """The time of an executable, without `UPTIME_NS`. Each reading advances it, so it may be ahead of `LINK.now_ns`."""
 
     now_ns: int = 0
 
@@ -104,9 +105,8 @@ def read_deadline(address: int, *, is_absolute: bool = False, is_wall: bool = Fa
     time_ns = read_duration(address)
     if not is_absolute:
         return deadline_after(time_ns)
-    if is_wall:
-        time_ns -= LINK.wall_offset_ns
-    return min(NEVER, time_ns)
+    offset_ns = LINK.wall_offset_ns if is_wall else UPTIME_NS
+    return min(NEVER, time_ns - offset_ns)
 
 
 TIMERS: Final[dict[Callable[[], object], int]] = {}

@@ -1,0 +1,126 @@
+"""Sleeps and alarms. The stub answers the calls that read a clock."""
+
+from __future__ import annotations
+
+import time
+from errno import EINTR, EINVAL
+from functools import cache
+from signal import ITIMER_PROF, ITIMER_REAL, ITIMER_VIRTUAL, SIGALRM
+from typing import Final, NoReturn
+
+from ..clocks import UPTIME_NS
+from ..link import LINK
+from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
+from ..linux.process import PROCESS
+from ..linux.waits import CLOCK, SECOND_NS, TIMERS, Wait, deadline_after, read_deadline, read_duration
+from ..network.descriptors import os_error
+from .signals import Signal, send
+from .tasks import TASKS, Process
+
+TICKS_PER_SECOND: Final = 100
+MICROSECOND_NS: Final = 1000
+TIMEVAL_BYTES: Final = 16
+TIMER_ABSTIME: Final = 1
+
+SLEEP_MIN_NS: Final = 50_000
+"""The default timer slack of Linux. Without it, a loop of tiny sleeps would take very many steps."""
+
+
+@system_call("clock_getres", only=EXECUTABLE)
+def _get_resolution(clock: int, address: int) -> None:
+    if clock > time.CLOCK_BOOTTIME:
+        raise os_error(EINVAL)
+    PROCESS.pack("qq", address, 0, 1)
+
+
+@system_call("times", only=EXECUTABLE)
+def _get_times(address: int) -> int:
+    PROCESS.pack("4q", address, 0, 0, 0, 0)
+    return (CLOCK.now_ns + UPTIME_NS) * TICKS_PER_SECOND // SECOND_NS
+
+
+@system_call("clock_nanosleep", only=EXECUTABLE)
+def _sleep_on_clock(clock: int, flags: int, address: int, remainder: int) -> NoReturn:
+    if clock not in {time.CLOCK_REALTIME, time.CLOCK_MONOTONIC, time.CLOCK_BOOTTIME}:
+        refuse_feature(f"clock_nanosleep on clock {clock}")
+    is_absolute = bool(flags & TIMER_ABSTIME)
+    if is_absolute:
+        until_ns = read_deadline(address, is_absolute=True, is_wall=clock == time.CLOCK_REALTIME)
+    else:
+        until_ns = deadline_after(max(read_duration(address), SLEEP_MIN_NS))
+
+    def on_signal() -> int:
+        if not is_absolute:
+            PROCESS.pack("qq", remainder, *divmod(max(until_ns - CLOCK.now_ns, 0), SECOND_NS))
+        return -EINTR
+
+    raise Wait(bool, lambda: 0, until_ns, on_signal=on_signal)
+
+
+@system_call("nanosleep", only=EXECUTABLE)
+def _sleep(address: int, remainder: int) -> NoReturn:
+    _sleep_on_clock(time.CLOCK_MONOTONIC, 0, address, remainder)
+
+
+class _Alarm:
+    """The timer that sends SIGALRM to a process."""
+
+    def __init__(self, process: Process) -> None:
+        self._process = process
+        self.interval_ns = 0
+
+    def remaining_ns(self) -> int:
+        """Return the time until it expires, which is 0 only if it is not set."""
+        if self._expire not in TIMERS:
+            return 0
+        return max(TIMERS[self._expire] - CLOCK.now_ns, MICROSECOND_NS)
+
+    def set(self, delay_ns: int, interval_ns: int) -> None:
+        TIMERS.pop(self._expire, None)
+        self.interval_ns = 0
+        if delay_ns:
+            TIMERS[self._expire] = deadline_after(delay_ns)
+            self.interval_ns = interval_ns
+
+    def _expire(self) -> None:
+        send(self._process, Signal(SIGALRM))
+        if self.interval_ns and self._process.status is None:
+            TIMERS[self._expire] = LINK.now_ns + self.interval_ns
+
+
+_alarm_of: Final = cache(_Alarm)
+
+
+@system_call("alarm", only=EXECUTABLE)
+def _set_alarm(seconds: int) -> int:
+    alarm = _alarm_of(TASKS.current.process)
+    remaining_ns = alarm.remaining_ns()
+    alarm.set(seconds * SECOND_NS, 0)
+    return max(round(remaining_ns / SECOND_NS), 1) if remaining_ns else 0
+
+
+def _to_timeval(duration_ns: int) -> tuple[int, int]:
+    seconds, nanoseconds = divmod(duration_ns, SECOND_NS)
+    return seconds, nanoseconds // MICROSECOND_NS
+
+
+@system_call("getitimer", only=EXECUTABLE)
+def _get_timer(kind: int, address: int) -> None:
+    if kind == ITIMER_REAL:
+        alarm = _alarm_of(TASKS.current.process)
+        PROCESS.pack("4q", address, *_to_timeval(alarm.interval_ns), *_to_timeval(alarm.remaining_ns()))
+    elif kind in {ITIMER_VIRTUAL, ITIMER_PROF}:
+        PROCESS.pack("4q", address, 0, 0, 0, 0)
+    else:
+        raise os_error(EINVAL)
+
+
+@system_call("setitimer", only=EXECUTABLE)
+def _set_timer(kind: int, new: int, old: int) -> None:
+    interval_ns = read_duration(new, MICROSECOND_NS)
+    delay_ns = read_duration(new + TIMEVAL_BYTES, MICROSECOND_NS)
+    _get_timer(kind, old)
+    if kind == ITIMER_REAL:
+        _alarm_of(TASKS.current.process).set(delay_ns, interval_ns)
+    elif delay_ns:
+        refuse_feature("setitimer on CPU time")

@@ -1,0 +1,140 @@
+"""Explains why a process ended, and where the threads of a hanging server wait.
+
+A fault such as SIGSEGV refutes the server, unless the real computer caused it. An exit or an abort may be a deliberate
+answer to a fault of the plan, so it is only listed, unless the server has just printed that an assertion failed.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import defaultdict
+from signal import SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP, Signals
+from typing import TYPE_CHECKING, Final, NoReturn
+
+from ..errors import refuse, scrub
+from ..link import LINK
+from ..linux.descriptors import OUTPUT
+from ..linux.ending import crash, shorten
+from ..linux.process import PROCESS
+from .frames import RIP, STUB
+from .tasks import TASKS, Thread
+
+if TYPE_CHECKING:
+    from .loader import Image
+
+RUNTIME_ERRORS: Final = frozenset({SIGSEGV, SIGBUS, SIGILL, SIGFPE})
+ABORTS: Final = frozenset({SIGABRT, SIGTRAP})
+FAILED_ASSERTION: Final = r"(?i)\bassertion\b.*\bfailed\b"
+OUTPUT_LINES_MAX: Final = 8
+
+VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
+"""The first bytes of the instructions of AVX and later extensions, which only some processors have."""
+
+
+def name_signal(number: int) -> str:
+    return next((each.name for each in Signals if each == number), f"signal {number}")
+
+
+class Failures:
+    """Reports the ends of processes.
+
+    Attributes:
+        program, image: The name of the executable, and its place in memory.
+        was_denied_memory: Whether the real computer has refused a map for which the simulated one has room.
+    """
+
+    image: Image
+
+    def __init__(self) -> None:
+        self.program = ""
+        self.was_denied_memory = False
+
+    def on_end(self, status: int) -> None:
+        """Report that the running process ends with this wait status. If it is the first, end the machine."""
+        is_first = TASKS.current.process is TASKS.first
+        if os.WIFSIGNALED(status):
+            self._on_signal(status, is_first=is_first)
+        elif is_first:
+            if not status and _has_daemon():
+                refuse("a server that moves to the background", "give it the option to stay in the foreground")
+            how = f"status {os.WEXITSTATUS(status)}"
+            # The location identifies a crash loop. Without a stack, only the status tells two exits apart.
+            crash("ProcessExit", _add_last_message(how), f"{self.program} ({how})")
+
+    def on_stuck(self) -> NoReturn:
+        """Refuse a loop that the watchdog has stopped."""
+        place = f"{self._locate(STUB.read_frame().get(RIP))}: thread {_name_thread(TASKS.current)}"
+        advice = "threads switch only at system calls, so if it spins, make it sleep or yield, or use `upheld live`"
+        LINK.end("refused", f"{place} computed for too long without a system call; {advice}")
+
+    def _on_signal(self, number: int, *, is_first: bool) -> None:
+        thread = TASKS.current
+        kind = name_signal(number)
+        instruction = thread.fault[1] if thread.fault and thread.fault[0] == number else 0
+        if cause := self._find_outside_cause(number, instruction):
+            LINK.end("refused", f"{self.program} was ended by {kind}, {cause}")
+        location = self._locate(instruction)
+        place = f"in thread {_name_thread(thread)}"
+        if not is_first:
+            place += " of a child process"
+        lines = tuple(map(shorten, OUTPUT.last_lines(OUTPUT_LINES_MAX)))
+        assertions = [line for line in lines if re.search(FAILED_ASSERTION, line)]
+        if number in RUNTIME_ERRORS:
+            LINK.emit("raised", kind, place, location, "", {"violates": "runtime-check", "details": lines})
+        elif number in ABORTS and assertions:
+            LINK.emit("raised", kind, assertions[-1], location, place, {"violates": "assertion"})
+        elif number in ABORTS and not is_first:
+            LINK.emit("raised", kind, shorten(_add_last_message(place)), location, "", {})
+        if is_first:
+            crash(kind, _add_last_message(place), location)
+
+    def _find_outside_cause(self, number: int, instruction: int) -> str:
+        """Return a phrase if the real computer explains a fatal signal, or "" if the server is to blame."""
+        if number == SIGILL and instruction and PROCESS.read(instruction, 1) in VECTOR_PREFIXES:
+            return "at a vector instruction that this processor lacks; use a build for this processor"
+        if number == SIGBUS and not os.statvfs(LINK.folder).f_bavail:
+            return "and the real disk with its folder is full; free some space"
+        if number in RUNTIME_ERRORS | ABORTS and self.was_denied_memory:
+            return "after this computer had denied it memory; check the free memory and `ulimit -v`"
+        return ""
+
+    def _locate(self, instruction: int) -> str:
+        """Return the program's name, and the address for `addr2line` unless the instruction is in a library."""
+        if instruction in self.image.addresses:
+            return f"{self.program}+{instruction - self.image.base:#x}"
+        return self.program
+
+
+FAILURES: Final = Failures()
+
+
+def _has_daemon() -> bool:
+    """Return whether the first process leaves its work to another, as opposed to ending while a helper runs."""
+    first = TASKS.first
+    others = [each.process for each in TASKS.threads if each.process is not first]
+    return any(not LINK.sends or each.session != first.session for each in others)
+
+
+def _add_last_message(text: str) -> str:
+    line = OUTPUT.last_message()
+    return f"{text}, after printing: {line}" if line else text
+
+
+def _name_thread(thread: Thread) -> str:
+    """Return a thread's number in the order of creation, and its name if it has its own."""
+    number = thread.id - TASKS.first.id + 1
+    name = os.fsdecode(thread.name)
+    return str(number) if name == FAILURES.program else scrub(f"{number} {name!r}")
+
+
+def list_waiting_calls() -> list[str]:
+    """Return the call of each thread. They share one line, since a report shows only a few lines for a machine."""
+    threads = defaultdict(list)
+    for thread in TASKS.threads:
+        threads[thread.call].append(_name_thread(thread))
+    parts = []
+    for call, names in threads.items():
+        noun = "thread" if len(names) == 1 else "threads"
+        parts.append(f"{call} in {noun} {', '.join(names)}")
+    return ["; ".join(parts)]

@@ -1,0 +1,101 @@
+// `failing PORT [ACTION]` performs the action at its start. It then performs each request as one, in a thread of its own.
+#define _GNU_SOURCE
+#include <assert.h>
+#include <cpuid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ON(name) if (!strcmp(action, name))
+
+static volatile long zero;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static void report_and_raise(int number) {
+    puts("crash report");
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+static long perform(const char *line) {
+    char action[32] = "";
+    int number = 0;
+    sscanf(line, "%31s %d", action, &number);
+    printf("performing %s\n", action);
+    ON("null") return *(int *)zero;
+    ON("divide") return number / zero;
+    ON("trap") __builtin_trap();
+    ON("beyond-file") return *(char *)mmap(0, 1, PROT_READ, MAP_SHARED, open("empty", O_RDWR | O_CREAT, 0600), 0);
+    ON("overflow") for (signal(SIGSEGV, report_and_raise);;) *(volatile char *)alloca(1000) = 0;
+    ON("reported") return signal(SIGSEGV, report_and_raise), perform("null");
+    ON("abort") abort();
+    ON("assert") assert(zero == 1);
+    ON("exit") exit(number);
+    ON("terminate") raise(SIGTERM);
+    ON("child") {
+        if (!fork()) _exit(perform(line + strlen("child ")));
+        wait(&number);
+        return number;
+    }
+    ON("helper") if (!fork()) pause();
+    ON("deadlock") for (;;) pthread_mutex_lock(&mutex);
+    ON("spin") while (!zero) {}
+    ON("daemon") return daemon(1, 1);
+    ON("exec") execl("./other", "other", NULL);
+    ON("system") return system("true");
+    ON("stop") raise(SIGSTOP);
+    ON("int80") __asm__ volatile("int $0x80" : : "a"(20));  // getpid
+    ON("vector") __asm__ volatile(".byte 0xc5, 0xf8, 0x0b, 0xc0");  // no processor has it
+    ON("profile") setitimer(ITIMER_PROF, &(struct itimerval){.it_value = {1}}, 0);
+    ON("call") return syscall(number);
+    ON("allocate") return *(char *)mmap(0, 1L << 30, PROT_READ, MAP_PRIVATE | MAP_ANON, -1, 0);
+    ON("pid") return getpid();
+    ON("kill") return kill(number, SIGKILL) ? errno : 0;
+    ON("tkill") return syscall(SYS_tkill, number, SIGKILL) ? errno : 0;
+    ON("tgkill") return syscall(SYS_tgkill, number, number, SIGKILL) ? errno : 0;
+    ON("sigqueue") return sigqueue(number, SIGKILL, (union sigval){0}) ? errno : 0;
+    ON("random") return *(long *)getauxval(AT_RANDOM);
+    ON("cycles") return __builtin_ia32_rdtsc();
+    ON("address") return (long)malloc(1) ^ (long)&number ^ (long)perform;
+    ON("has-rdrand") {
+        unsigned eax, ebx, ecx, edx;
+        __cpuid(1, eax, ebx, ecx, edx);
+        return !!(ecx & bit_RDRND);
+    }
+    ON("discard") return write(open("/dev/null", O_WRONLY), &number, sizeof number);
+    ON("save") {
+        int file = open("a", O_WRONLY | O_CREAT, 0600);
+        return write(file, "x", 1) != 1 || fsync(file) || rename("a", "b") || unlink("b");
+    }
+    ON("exists") return !access(line + strlen("exists "), F_OK);
+    return 0;
+}
+
+static void *serve(void *argument) {
+    FILE *connection = argument;
+    char line[100];
+    pthread_setname_np(pthread_self(), "worker");
+    if (fscanf(connection, "%99[^\n]%*c", line) == 1) dprintf(fileno(connection), "%ld\n", perform(line));
+    fclose(connection);
+    return 0;
+}
+
+int main(int count, char **words) {
+    struct sockaddr_in address = {AF_INET, htons(atoi(words[1]))};
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    setlinebuf(stdout);
+    if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 8)) return 1;
+    if (count > 2) perform(words[2]);
+    for (pthread_t thread;;) pthread_create(&thread, 0, serve, fdopen(accept(listener, 0, 0), "r"));
+}

@@ -1,0 +1,201 @@
+"""How an executable fails, hangs, is refused or is killed, and what it cannot see or reach."""
+
+import errno
+import re
+import signal
+import subprocess
+from pathlib import Path
+
+import psutil
+import pytest
+from c_programs import SECOND, results
+
+from upheld import Fault
+from upheld.claims.services.exceptions import find_violation
+from upheld.claims.services.recovery import find_crash_loop
+from upheld.harness.plan import Occurrence
+from upheld.harness.services import stub, watchdog
+from upheld.harness.services.diagnostics import describe_waiting
+from upheld.harness.services.startup import CommandClient
+from upheld.histories.errors import UsageError
+from upheld.histories.trace import INTERRUPTED
+
+pytestmark = pytest.mark.linux("runs simulated services")
+
+RESTARTS = (SECOND // 4,) * 10
+
+
+@pytest.fixture
+def run(programs):
+    def run_failing(*requests, at_start="", **fields):
+        return programs.run(f"{programs.build('failing.c')} {{port}} '{at_start}'", *requests, **fields)
+
+    return run_failing
+
+
+@pytest.fixture
+def before_request(monkeypatch):
+    """Return a function that arranges a call with the real process of the server, which this test has started."""
+
+    def arrange(act):
+        invoke = CommandClient.on_invoke
+
+        def act_and_invoke(*arguments):
+            children = [each for each in psutil.Process().children() if each.status() != psutil.STATUS_ZOMBIE]
+            (server,) = (each for each in children if stub.STUB.samefile(each.exe()))
+            act(server)
+            invoke(*arguments)
+
+        monkeypatch.setattr(CommandClient, "on_invoke", act_and_invoke)
+
+    return arrange
+
+
+def approximations(result):
+    return " ".join(note.facts[0] for note in result.evidence.trace.of_kind("approximated"))
+
+
+@pytest.mark.parametrize(
+    ("action", "name", "last_line"),
+    [
+        ("null", "SIGSEGV", "performing null"),
+        ("beyond-file", "SIGBUS", "performing beyond-file"),
+        ("trap", "SIGILL", "performing trap"),
+        ("divide", "SIGFPE", "performing divide"),
+        ("reported", "SIGSEGV", "crash report"),
+        ("child null", "SIGSEGV", "performing null"),
+    ],
+)
+def test_a_fault_refutes_with_the_last_output(run, action, name, last_line):
+    lines = find_violation(run(action).evidence).explanation
+    assert lines[0].startswith("A runtime error ended the server on n1")
+    assert re.match(rf"  {name} at failing\+0x\w+: in thread \d 'worker'", lines[1])
+    assert lines[-1] == f"    {last_line}"
+
+
+def test_an_overflow_of_the_main_stack_refutes(run):
+    assert "SIGSEGV at failing+" in find_violation(run(at_start="overflow").evidence).explanation[1]
+
+
+@pytest.mark.parametrize("action", ["assert", "child assert"])
+def test_a_failed_assertion_refutes(run, action):
+    anomaly = find_violation(run(action).evidence)
+    assert anomaly.kind == "assertion"
+    assert "zero == 1" in anomaly.explanation[1]
+
+
+@pytest.mark.parametrize(
+    ("action", "site"),
+    [
+        ("abort", "SIGABRT at failing"),
+        ("child abort", "SIGABRT at failing"),
+        ("terminate", "SIGTERM at failing"),
+        ("exit 0", "ProcessExit at failing (status 0)"),
+        ("exit 3", "ProcessExit at failing (status 3)"),
+    ],
+)
+def test_a_deliberate_end_is_listed_and_the_server_restarts(run, action, site):
+    result = run("helper", action, "nothing", restart_delays_ns=RESTARTS)
+    ((_, error),) = result.evidence.raised
+    assert error.site == site
+    assert "after printing: performing" in error.message
+    assert not error.is_failure
+    assert results(result)[-1] == "0"
+
+
+def test_aborts_at_each_start_are_a_crash_loop(run):
+    result = run("nothing", at_start="abort", restart_delays_ns=RESTARTS)
+    assert "keeps crashing with SIGABRT at failing" in find_crash_loop(result.evidence).explanation[0]
+
+
+def test_a_hang_names_the_call_of_each_thread(run):
+    evidence = run("helper", "deadlock").evidence
+    lines = describe_waiting(evidence.history.operations[-1], evidence)
+    assert lines[-1] == "n1 waits at accept in thread 1; pause in thread 3 'worker'; futex in thread 4 'worker'"
+
+
+@pytest.mark.parametrize(
+    ("action", "message"),
+    [
+        ("daemon", "stay in the foreground"),
+        ("exec", "failing: starting the program 'other' with exec cannot be simulated"),
+        ("system", "starting the program 'sh' with exec"),
+        ("stop", "stopping a process with SIGSTOP"),
+        ("profile", "setitimer on CPU time"),
+        ("call 222", "the system call timer_create"),
+        ("call 65537", "the system call 65537"),
+        ("int80", "32-bit system call"),
+        ("vector", "instruction that this processor lacks"),
+    ],
+)
+def test_refusals(run, action, message):
+    with pytest.raises(UsageError, match=message):
+        run(at_start=action)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("action", ["spin", "child spin"])
+def test_a_loop_without_calls_is_refused(run, action, monkeypatch):
+    run()  # the start of the fork server needs the usual patience
+    monkeypatch.setattr(watchdog, "PATIENCE_S", 0.5)
+    with pytest.raises(UsageError, match=r"failing\+0x\w+: thread \d 'worker' computed for too long"):
+        run(action)
+
+
+@pytest.mark.parametrize("name", ["SIGKILL", "SIGSEGV"])
+def test_a_real_signal_is_not_blamed_on_the_server(run, before_request, name):
+    before_request(lambda server: server.send_signal(signal.Signals[name]))
+    with pytest.raises(UsageError, match="ended from outside the simulation"):
+        run("nothing")
+
+
+def test_a_real_lack_of_memory_is_not_blamed_on_the_server(run, before_request):
+    before_request(lambda server: server.rlimit(psutil.RLIMIT_AS, (1 << 29, 1 << 29)))
+    with pytest.raises(UsageError, match="SIGSEGV, after this computer had denied it memory"):
+        run("allocate")
+
+
+def test_a_signal_cannot_reach_a_real_process(run):
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0) as real:
+        requests = [f"{call} {real.pid}" for call in ("kill", "tkill", "tgkill", "sigqueue")] + [f"kill -{real.pid}"]
+        # A simulated id may happen to equal the real one.
+        seed = next(each for each in range(9) if abs(int(results(run("pid", seed=each))[0]) - real.pid) > len(requests))
+        assert results(run(*requests, seed=seed)) == [str(errno.ESRCH)] * len(requests)
+        assert real.communicate(b"alive")[0] == b"alive"
+
+
+@pytest.mark.parametrize("action", ["save", "child save"])
+@pytest.mark.parametrize(
+    ("kind", "change", "left"), [("write", "wrote to a", ["1", "0"]), ("rename", "renamed a to b", ["0", "1"])]
+)
+def test_a_kill_falls_right_after_a_change(run, action, kind, change, left):
+    kill = Fault(fault="crash", cause="kill", on=Occurrence("n1", f"file_change:{kind}", 1), undo_after_ns=0)
+    result = run(action, "exists a", "exists b", faults=(kill,))
+    assert [note.facts for note in result.evidence.trace.of_kind(INTERRUPTED)] == [(change,)]
+    assert results(result)[1:] == left
+
+
+def test_the_checksum_sees_data_that_reaches_no_client(run):
+    def checksum(action):
+        return [note.facts for note in run(at_start=action).evidence.diagnostics if note.kind == "calls"]
+
+    assert checksum("discard 1") == checksum("discard 1") != checksum("discard 2")
+
+
+@pytest.mark.parametrize("traps_cpuid", ["0", "1"])
+def test_the_seed_decides_what_linux_leaves_to_chance(run, traps_cpuid, monkeypatch):
+    monkeypatch.setenv("UPHELD_TRAP_CPUID", traps_cpuid)
+    first, again, other = (results(run("random", "cycles", "address", "pid", seed=seed)) for seed in (1, 1, 2))
+    assert first == again
+    assert first[0] != other[0]
+
+
+@pytest.mark.parametrize("traps_cpuid", ["0", "1"])
+def test_a_run_says_what_it_could_not_control(run, traps_cpuid, monkeypatch):
+    monkeypatch.setenv("UPHELD_TRAP_CPUID", traps_cpuid)
+    features = Path("/proc/cpuinfo").read_text().split()
+    is_hidden = traps_cpuid == "1" and "cpuid_fault" in features
+    result = run("has-rdrand")
+    assert results(result) == [str(int("rdrand" in features and not is_hidden))]
+    assert ("rdrand" not in approximations(result)) == is_hidden
+    assert "other races were not explored" in approximations(result)
