@@ -32,6 +32,9 @@ PACKAGED_FILES: Final = frozenset({"/etc/ld.so.cache", "/etc/mime.types", "/etc/
 OWN_EXECUTABLE: Final = "/proc/self/exe"
 SHARED_TEMPORARY: Final = re.compile(r"(/tmp)(?:/+([^/]*)|$)")  # nothing is created there
 
+BYTECODE: Final = re.compile(rf"{HERE}/(.*/)?__pycache__/")
+"""Any import outside the simulator creates these files, which would change the runs of a Python server."""
+
 _mounts: Final[dict[str, str]] = {}
 """The real folder for each folder that the server sees elsewhere."""
 
@@ -90,6 +93,8 @@ def read_path(directory: int, address: int, *, follows: bool = True, creates: bo
         if not parent:
             raise os_error(ENOTDIR)
         name = os.path.join(parent, name)
+    if LINK.executable_command and BYTECODE.match(name):
+        raise os_error(ENOENT)
     name = to_real(name)
     if name.split("/")[1] in LINK.nodes:
         refuse(f"access to {name!r}", "machines share no files, so send the data over the network")
