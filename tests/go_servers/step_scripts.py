@@ -11,6 +11,7 @@ import mmap
 import os
 import re
 import socket
+from functools import cache
 from pathlib import Path
 
 from upheld import Budget, Plan, System, Variant, run_plan
@@ -69,7 +70,7 @@ class Runner:
     def __init__(self, here):
         self.here = here
         builds = GoBuilds()
-        self._systems = {name: self._load(name, builds) for name in ("GO", "PYTHON", "MIXED", "WITH_FILES")}
+        self._system_of = cache(lambda name: self._load(name, builds))
 
     def _load(self, name, builds):
         reference = f"{self.here / 'scripted_services.py'}:{name}"
@@ -93,7 +94,7 @@ class Runner:
         last_ns = operations[-1].at_ns
         fields = {"nodes": 1, "phases": Phases(last_ns, last_ns, last_ns, last_ns + 10 * SECOND), **fields}
         plan = Plan(system="scripted", operations=operations, client_timeout_ns=9 * SECOND, disk_revision=1, **fields)
-        return run_plan(plan, self._systems[service], trace=trace)
+        return run_plan(plan, self._system_of(service), trace=trace)
 
     def check(self, *scripts, **options):
         """Run the scripts, and assert that each step has its expected observation and that nothing is raised."""

@@ -1,4 +1,4 @@
-"""One table of socket and file behaviors, for Go and Python, on real Linux and on simulated machines."""
+"""One table of socket and file behaviors, for Go and Python, on real Linux, in their runtimes and as executables."""
 
 import json
 import subprocess
@@ -6,6 +6,8 @@ import sys
 
 import pytest
 from step_scripts import SOURCES, assert_observed, encode
+
+from upheld.harness.services.stub import STUB
 
 pytestmark = pytest.mark.linux("compares simulated services with Linux")
 
@@ -109,13 +111,18 @@ BEHAVIORS = {
 }
 
 
+@pytest.fixture(scope="module")
+def prebuilt(scripted):
+    executable = scripted.here.parent / "prebuilt"
+    subprocess.run(["go", "build", "-buildvcs=false", "-ldflags=-w", "-o", executable], cwd=SOURCES, check=True)
+    return executable
+
+
 @pytest.fixture(scope="module", params=["GO", "PYTHON"])
-def real_command(request, tmp_path_factory):
+def real_command(request):
     if request.param == "PYTHON":
         return [sys.executable, "-S", SOURCES / "scripted_server.py"]
-    executable = tmp_path_factory.mktemp("build") / "scripted"
-    subprocess.run(["go", "build", "-buildvcs=false", "-ldflags=-w", "-o", executable], cwd=SOURCES, check=True)
-    return [executable]
+    return [request.getfixturevalue("prebuilt")]
 
 
 @pytest.mark.parametrize("behavior", BEHAVIORS)
@@ -128,4 +135,12 @@ def test_real_linux(real_command, behavior, tmp_path):
 @pytest.mark.parametrize("behavior", BEHAVIORS)
 @pytest.mark.parametrize("service", ["GO", "PYTHON"])
 def test_simulated_machine(scripted, service, behavior):
+    scripted.check(BEHAVIORS[behavior], service=service, seed=len(behavior))
+
+
+@pytest.mark.skipif(not STUB.exists(), reason="upheld was installed without the stub")
+@pytest.mark.usefixtures("prebuilt")
+@pytest.mark.parametrize("behavior", BEHAVIORS)
+@pytest.mark.parametrize("service", ["GO_EXECUTABLE", "PYTHON_EXECUTABLE"])
+def test_executable(scripted, service, behavior):
     scripted.check(BEHAVIORS[behavior], service=service, seed=len(behavior))

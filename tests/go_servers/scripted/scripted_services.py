@@ -17,5 +17,7 @@ def ask(call, server):
 
 GO = Service.from_command(GO_COMMAND, ask, port=7000)
 PYTHON = Service.from_command(PYTHON_COMMAND, ask, port=7000)
+GO_EXECUTABLE = Service.from_command("../prebuilt :{port}", ask, port=7000)
+PYTHON_EXECUTABLE = Service.from_command(PYTHON_COMMAND, ask, port=7000, as_executable=True)
 MIXED = Service.from_command({"n1": GO_COMMAND, "n2": PYTHON_COMMAND}, ask, port=7000)
 WITH_FILES = Service.from_command(GO_COMMAND, ask, port=7000, files={"config/node": "{node} {folder} {here}"})

@@ -126,7 +126,10 @@ def _seek(number: int, offset: int, whence: int) -> int:
 
 @system_call("ftruncate")
 def _ftruncate(number: int, size: int) -> None:
-    os.ftruncate(lookup_file(number).descriptor, size)
+    descriptor = lookup_file(number).descriptor
+    if fcntl.fcntl(descriptor, fcntl.F_GETFL) & os.O_ACCMODE == os.O_RDONLY:
+        raise os_error(EINVAL)
+    os.ftruncate(descriptor, size)
 
 
 @system_call("fallocate")

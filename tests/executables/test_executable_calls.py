@@ -1,0 +1,123 @@
+"""The calls of C libraries on files, sockets and maps, on real Linux and on a simulated machine.
+
+The behaviors are functions of programs/calls.c. Those that Go and Python share are in go_servers/test_behaviors.py.
+"""
+
+import re
+import select
+import socket
+import subprocess
+from pathlib import Path
+from uuid import uuid4
+
+import pytest
+from c_programs import SECOND, SOURCES, output
+
+from upheld import Fault, UsageError
+from upheld.harness.services.machine import address_of
+
+
+def list_behaviors(prefix):
+    return re.findall(rf"void ({prefix}_\w+)", (SOURCES / "calls.c").read_text())
+
+
+@pytest.fixture(scope="module")
+def program(programs):
+    return programs.build("calls.c", "-rdynamic", "-ldl")
+
+
+@pytest.fixture
+def perform(programs, program):
+    return lambda name, argument="", **fields: output(programs.run(f"{program} {name} {argument}", **fields))
+
+
+@pytest.mark.parametrize("behavior", list_behaviors("linux"))
+def test_real_linux(programs, program, behavior, tmp_path):
+    ended = subprocess.run([programs.here / program, behavior], cwd=tmp_path, capture_output=True, check=False)
+    assert ended.stdout == b"ok\n"
+
+
+@pytest.mark.parametrize("behavior", [*list_behaviors("linux"), *list_behaviors("machine")])
+def test_simulated_machine(perform, behavior):
+    assert perform(behavior, address_of("n1"), seed=len(behavior)) == ["ok"]
+
+
+@pytest.mark.parametrize(
+    ("step", "name"),
+    [
+        ("make_fifo", "the system call mknod(at)?"),
+        ("set_owner", "fcntl command F_SETOWN"),
+        ("set_async", "ioctl request FIOASYNC"),
+        ("send_ancillary", "sendmsg with ancillary data"),
+    ],
+)
+def test_a_refusal_names_the_feature(perform, step, name):
+    with pytest.raises(UsageError, match=f"{name} cannot be simulated"):
+        perform(step)
+
+
+@pytest.mark.parametrize(
+    ("step", "family", "kind"),
+    [
+        ("dial_port", socket.AF_INET, socket.SOCK_STREAM),
+        ("send_to_port", socket.AF_INET, socket.SOCK_DGRAM),
+        ("dial_path", socket.AF_UNIX, socket.SOCK_STREAM),
+    ],
+)
+def test_a_real_listener_receives_nothing(perform, step, family, kind, tmp_path_factory):
+    with socket.socket(family, kind) as listener:
+        if family == socket.AF_UNIX:
+            address = str(tmp_path_factory.mktemp("unix") / "s")
+            listener.bind(address)
+        else:
+            listener.bind(("127.0.0.1", 0))
+            address = listener.getsockname()[1]
+        if kind == socket.SOCK_STREAM:
+            listener.listen()
+        assert perform(step, address) == ["ok"]
+        assert not select.select([listener], [], [], 0)[0]
+
+
+@pytest.fixture
+def outside(tmp_path):
+    """Yield a file outside the node's folders, and assert that it has not changed."""
+    file = tmp_path / "kept"
+    file.write_text("kept")
+    changed_ns = file.stat().st_ctime_ns
+    yield file
+    assert file.stat().st_ctime_ns == changed_ns
+    assert file.read_text() == "kept"
+
+
+@pytest.mark.parametrize(
+    ("step", "call"),
+    [
+        ("create_file", "writing to"),
+        ("create_through_link", "writing to"),
+        ("link_file", "a hard link to"),
+        ("remove_file", "removing"),
+        ("replace_file", "renaming a file to"),
+        ("change_mode", "changing the mode of"),
+        ("change_times", "changing the times of"),
+        ("change_times_of_reader", "changing the times of"),
+    ],
+)
+def test_a_change_outside_the_folders_is_refused(perform, outside, step, call):
+    with pytest.raises(UsageError, match=f"{call} '.*/kept' cannot be simulated"):
+        perform(step, outside)
+
+
+def test_a_file_that_is_open_for_reading_cannot_be_changed(perform, outside):
+    assert perform("write_through_a_reader", outside) == ["ok"]
+
+
+def test_a_new_name_in_tmp_belongs_to_the_node(perform):
+    path = Path("/tmp", uuid4().hex)
+    assert perform("create_temporary", path) == ["ok"]
+    assert not path.exists()
+
+
+def test_a_power_loss_keeps_the_pages_that_were_synced(perform):
+    crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
+    lines = perform("sync_parts_of_a_file", faults=(crash,), settings={"power_loss": True}, until_s=3)
+    assert lines == ["0 1 0 1", "ok"]
