@@ -266,6 +266,14 @@ void linux_maps_after_fork(void) {
     CHECK(*shared == 7);
 }
 
+void linux_brk(void) {
+    char *start = sbrk(2 * PAGE);
+    start[PAGE] = 1;
+    IN_CHILD CHECK(!brk(start) && sbrk(3 * PAGE) == start && !start[PAGE]);
+    join();
+    CHECK((char *)syscall(SYS_brk, 0) == start + 2 * PAGE && start[PAGE]);
+}
+
 void linux_mremap(void) {
     char *map = mmap(0, PAGE, WRITABLE, MAP_SHARED, file, 0);
     CHECK(mmap(map, PAGE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != map);

@@ -5,6 +5,7 @@ from __future__ import annotations
 import mmap
 import os
 from collections.abc import Hashable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from errno import EINVAL, ENODEV, ENOMEM, EOPNOTSUPP
 from typing import Final
@@ -17,6 +18,7 @@ from .dispatch import EXECUTABLE, refuse_feature, system_call
 from .files import lookup_file, whole_pages
 from .process import PROCESS, Blocked
 
+HEAP_ADDRESS: Final = 0x1F00_0000_0000
 FIRST_ADDRESS: Final = 0x2000_0000_0000
 """Maps are placed from here on. Linux would choose random addresses, which a program may hash."""
 
@@ -207,8 +209,20 @@ def _remap(address: int, size: int, new_size: int, flags: int, target: int) -> i
 
 
 @system_call("brk", only=EXECUTABLE)
-def _keep_break() -> None:
-    """Leave the end of the heap where it is. Allocators then use `mmap`."""
+def _move_break(wanted: int) -> int:
+    """Move the end of the heap if possible, and return where it is."""
+    if not HEAP_ADDRESS <= wanted < FIRST_ADDRESS:
+        return HEAP_ADDRESS + PROCESS.heap_bytes
+    old_end = whole_pages(0, HEAP_ADDRESS + PROCESS.heap_bytes).stop
+    new_end = whole_pages(0, wanted).stop
+    with suppress(OSError):
+        if new_end > old_end:
+            flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | MAP_FIXED_NOREPLACE
+            map_memory(old_end, new_end - old_end, mmap.PROT_READ | mmap.PROT_WRITE, flags, -1, 0)
+        elif new_end < old_end:
+            _unmap(new_end, old_end - new_end)
+        PROCESS.heap_bytes = wanted - HEAP_ADDRESS
+    return HEAP_ADDRESS + PROCESS.heap_bytes
 
 
 @system_call("madvise")

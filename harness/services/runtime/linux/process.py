@@ -67,6 +67,7 @@ class Process:
     Attributes:
         runtime: Whether it is a Go server or an executable.
         id: For an executable, the simulated id of the process that is running.
+        heap_bytes: For an executable, what that process has allocated with `brk`.
         stack_end: For an executable, the address above the stack of its first thread.
         errors: The file with what the runtime itself prints, such as a panic.
         scratch: The address of a large buffer that the program does not use.
@@ -79,6 +80,7 @@ class Process:
         self.scratch = self.context = 0
         self.runtime: Runtime = "go"
         self.id = 0
+        self.heap_bytes = 0
         self.stack_end = 0
         self.numbers = NUMBERS
 

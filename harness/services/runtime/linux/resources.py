@@ -18,13 +18,14 @@ TABLES: Final[tuple[dict[int, Any], ...]] = (TABLE, CLOSE_ON_EXEC, SHARED_MAPS, 
 
 
 class Resources:
-    """The descriptors, shared maps, limits, working directory and umask of a process. Methods act on the running one."""
+    """The descriptors, maps, heap, limits, working directory and umask of a process. Methods act on the running one."""
 
     def __init__(self, process_id: int) -> None:
         self._id = process_id
         self._tables: list[dict[int, Any]] = []
         self._directory = -1
         self._umask = 0
+        self._heap_bytes = 0
         self._is_released = False
         if not PROCESS.id:  # the first process is already running
             PROCESS.id = process_id
@@ -51,12 +52,14 @@ class Resources:
 
     def _save(self) -> None:
         self._tables = [dict(table) for table in TABLES]
+        self._heap_bytes = PROCESS.heap_bytes
         self._directory = real_open(".", os.O_PATH)  # another process may rename it
         self._umask = os.umask(0)
         os.umask(self._umask)
 
     def _restore(self) -> None:
         PROCESS.id = self._id
+        PROCESS.heap_bytes = self._heap_bytes
         for table, saved in zip(TABLES, self._tables, strict=True):
             table.clear()
             table.update(saved)
