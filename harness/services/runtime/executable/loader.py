@@ -161,6 +161,7 @@ class _Stack:
         bottom = place(STACK_GAP_BYTES + STACK_BYTES) + STACK_GAP_BYTES
         PROCESS.execute("mmap", bottom, STACK_BYTES, protection, FIXED | MAP_ANONYMOUS, -1, 0)
         self._top = bottom + STACK_BYTES
+        PROCESS.stack_end = self._top
 
     def push(self, data: bytes) -> int:
         """Push the data, and return its address."""
