@@ -13,7 +13,7 @@ from c_programs import SECOND, results
 from upheld import Fault
 from upheld.claims.services.exceptions import find_violation
 from upheld.claims.services.recovery import find_crash_loop
-from upheld.harness.plan import Occurrence
+from upheld.harness.plan import Occurrence, Phases
 from upheld.harness.services import stub, watchdog
 from upheld.harness.services.diagnostics import describe_waiting
 from upheld.harness.services.startup import CommandClient
@@ -22,7 +22,7 @@ from upheld.histories.trace import INTERRUPTED
 
 pytestmark = pytest.mark.linux("runs simulated services")
 
-RESTARTS = (SECOND // 4,) * 10
+RESTARTS = (SECOND * 2 // 5,)
 
 
 @pytest.fixture
@@ -104,7 +104,7 @@ def test_a_deliberate_end_is_listed_and_the_server_restarts(run, action, site):
 
 
 def test_aborts_at_each_start_are_a_crash_loop(run):
-    result = run("nothing", at_start="abort", restart_delays_ns=RESTARTS)
+    result = run(at_start="abort", restart_delays_ns=RESTARTS, phases=Phases(1, SECOND // 2, SECOND, SECOND))
     assert "keeps crashing with SIGABRT at failing" in find_crash_loop(result.evidence).explanation[0]
 
 
