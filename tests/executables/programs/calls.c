@@ -317,6 +317,14 @@ void linux_own_program_and_stack(void) {
     CHECK(stack < (void *)&size && (void *)&size < stack + size);
 }
 
+void linux_own_descriptors(void) {
+    struct dirent **entries;
+    dup2(file, 99);
+    int count = scandir("/proc/self/fd", &entries, 0, alphasort);
+    CHECK(count > 0 && !strcmp(entries[count - 1]->d_name, "99"));
+    CHECK(readlink("/proc/self/fd/99", buffer, PAGE) > 0 && !strcmp(buffer, realpath("a", 0)));
+}
+
 // Behaviors of a simulated machine.
 
 static int is_address(void *address, const char *text) {

@@ -19,7 +19,7 @@ from ..paths import STREAMS, is_own
 from ..syncs import JOURNAL, begin_fsync
 from .descriptors import OpenFile, add, lookup, open_output
 from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
-from .paths import DEVICES, read_name, read_path, require_own
+from .paths import DEVICES, OWN_DESCRIPTORS, read_name, read_path, require_own
 from .process import PROCESS, Blocked
 from .record_locks import RECORD_LOCKS, unlock_all
 from .system import getpid
@@ -72,6 +72,10 @@ class RandomDevice(DiskFile):
         return os.urandom(size)
 
 
+class DescriptorFolder(DiskFile):
+    """The folder in /proc that lists the descriptors. The real root stands in for it in other calls."""
+
+
 def whole_pages(start: int, end: int) -> range:
     """Return the bytes that Linux writes back to sync this part of a file."""
     return range(start - start % PAGESIZE, end + -end % PAGESIZE)
@@ -89,6 +93,8 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
     name = read_name(address)
     if name in STREAMS - DEVICES:
         return open_output()
+    if name.rstrip("/") == OWN_DESCRIPTORS and PROCESS.is_executable:
+        return add(DescriptorFolder(os.open("/", os.O_RDONLY), flags))
     if (contents := system_file(name)) is not None:
         if flags & CHANGE_FLAGS:
             require_own("writing to", name)

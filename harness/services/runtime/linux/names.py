@@ -11,11 +11,13 @@ from ..files import file_status_at
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..paths import path_of
+from .descriptors import lookup
 from .dispatch import GO, check_flags, system_call
 from .files import lookup_file
 from .paths import (
     AT_FDCWD,
     AT_SYMLINK_NOFOLLOW,
+    OWN_DESCRIPTORS,
     OWN_EXECUTABLE,
     is_mount,
     read_name,
@@ -113,6 +115,9 @@ def _readlink(directory: int, address: int, buffer: int, size: int) -> int:
         raise os_error(EINVAL)
     if name == OWN_EXECUTABLE:
         target = to_virtual(LINK.executable_command[0]) if PROCESS.is_executable else GO_EXECUTABLE
+    elif os.path.dirname(name) == OWN_DESCRIPTORS and PROCESS.is_executable:
+        file = lookup(int(os.path.basename(name)))
+        target = to_virtual(path_of(file.descriptor)) or "anon_inode:[upheld]"
     else:
         target = to_virtual(os.readlink(read_path(directory, address, follows=False)))
     return PROCESS.write(buffer, os.fsencode(target)[:size])

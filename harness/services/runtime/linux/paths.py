@@ -29,6 +29,7 @@ HIDDEN: Final = re.compile(r"/(proc|sys|dev|etc|run|usr(/local)?/share/mime)(/|$
 """The folders that describe the real computer. The server finds `system_files` in them, and what `is_visible`."""
 
 PACKAGED_FILES: Final = frozenset({"/etc/ld.so.cache", "/etc/mime.types", "/etc/protocols", "/etc/services"})
+OWN_DESCRIPTORS: Final = "/proc/self/fd"
 OWN_EXECUTABLE: Final = "/proc/self/exe"
 SHARED_TEMPORARY: Final = re.compile(r"(/tmp)(?:/+([^/]*)|$)")  # nothing is created there
 

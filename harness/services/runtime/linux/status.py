@@ -13,13 +13,14 @@ from typing import Final, NamedTuple
 from ..file_status import BLOCK_BYTES
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
-from .descriptors import lookup
+from .descriptors import TABLE, lookup
 from .dispatch import EXECUTABLE, GO, check_flags, system_call
-from .files import lookup_file
+from .files import DescriptorFolder, DiskFile, lookup_file
 from .paths import (
     AT_EMPTY_PATH,
     AT_FDCWD,
     AT_SYMLINK_NOFOLLOW,
+    OWN_DESCRIPTORS,
     OWN_EXECUTABLE,
     is_visible,
     read_name,
@@ -33,6 +34,7 @@ from .system_files import system_status
 OUTSIDE_TIME_NS: Final = 1_500_000_000 * 10**9
 """The time of all files outside the machine's folders."""
 
+LINK_STATUS: Final = os.stat_result((stat.S_IFLNK | 0o777, *[0] * 9))
 DIRECTORY_ENTRY: Final = struct.Struct("=QqHB")
 EXT4_MAGIC: Final = 0xEF53
 DISK_BLOCKS: Final = 1 << 26
@@ -98,7 +100,7 @@ def _status_at(directory: int, address: int, flags: int) -> _Status:
     path = read_path(directory, address, follows=follows)
     simulated = _simulate(os.stat(path, follow_symlinks=follows), path)
     if name == OWN_EXECUTABLE and not follows:
-        return simulated._replace(mode=stat.S_IFLNK | 0o777, size=0)
+        return simulated._replace(mode=LINK_STATUS.st_mode, size=0)
     return simulated
 
 
@@ -133,8 +135,8 @@ def _access(directory: int, address: int, mode: int) -> None:
 def _list(number: int, buffer: int, size: int) -> int:
     directory = lookup_file(number, ENOTDIR)
     if directory.unlisted is None:
-        directory.unlisted = deque(_list_names(directory.descriptor))
-    folder = path_of(directory.descriptor)
+        directory.unlisted = deque(_list_names(directory))
+    folder = OWN_DESCRIPTORS if isinstance(directory, DescriptorFolder) else path_of(directory.descriptor)
     entries = b""
     while directory.unlisted:
         with suppress(FileNotFoundError):  # it was removed in the meantime
@@ -148,17 +150,19 @@ def _list(number: int, buffer: int, size: int) -> int:
     return PROCESS.write(buffer, entries)
 
 
-def _list_names(descriptor: int) -> list[str]:
-    names = os.listdir(descriptor)
+def _list_names(directory: DiskFile) -> list[str]:
+    if isinstance(directory, DescriptorFolder):
+        return [str(number) for number in sorted(TABLE)]
+    names = os.listdir(directory.descriptor)
     if not PROCESS.is_executable:
         return names
-    folder = path_of(descriptor)
+    folder = path_of(directory.descriptor)
     return [".", "..", *(name for name in names if is_visible(os.path.join(folder, name)))]
 
 
 def _encode_entry(folder: str, name: str) -> bytes:
     path = os.path.normpath(os.path.join(folder, name))
-    status = os.lstat(path)
+    status = LINK_STATUS if folder == OWN_DESCRIPTORS else os.lstat(path)
     encoded = os.fsencode(name)
     length = (DIRECTORY_ENTRY.size + len(encoded)) // 8 * 8 + 8  # with a final zero, and aligned
     position = int(PROCESS.is_executable)  # `lseek` refuses any but 0, so `seekdir` cannot rewind by mistake

@@ -15,7 +15,7 @@ from ..link import LINK
 from ..network.declared import NAMES
 from ..network.names import hosts
 from ..paths import STREAMS
-from .paths import DEVICES
+from .paths import DEVICES, OWN_DESCRIPTORS
 from .process import PROCESS
 from .system import BACKLOG_MAX, MEMORY_BYTES, PROCESSORS, STACK_BYTES, USER_ID, getpid
 
@@ -73,6 +73,7 @@ EXECUTABLE_FILES: Final[dict[str, Callable[[], str]]] = {
     "/proc/cpuinfo": _describe_processors,
     "/proc/loadavg": lambda: f"0.00 0.00 0.00 1/1 {getpid()}\n",
     "/proc/meminfo": _describe_memory,
+    **dict.fromkeys(("/etc/mtab", "/proc/mounts", "/proc/self/mounts"), lambda: "/dev/root / ext4 rw 0 0\n"),
     "/proc/stat": _describe_activity,
     "/proc/self/cmdline": lambda: "".join(f"{word}\0" for word in LINK.executable_command[1]),
     "/proc/self/maps": _list_maps,
@@ -83,8 +84,8 @@ EXECUTABLE_FILES: Final[dict[str, Callable[[], str]]] = {
     "/sys/devices/system/cpu/online": lambda: f"0-{PROCESSORS - 1}\n",
     "/sys/devices/system/cpu/possible": lambda: f"0-{PROCESSORS - 1}\n",
 }
-FOLDERS: Final = frozenset({"/dev", "/proc", "/proc/self"})
-"""These cannot be opened, but `realpath` must find them on its way to a file."""
+FOLDERS: Final = frozenset({"/dev", "/proc", "/proc/self", OWN_DESCRIPTORS})
+"""Only the last can be opened, but `realpath` must find the others on its way to a file."""
 
 
 def system_file(name: str) -> bytes | None:
