@@ -77,7 +77,7 @@ def test_an_overflow_of_the_main_stack_refutes(run):
     assert "SIGSEGV at failing+" in find_violation(run(at_start="overflow").evidence).explanation[1]
 
 
-@pytest.mark.parametrize("action", ["assert", "child assert"])
+@pytest.mark.parametrize("action", ["assert", "child assert", "reported-assert"])
 def test_a_failed_assertion_refutes(run, action):
     anomaly = find_violation(run(action).evidence)
     assert anomaly.kind == "assertion"

@@ -23,7 +23,7 @@ static volatile long zero;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 static void report_and_raise(int number) {
-    puts("crash report");
+    for (int i = 0; i < 20; i++) puts("crash report");
     signal(number, SIG_DFL);
     raise(number);
 }
@@ -41,6 +41,7 @@ static long perform(const char *line) {
     ON("reported") return signal(SIGSEGV, report_and_raise), perform("null");
     ON("abort") abort();
     ON("assert") assert(zero == 1);
+    ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");
     ON("exit") exit(number);
     ON("terminate") raise(SIGTERM);
     ON("child") {

@@ -1,7 +1,7 @@
 """Explains why a process ended, and where the threads of a hanging server wait.
 
 A fault such as SIGSEGV refutes the server, unless the real computer caused it. An exit or an abort may be a deliberate
-answer to a fault of the plan, so it is only listed, unless the server has just printed that an assertion failed.
+answer to a fault of the plan, so it is only listed, unless an abort follows the message of a failed assertion.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 RUNTIME_ERRORS: Final = frozenset({SIGSEGV, SIGBUS, SIGILL, SIGFPE})
 ABORTS: Final = frozenset({SIGABRT, SIGTRAP})
-FAILED_ASSERTION: Final = r"(?i)\bassertion\b.*\bfailed\b"
+FAILED_ASSERTION: Final = re.compile(r"""\bassertion( [`'"(].*)? failed\b""", re.IGNORECASE)
 OUTPUT_LINES_MAX: Final = 8
 
 VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
@@ -52,6 +52,7 @@ class Failures:
 
     def on_end(self, status: int) -> None:
         """Report that the running process ends with this wait status. If it is the first, end the machine."""
+        STUB.read_frame()  # it raises `ServerEnded` if the real process was killed, which would be the true cause
         is_first = TASKS.current.process is TASKS.first
         if os.WIFSIGNALED(status):
             self._on_signal(status, is_first=is_first)
@@ -78,16 +79,18 @@ class Failures:
         place = f"in thread {_name_thread(thread)}"
         if not is_first:
             place += " of a child process"
-        lines = tuple(map(shorten, OUTPUT.last_lines(OUTPUT_LINES_MAX)))
-        assertions = [line for line in lines if re.search(FAILED_ASSERTION, line)]
+        message = shorten(_add_last_message(place))
+        lines = OUTPUT.last_lines()
+        assertions = [line for line in lines if FAILED_ASSERTION.search(line)]
         if number in RUNTIME_ERRORS:
-            LINK.emit("raised", kind, place, location, "", {"violates": "runtime-check", "details": lines})
+            details = tuple(map(shorten, lines[-OUTPUT_LINES_MAX:]))
+            LINK.emit("raised", kind, message, location, "", {"violates": "runtime-check", "details": details})
         elif number in ABORTS and assertions:
-            LINK.emit("raised", kind, assertions[-1], location, place, {"violates": "assertion"})
+            LINK.emit("raised", kind, shorten(assertions[-1]), location, place, {"violates": "assertion"})
         elif number in ABORTS and not is_first:
-            LINK.emit("raised", kind, shorten(_add_last_message(place)), location, "", {})
+            LINK.emit("raised", kind, message, location, "", {})
         if is_first:
-            crash(kind, _add_last_message(place), location)
+            crash(kind, message, location)
 
     def _find_outside_cause(self, number: int, instruction: int) -> str:
         """Return a phrase if the real computer explains a fatal signal, or "" if the server is to blame."""

@@ -252,6 +252,8 @@ static void on_protection_fault(greg_t *registers) {
         emulate_rdtsc(registers);
         registers[REG_RCX] = 0;
         count_reading(registers);
+    } else if (skip_instruction(registers, "\xcd\x80")) {  // int 0x80, on a kernel without 32-bit calls
+        ask(FOREIGN_CALL, registers);
     } else {
         ask(FAULT, registers);
     }

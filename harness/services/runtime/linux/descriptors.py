@@ -150,10 +150,10 @@ class Output(File):
         lines += [line for usage in usages for line in usage.splitlines() if not line.endswith(":")]
         return next((line for line in reversed(lines) if line[:1].strip()), "")
 
-    def last_lines(self, limit: int) -> list[str]:
-        """Return the last lines that are not blank."""
+    def last_lines(self) -> list[str]:
+        """Return the lines of the latest writes, except blank ones."""
         lines = b"".join(self._latest).decode(errors="replace").splitlines()
-        return [line for line in lines if line.strip()][-limit:]
+        return [line for line in lines if line.strip()]
 
     def _record(self, data: bytes) -> None:
         self._latest.append(data)
