@@ -38,8 +38,8 @@ def _explain(error: NodeError, time_ns: int) -> tuple[str, ...]:
     raised = f"  {error.site}: {error.message}".removesuffix(": ")
     if error.violates == "invariant":
         return f"The invariant is violated {place}:", raised
+    output = ["  Its last output:", *(f"    {line}" for line in error.details)] if error.details else []
     if error.violates == "runtime-check":
-        output = ["  Its last output:", *(f"    {line}" for line in error.details)] if error.details else []
         return f"A runtime error ended the server {place}:", raised, *output
     problem = "An assertion failed" if error.violates else "An exception was raised"
-    return f"{problem} {place}{error.occasion and ', '}{error.occasion}:", raised
+    return f"{problem} {place}{error.occasion and ', '}{error.occasion}:", raised, *output

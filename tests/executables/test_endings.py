@@ -82,6 +82,7 @@ def test_a_failed_assertion_refutes(run, action):
     anomaly = find_violation(run(action).evidence)
     assert anomaly.kind == "assertion"
     assert "zero == 1" in anomaly.explanation[1]
+    assert anomaly.explanation[2] == "  Its last output:"
 
 
 @pytest.mark.parametrize(

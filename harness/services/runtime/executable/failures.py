@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 RUNTIME_ERRORS: Final = frozenset({SIGSEGV, SIGBUS, SIGILL, SIGFPE})
 ABORTS: Final = frozenset({SIGABRT, SIGTRAP})
 FAILED_ASSERTION: Final = re.compile(r"""\bassertion( [`'"(].*)? failed\b""", re.IGNORECASE)
-OUTPUT_LINES_MAX: Final = 8
+OUTPUT_LINES_MAX: Final = 6
 
 VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
 """The first bytes of the instructions of AVX and later extensions, which only some processors have."""
@@ -82,11 +82,12 @@ class Failures:
         message = shorten(_add_last_message(place))
         lines = OUTPUT.last_lines()
         assertions = [line for line in lines if FAILED_ASSERTION.search(line)]
+        details = tuple(map(shorten, lines[-OUTPUT_LINES_MAX:]))
         if number in RUNTIME_ERRORS:
-            details = tuple(map(shorten, lines[-OUTPUT_LINES_MAX:]))
             LINK.emit("raised", kind, message, location, "", {"violates": "runtime-check", "details": details})
         elif number in ABORTS and assertions:
-            LINK.emit("raised", kind, shorten(assertions[-1]), location, place, {"violates": "assertion"})
+            assertion = shorten(assertions[-1])
+            LINK.emit("raised", kind, assertion, location, place, {"violates": "assertion", "details": details})
         elif number in ABORTS and not is_first:
             LINK.emit("raised", kind, message, location, "", {})
         if is_first:
