@@ -92,7 +92,9 @@ class Scheduler:
         elif self._calls == self._stalling_call:
             thread.until_ns = LINK.now_ns + self._rng.choice(HANDLER_STALLS_NS)
         elif self._rng.random() < self._call_stall_rate:
-            thread.until_ns = LINK.now_ns + self._rng.choice(CALL_STALLS_NS)
+            thread.until_ns = LINK.now_ns
+            if LINK.sends:  # a start has so many calls that their stalls would add up to an outage
+                thread.until_ns += self._rng.choice(CALL_STALLS_NS)
         else:
             return False
         thread.is_ready = bool
