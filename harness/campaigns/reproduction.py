@@ -15,6 +15,7 @@ from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
 from ..programs.bridge.executable import find_executable
 from ..shrinking.budget import (
+    EXECUTABLE_MACHINES,
     GOROUTINE_NODES,
     HOSTED_NODES,
     PYTHON_NODES,
@@ -43,6 +44,7 @@ from .checking import apply_checker, depends_on_heal
 from .determinism import check_program
 from .properties import Property
 from .run_group import RunGroup
+from .source import describe_executables
 from .violations import Refutation, in_causal_order
 
 
@@ -168,7 +170,7 @@ class Reproduction:
     def _choose_weights(self, plan: Plan) -> Weights:
         """Return the weights for what runs the plan's nodes."""
         if plan.python:
-            return SERVICE_MACHINES
+            return EXECUTABLE_MACHINES if describe_executables(self.group.origin) else SERVICE_MACHINES
         program = program_of(self.group.origin)
         if program is None:
             return PYTHON_NODES

@@ -14,7 +14,7 @@ import psutil
 from ..commands.description import ClusterDescription, CommandLine
 from . import stub
 from .executables import Executable, traps_cpuid
-from .go_layout import HERE
+from .fixed_layout import HERE
 from .processes import ENVIRONMENT, ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
@@ -26,7 +26,7 @@ PYTHON_VARIABLES: Final = {**ENVIRONMENT, "PYTHONDONTWRITEBYTECODE": "1", "PYTHO
 def executable_command(
     command: CommandLine, executable: Executable, cluster: ClusterDescription, folder: Path, hash_seed: int
 ) -> CommandLine:
-    """Return the arguments and the whole environment of a server, given its command in a `GoLayout`."""
+    """Return the arguments and the whole environment of a server, given its command in a `FixedLayout`."""
     name, *arguments = with_fixed_paths(command.words, cluster, folder)
     if "/" not in command.words[0]:
         name = str(executable.path)  # the server has another PATH, and may look for its own files

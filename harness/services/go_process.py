@@ -10,7 +10,7 @@ from ..commands.description import ClusterDescription, CommandLine
 from ..commands.go_run import GoProgram
 from ..programs.go.servers import ServerBuild
 from ..programs.go.virtual_time import ENVIRONMENT
-from .go_layout import EXECUTABLE
+from .fixed_layout import EXECUTABLE
 from .processes import ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
@@ -19,7 +19,7 @@ RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": 
 
 
 def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
-    """Return the arguments and the whole environment of a server, given its command in a `GoLayout`."""
+    """Return the arguments and the whole environment of a server, given its command in a `FixedLayout`."""
     words = command.words[len(command.words) - len(program.arguments) :]
     debugging = [command.environment.get("GODEBUG"), ENVIRONMENT["GODEBUG"]]
     environment = {

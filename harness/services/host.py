@@ -19,7 +19,7 @@ from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
 from .definition import Service, cluster_of
 from .executables import Executables
-from .go_layout import GoLayout
+from .fixed_layout import FixedLayout
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
@@ -116,7 +116,7 @@ class ServiceHost:
             root,
             cluster=cluster,
             layout=Layout(cluster, service.addresses, plan.node_ids),
-            go_layout=GoLayout(cluster, service.addresses, plan.node_ids),
+            fixed_layout=FixedLayout(cluster, service.addresses, plan.node_ids),
             builds=self.builds,
             executables=self.executables,
             targets=service.targets,

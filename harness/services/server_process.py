@@ -21,7 +21,7 @@ import psutil
 from ...histories.errors import UsageError
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.placeholders import with_absolute_paths
-from .go_layout import HERE
+from .fixed_layout import HERE
 from .processes import ForkServer, MachineProcess
 from .tree import HOME, TEMPORARY
 from .watchdog import wait_for_reply

@@ -37,6 +37,7 @@ PYTHON_NODES: Final = Weights(event=1)
 HOSTED_NODES: Final = Weights(event=10)  # one process hosts all nodes, and outlives the run
 GOROUTINE_NODES: Final = Weights(event=6, start=1_000)  # most events are idle wake-ups, which need no decoding
 SERVICE_MACHINES: Final = Weights(event=20, start=2_000, client=2_000)  # each machine is a fork
+EXECUTABLE_MACHINES: Final = Weights(event=60, start=15_000, client=2_000)  # a start makes hundreds of system calls
 MAELSTROM_NODES: Final = Weights(event=20, start=5_000)  # a start usually loads an interpreter
 
 

@@ -93,6 +93,13 @@ def test_a_replay_names_another_executable_library_and_processor(failure, tmp_pa
 
 
 @pytest.mark.slow
+def test_the_debugger_is_refused(failure):
+    done = command(failure, "replay", "latest", "--debug-at", "n1@0s")
+    assert done.returncode == 2
+    assert "pdb cannot stop in the executable of n1" in done.stderr
+
+
+@pytest.mark.slow
 def test_a_worker_with_another_executable_is_refused(programs, tmp_path):
     origin = write_project(programs, tmp_path)
     system = determinism.load_system(f"{origin}:SYSTEM")

@@ -6,7 +6,7 @@ import os
 from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE
 from typing import Final
 
-from ...go_layout import EXECUTABLE as GO_EXECUTABLE
+from ...fixed_layout import EXECUTABLE as GO_EXECUTABLE
 from ..files import file_status_at
 from ..link import LINK
 from ..network.descriptors import os_error

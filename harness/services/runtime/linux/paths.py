@@ -1,4 +1,4 @@
-"""Translates between the paths that the server sees (see `go_layout`) and real ones, and decides what it may touch."""
+"""Translates between the paths that the server sees (see `fixed_layout`) and real ones, and decides what it may touch."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from errno import ENOENT, ENOTDIR
 from pathlib import Path
 from typing import Final
 
-from ...go_layout import HERE
+from ...fixed_layout import HERE
 from ...tree import HOME, TEMPORARY
 from ..errors import refuse
 from ..files import file_status_at

@@ -1,6 +1,6 @@
-"""The paths that a Go server sees in place of real ones.
+"""The paths that a Go server or an executable sees in place of real ones.
 
-The lengths of strings decide when Go collects garbage, and so how it schedules goroutines. A server therefore has its
+The lengths of strings decide when a program allocates or collects garbage, and so its schedule. A server therefore has its
 folder at `/n1`, `/n2`, ..., and that of the description at `/here`, in every run and on every computer.
 """
 
@@ -18,8 +18,8 @@ HERE: Final = "/here"
 EXECUTABLE: Final = "/server"
 
 
-class GoLayout(Layout):
-    """The placeholders of a cluster, with the paths for Go servers."""
+class FixedLayout(Layout):
+    """The placeholders of a cluster, with these paths."""
 
     def __init__(self, cluster: ClusterDescription, addresses: object, nodes: Sequence[str]) -> None:
         super().__init__(replace(cluster, file=Path(HERE, cluster.file.name)), addresses, nodes)
