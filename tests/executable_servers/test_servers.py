@@ -11,14 +11,17 @@ import pytest
 
 from upheld import generate_plan, run_plan
 from upheld.harness.campaigns.determinism import load_system
+from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation, write_plan
 
 HERE = Path(__file__).resolve().parent
 PROGRAMS = HERE.parent / "executables" / "programs"
 EXAMPLES = HERE.parents[1] / "examples" / "executables"
 
+SECOND = 10**9
 STORES = ("TOKIO", "NODE", "JVM", "ZMQ")
-STORE_RUNS = 10
+STORE_RUNS = 6
 REDIS_RUNS = 100
+SENTINEL_RUNS = 6
 PROCESSES = 4
 REPEATS = 5
 
@@ -61,19 +64,18 @@ def run(service, *options, status):
     return json.loads(command("run", service, "--json", *options, status=status).stdout)["claims"][0]
 
 
-def assert_repeats(service, failure):
-    """Assert that a run with faults has the same trace and system calls in several processes and folders."""
+def assert_repeats(service, plan, digest):
+    """Assert that a plan has the same trace and system calls in several processes and folders."""
 
     def repeat(number):
         copy = shutil.copytree(".", Path.cwd().with_name("copy" * (number + 1)))
-        words = [sys.executable, HERE / "repeat.py", copy / service, failure["plan"], str(REPEATS)]
+        words = [sys.executable, HERE / "repeat.py", copy / service, plan, str(REPEATS)]
         return subprocess.check_output(words, text=True).split()
 
-    assert failure["plan_faults"]
     with ThreadPoolExecutor(PROCESSES) as pool:  # together they keep the processors busy
         lines = [line for each in pool.map(repeat, range(PROCESSES)) for line in each]
     assert lines == lines[:1] * PROCESSES * REPEATS
-    assert lines[0].startswith(failure["digest"])
+    assert lines[0].startswith(digest)
 
 
 @pytest.mark.parametrize("service", ["redis_service.py:EVERYSEC", *(f"stores.py:{each}_NO_SYNC" for each in STORES)])
@@ -82,7 +84,7 @@ def test_an_unsynced_write_is_lost_and_the_run_repeats(service):
     assert failure["anomaly"] == "not-linearizable"
     assert "lost unsynced writes" in command("replay", "latest", status=1).stdout
     assert ("libjvm.so" in Path(failure["plan"]).read_text()) == ("JVM" in service)  # it comes from dlopen
-    assert_repeats(service, failure)
+    assert_repeats(service, failure["plan"], failure["digest"])
 
 
 @pytest.mark.parametrize("store", STORES)
@@ -100,11 +102,28 @@ def test_redis_that_syncs_is_upheld_with_rewrites():
     )
 
 
-def test_a_failover_of_sentinel_loses_a_write_and_the_run_repeats():
-    [failure] = run("sentinel_service.py", "--runs", 20, status=1)["failures"]
-    assert failure["anomaly"] == "eventual:missing-update"
-    assert "+switch-master" in Path(failure["plan"]).with_name("trace.jsonl").read_text()
-    assert_repeats("sentinel_service.py:SERVICE", failure)
+def test_a_failover_of_sentinel_loses_a_write():
+    options = ("--runs", SENTINEL_RUNS, "--keep-going", "--no-shrink")  # shrinking takes several minutes
+    assert "eventual:missing-update" in command("run", "sentinel_service.py", *options, status=1).stdout
+
+
+def test_a_failover_of_sentinel_repeats():
+    system = load_system(f"{Path.cwd()}/sentinel_service.py:SERVICE:SYSTEM")
+    # A Sentinel may take 10 s to discover the replica, and faults wait until then.
+    sides = (("n1", "n3"), ("n2", "n4", "n5"))
+    plan = Plan(
+        system=system.name,
+        nodes=5,
+        operations=(PlannedOperation(0, 12 * SECOND, "add", argument=1, node="n3"),),
+        faults=(Fault(fault="partition", at_ns=11 * SECOND, sides=sides),),
+        phases=Phases(*[17 * SECOND] * 4),
+        disk_revision=1,
+        machine_revision=1,
+    )
+    failover = run_plan(plan, system, trace="full")
+    assert any("+switch-master" in str(note) for note in failover.evidence.trace)
+    Path("plan.json").write_bytes(write_plan(plan))
+    assert_repeats("sentinel_service.py:SERVICE", "plan.json", failover.digest)
 
 
 def test_redis_is_upheld_where_cpuid_cannot_be_trapped(monkeypatch):

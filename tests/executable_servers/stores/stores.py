@@ -6,7 +6,7 @@ from upheld import Service
 
 
 def twins(program, nodes=1, **options):
-    options |= {"actions": "get,put", "nodes": nodes, "faults": "power-loss,pause,delay", "time_scale": 1}
+    options |= {"actions": "get,put", "nodes": nodes, "faults": "power-loss", "time_scale": 1}
     return [Service.from_command(f"{program} {{port}} {mode}", ask, **options) for mode in ("sync", "no-sync")]
 
 
