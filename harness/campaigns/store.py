@@ -59,7 +59,7 @@ from ..world import (
     encode_manifest,
 )
 from .source import code_digest
-from .toolchain import describe_toolchain, find_external_program
+from .toolchain import describe_origin_toolchain
 
 Verdicts: TypeAlias = Mapping[str, Verdict] | Sequence[Mapping[str, Any]]
 """The verdict of each claim, or one object per claim with `claim` and the fields from `describe`."""
@@ -102,7 +102,7 @@ class Store:
     def with_source(self, plan: Plan, name: str, origin: str) -> Plan:
         """Return the plan to save under `name`, with the system's module, the digest of its code and its toolchain."""
         source = code_digest(filter(None, [origin]))
-        toolchain = describe_toolchain(find_external_program(origin))
+        toolchain = describe_origin_toolchain(origin)
         expect = replace(plan.expect, source=source, toolchain=toolchain, causal_revision=CAUSAL_REVISION.get())
         return replace(self.with_module(plan, name, origin), expect=expect)
 

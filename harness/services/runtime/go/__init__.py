@@ -1,8 +1,7 @@
-"""Lets a machine act as the operating system of a Go server.
+"""Runs a Go server on the system calls of `linux`.
 
-The server is a second process, on the hosting runtime of `programs.go`, which has virtual time and one thread. It
-forwards each system call here, where the call uses the sockets and files that a Python program would. Both kinds of
-program therefore share one model of the network and of the disk. The server itself can open nothing (`confinement`).
+The server is built with the hosting runtime of `programs.go`, which has virtual time and one thread. That runtime
+schedules its own goroutines, and forwards each system call. The server itself can open nothing (`confinement`).
 
-`server` has the main loop, and `process` the protocol. The other modules each register a group of system calls.
+`server` has the main loop, and `failures` finds the lines at which the server fails or waits.
 """

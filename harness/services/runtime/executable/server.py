@@ -1,0 +1,153 @@
+"""The main loop of a machine with an executable: it answers the requests of one thread at a time."""
+
+from __future__ import annotations
+
+import os
+from _socket import MSG_NOSIGNAL
+from collections.abc import Callable
+from contextlib import suppress
+from errno import ENOMEM, EPIPE
+from pathlib import Path
+from signal import SIGPIPE
+from typing import Final, NoReturn
+
+from ..clocks import UPTIME_NS
+from ..errors import refusing
+from ..link import LINK
+from ..linux.dispatch import EXECUTABLE, decode, perform
+from ..linux.memory_maps import MAP_HUGETLB
+from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
+from ..linux.startup import start
+from ..linux.system import MEMORY_BYTES
+from ..linux.table import NAMES
+from ..linux.waits import CLOCK, Wait
+from ..scheduler import SCHEDULER
+from . import attributes, signal_files  # noqa: F401  # they register their system calls
+from .checksum import Checksum
+from .delivery import deliver_fault, deliver_signals, end_if_killed, is_interrupted
+from .failures import FAILURES, list_waiting_calls
+from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
+from .loader import load
+from .scheduling import Scheduler, back_off, block
+from .signals import SI_USER, Signal, send
+from .tasks import TASKS, Thread
+
+ARCH_SET_CPUID: Final = 0x1012
+
+RACES_UNEXPLORED: Final = "threads switched only at system calls, so other races were not explored"
+RANDOMNESS_VISIBLE: Final = "cpuid cannot be trapped here, so a server that uses rdrand may not replay"
+
+REQUESTS: Final[dict[int, tuple[str, Callable[[], int]]]] = {
+    SPIN: ("a loop that reads the clock", lambda: back_off(KEEP)),
+    FAULT: ("a fault", deliver_fault),
+    FOREIGN_CALL: ("int 0x80", refusing("a 32-bit system call (int 0x80)", "use `upheld live`")),
+    STUCK: ("a loop", FAILURES.on_stuck),
+}
+"""The name and the handler of each request that is no system call."""
+
+SEND_FLAGS: Final = {"sendto": 3, "sendmsg": 2, "sendmmsg": 3}
+"""The position of the flags among the arguments."""
+
+
+def run_server(here: Path) -> NoReturn:
+    """Load the program into the stub that the simulator has started for this machine, and serve it until either ends."""
+    path, words, variables = LINK.executable_command
+    FAILURES.program = os.path.basename(words[0])
+    LINK.locate_caller = lambda: [FAILURES.program]
+    LINK.on_query = list_waiting_calls
+    LINK.emit("approximated", RACES_UNEXPLORED)
+    CLOCK.now_ns = LINK.now_ns
+    try:
+        start(here, EXECUTABLE)
+    except ServerEnded:
+        LINK.end("refused", "simulating an executable needs seccomp filters; allow them here, or use `upheld live`")
+    # The scheduler of Python threads would count calls on sockets, and stall the machine as a spinning thread.
+    with suppress(ServerEnded), SCHEDULER.frozen():
+        STUB.start()
+        TASKS.start(os.fsencode(FAILURES.program))
+        _trap_cpuid()
+        FAILURES.image = load(path, words, variables)
+        _Server().run()
+    LINK.end("refused", f"{FAILURES.program} was ended from outside the simulation; check whether memory ran out")
+
+
+def _trap_cpuid() -> None:
+    if LINK.traps_cpuid:
+        with suppress(OSError):
+            PROCESS.execute("arch_prctl", ARCH_SET_CPUID, 0)
+            return
+    LINK.emit("approximated", RANDOMNESS_VISIBLE)
+
+
+class _Server:
+    def __init__(self) -> None:
+        self._scheduler = Scheduler()
+        self._checksum = Checksum() if LINK.sums_calls else None
+        self._names = NAMES | {number: name for number, (name, _) in REQUESTS.items()}
+        self._request_handlers = dict(REQUESTS.values())
+
+    def run(self) -> NoReturn:
+        thread = TASKS.current
+        result = KEEP
+        while True:
+            self._run_to_next_call(thread, result)
+            if self._scheduler.maybe_stall(thread):
+                thread = self._scheduler.switch()
+            while True:
+                try:
+                    result = self._answer(thread)
+                    break
+                except Blocked as blocked:
+                    block(thread, blocked)
+                thread = self._scheduler.switch()
+
+    def _run_to_next_call(self, thread: Thread, result: int) -> None:
+        kind = RETURN
+        if result == KEEP:
+            kind = RESUME
+            result = 0
+        request = PROCESS.reply(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, UPTIME_NS, thread.pointer)
+        number, CLOCK.now_ns, *words = request
+        thread.call = self._names.get(number) or str(number)
+        thread.arguments = decode(thread.call, words)
+
+    def _answer(self, thread: Thread) -> int:
+        """Make or continue the call of the current thread, and return the result for the stub, or raise `Blocked`."""
+        process = thread.process
+        if thread.pending or process.pending:
+            end_if_killed(thread)
+        if thread.blocked:
+            result = _continue_call(thread, thread.blocked)
+        else:
+            result = perform(thread.call, thread.arguments, self._request_handlers.get(thread.call))
+        if result < 0:
+            _on_error(thread, -result)
+        if self._checksum:
+            self._checksum.add(thread, result)
+        if thread.pending or process.pending:
+            return deliver_signals(thread, result)
+        return result
+
+
+def _continue_call(thread: Thread, blocked: Blocked) -> int:
+    has_signal = (thread.pending or thread.process.pending) and is_interrupted(thread)
+    thread.blocked = None
+    if has_signal and not blocked.is_ready():
+        if isinstance(blocked, Wait):
+            return perform(thread.call, thread.arguments, blocked.on_signal)
+        return RESTART
+    if thread.saved_mask is not None:
+        thread.mask = thread.saved_mask
+        thread.saved_mask = None
+    return perform(thread.call, thread.arguments, blocked.resume)
+
+
+def _on_error(thread: Thread, error: int) -> None:
+    if error == EPIPE:
+        flags = thread.arguments[SEND_FLAGS[thread.call]] if thread.call in SEND_FLAGS else 0
+        if not flags & MSG_NOSIGNAL:
+            send(thread, Signal(SIGPIPE, SI_USER, PROCESS.id))
+    elif error == ENOMEM and thread.call == "mmap":
+        address, size, _, flags, *_ = thread.arguments
+        if not address and 0 < size < MEMORY_BYTES and not flags & MAP_HUGETLB:
+            FAILURES.was_denied_memory = True

@@ -1,0 +1,164 @@
+"""The state of the server's threads and processes, and the switch between them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from errno import ESRCH
+from itertools import count
+from typing import TYPE_CHECKING, Final
+
+from ..link import LINK
+from ..linux.process import PROCESS, Blocked
+from ..linux.resources import Resources
+from ..network.descriptors import os_error
+from .frames import STUB, Frame
+
+if TYPE_CHECKING:
+    from .signals import Action, Signal
+
+INIT_ID: Final = 1
+"""The parent of the first process and of orphans."""
+
+FIRST_IDS: Final = range(100, 30_000)
+
+
+class Process:
+    """A process of the server.
+
+    Attributes:
+        connection, memory: The descriptors of its real process, which the child of `vfork` shares with its parent.
+        group, session: The ids of its process group and its session.
+        children: Those that it has not waited for.
+        status: The status for `wait4`, or None until it ends.
+        actions: The signal actions that it has set.
+        pending: The signals that any of its threads may take.
+        settings: The values that `prctl` has set, by option.
+        parent_death_signal: What it receives when its parent ends, or 0.
+    """
+
+    def __init__(self, number: int, connection: int, memory: int, resources: Resources) -> None:
+        self.id = number
+        self.group = number
+        self.session = INIT_ID
+        self.connection = connection
+        self.memory = memory
+        self.resources = resources
+        self.parent: Process | None = None
+        self.children: list[Process] = []
+        self.threads: list[Thread] = []
+        self.status: int | None = None
+        self.actions: dict[int, Action] = {}
+        self.pending: list[Signal] = []
+        self.settings: dict[int, int] = {}
+        self.parent_death_signal = 0
+
+
+class Thread:
+    """A thread of the server.
+
+    Attributes:
+        frame: Its registers, while another thread runs.
+        pointer: The address of its thread-local data.
+        call, arguments: Its latest system call.
+        blocked: What that call waits for, or None.
+        is_ready, until_ns: It can run once the function returns true, or from that time on.
+        busy_rounds: How often it has had to let time pass since it last waited.
+        mask: The signals that it blocks.
+        saved_mask: Its own mask while a call has replaced it, or None.
+        signal_stack: The addresses of its alternate stack.
+        fault: The signal and the instruction of its latest fault, until the handler returns.
+        id_address: The futex that is cleared when it ends, or 0.
+        robust_list: The address of the list of robust mutexes that it holds, or 0.
+        affinity, policy: What it has told the scheduler, which ignores them.
+    """
+
+    def __init__(self, number: int, process: Process, name: bytes) -> None:
+        self.id = number
+        self.process = process
+        self.name = name
+        self.frame = Frame()
+        self.pointer = 0
+        self.call = ""
+        self.arguments: tuple[int, ...] = ()
+        self.blocked: Blocked | None = None
+        self.is_ready: Callable[[], object] = bool
+        self.until_ns = 0
+        self.busy_rounds = 0
+        self.mask = 0
+        self.saved_mask: int | None = None
+        self.pending: list[Signal] = []
+        self.signal_stack = range(0)
+        self.fault: tuple[int, int] | None = None
+        self.id_address = 0
+        self.robust_list = 0
+        self.affinity = -1
+        self.policy = 0
+
+
+class Tasks:
+    """All tasks of the server. Their ids are simulated, so no call can name a real process.
+
+    Attributes:
+        first: The process that the command started. The server ends with it.
+        threads: Those that have not ended.
+        processes: Those that have not ended, and zombies.
+    """
+
+    first: Process
+    current: Thread
+
+    def __init__(self) -> None:
+        self.threads: list[Thread] = []
+        self.processes: list[Process] = []
+
+    def start(self, name: bytes) -> None:
+        self.ids = count(FIRST_IDS[LINK.seed % len(FIRST_IDS)])
+        number = next(self.ids)
+        self.first = Process(number, PROCESS.connection, PROCESS.memory, Resources(number))
+        self.processes.append(self.first)
+        self.current = self.add_thread(number, self.first, name)
+
+    def add_thread(self, number: int, process: Process, name: bytes) -> Thread:
+        thread = Thread(number, process, name)
+        self.threads.append(thread)
+        process.threads.append(thread)
+        return thread
+
+    def switch(self, thread: Thread) -> None:
+        old = self.current.process
+        new = thread.process
+        if old.status is None:
+            self.current.frame = STUB.read_frame()
+        if new is not old:
+            old.resources.switch_to(new.resources)
+            PROCESS.connection = new.connection
+            PROCESS.memory = new.memory
+        self.current = thread
+        STUB.write_frame(thread.frame)
+
+    def find_thread(self, number: int) -> Thread:
+        """Return the thread with this id, or the current one for 0."""
+        for thread in self.threads:
+            if thread.id == (number or self.current.id):
+                return thread
+        raise os_error(ESRCH)
+
+    def find_process(self, number: int) -> Process:
+        """Return the process with this id, or the current one for 0."""
+        for process in self.processes:
+            if process.id == number:
+                return process
+        return self.find_thread(number).process
+
+    def select(self, selector: int) -> list[Process]:
+        """Return the processes that the first argument of `kill` or `wait4` names: one, a group, or all others."""
+        caller = self.current.process
+        if selector > 0:
+            return [each for each in self.processes if each.id == selector]
+        if selector == -1:
+            return [each for each in self.processes if each is not caller]
+        group = -selector or caller.group
+        return [each for each in self.processes if each.group == group]
+
+
+TASKS: Final = Tasks()
