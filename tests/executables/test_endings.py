@@ -63,6 +63,10 @@ def approximations(result):
         ("trap", "SIGILL", "performing trap"),
         ("divide", "SIGFPE", "performing divide"),
         ("reported", "SIGSEGV", "crash report"),
+        ("caught abort", "SIGSEGV", "performing abort"),
+        ("caught exit 1", "SIGSEGV", "performing exit"),
+        ("alternate caught abort", "SIGSEGV", "performing abort"),
+        ("caught repaired abort", "SIGSEGV", "performing abort"),
         ("child null", "SIGSEGV", "performing null"),
     ],
 )
@@ -89,6 +93,9 @@ def test_a_failed_assertion_refutes(run, action):
     ("action", "site"),
     [
         ("abort", "SIGABRT at failing"),
+        ("repaired abort", "SIGABRT at failing"),
+        ("recovered abort", "SIGABRT at failing"),
+        ("alternate recovered abort", "SIGABRT at failing"),
         ("child abort", "SIGABRT at failing"),
         ("terminate", "SIGTERM at failing"),
         ("exit 0", "ProcessExit at failing (status 0)"),

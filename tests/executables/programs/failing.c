@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <setjmp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,10 +29,28 @@ static void report_and_raise(int number) {
     raise(number);
 }
 
+static long perform(const char *line);
+static const char *next_action;
+static sigjmp_buf recovery;
+static char *page;
+
+// Performs `next_action`, except after a fault in `page`, which it repairs.
+static void on_fault(int number, siginfo_t *info, void *context) {
+    if (info->si_addr == page) mprotect(page, 1, PROT_READ);
+    else perform(next_action);
+}
+
+static void catch_faults(const char *action) {
+    next_action = action;
+    page = mmap(0, 1, PROT_NONE, MAP_PRIVATE | MAP_ANON, -1, 0);
+    sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER}, 0);
+}
+
 static long perform(const char *line) {
     char action[32] = "";
     int number = 0;
     sscanf(line, "%31s %d", action, &number);
+    const char *rest = line + strlen(action) + 1;  // some actions continue with another
     printf("performing %s\n", action);
     ON("null") return *(int *)zero;
     ON("divide") return number / zero;
@@ -39,13 +58,18 @@ static long perform(const char *line) {
     ON("beyond-file") return *(char *)mmap(0, 1, PROT_READ, MAP_SHARED, open("empty", O_RDWR | O_CREAT, 0600), 0);
     ON("overflow") for (signal(SIGSEGV, report_and_raise);;) *(volatile char *)alloca(1000) = 0;
     ON("reported") return signal(SIGSEGV, report_and_raise), perform("null");
+    ON("alternate") return sigaltstack(&(stack_t){malloc(1 << 16), 0, 1 << 16}, 0), perform(rest);
+    ON("caught") return catch_faults(rest), perform("null");
+    ON("repaired") return catch_faults(""), *(volatile char *)page, perform(rest);
+    ON("jump") siglongjmp(recovery, 1);
+    ON("recovered") return perform(sigsetjmp(recovery, 1) ? rest : "caught jump");
     ON("abort") abort();
     ON("assert") assert(zero == 1);
     ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");
     ON("exit") exit(number);
     ON("terminate") raise(SIGTERM);
     ON("child") {
-        if (!fork()) _exit(perform(line + strlen("child ")));
+        if (!fork()) _exit(perform(rest));
         wait(&number);
         return number;
     }
@@ -79,7 +103,7 @@ static long perform(const char *line) {
         int file = open("a", O_WRONLY | O_CREAT, 0600);
         return write(file, "x", 1) != 1 || fsync(file) || rename("a", "b") || unlink("b");
     }
-    ON("exists") return !access(line + strlen("exists "), F_OK);
+    ON("exists") return !access(rest, F_OK);
     return 0;
 }
 

@@ -10,14 +10,15 @@ from typing import Final
 
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS, Blocked
+from ..linux.system import STACK_BYTES
 from ..linux.waits import Wait
 from ..network.descriptors import os_error
 from . import frames
-from .failures import name_signal
+from .failures import RUNTIME_ERRORS, name_signal
 from .frames import FLOATING_POINTER, INFO, KEEP, REGISTERS, RESTART, RIP, RSP, STUB, WORD, Frame
 from .processes import end_process
 from .signals import BLOCKABLE, SIGNAL_INFO, action_of, bit_of, find_signal, has_handler, read_mask, remove_pending
-from .tasks import TASKS, Thread
+from .tasks import TASKS, Fault, Thread
 
 SA_ONSTACK: Final = 1 << 27
 SA_RESTART: Final = 1 << 28
@@ -77,20 +78,36 @@ def deliver_fault() -> int:
     thread = TASKS.current
     frame = STUB.read_frame()
     number = SIGNAL_INFO.unpack_from(frame, INFO)[0]
-    thread.fault = number, frame.get(RIP)
+    instruction = frame.get(RIP)
     if not has_handler(thread.process, number) or thread.mask & bit_of(number):
+        thread.fault = Fault(number, instruction)
         end_process(number)
+    if not thread.fault:
+        address = _place_frame(thread, number, frame)
+        bottom = thread.signal_stack.start if address in thread.signal_stack else address - STACK_BYTES
+        thread.fault = Fault(number, instruction, range(bottom, address + 1))
     _enter_handler(thread, number, frame)
     return KEEP
+
+
+def forget_recovered_fault(thread: Thread) -> None:
+    """Forget the thread's fault if it has left the handler without returning, as with `siglongjmp`."""
+    if thread.fault and STUB.read_frame().get(RSP) not in thread.fault.handler_stack:
+        thread.fault = None
+
+
+def _place_frame(thread: Thread, number: int, frame: Frame) -> int:
+    """Return the address at which the frame is saved for a handler."""
+    top = frame.get(RSP) - RED_ZONE_BYTES
+    if action_of(thread.process, number).flags & SA_ONSTACK and thread.signal_stack and top not in thread.signal_stack:
+        top = thread.signal_stack.stop
+    return top - top % FRAME_ALIGNMENT - len(frame)
 
 
 def _enter_handler(thread: Thread, number: int, frame: Frame) -> None:
     """Save the frame on the thread's stack, where the handler may inspect and change it."""
     action = action_of(thread.process, number)
-    top = frame.get(RSP) - RED_ZONE_BYTES
-    if action.flags & SA_ONSTACK and thread.signal_stack and top not in thread.signal_stack:
-        top = thread.signal_stack.stop
-    address = top - top % FRAME_ALIGNMENT - len(frame)
+    address = _place_frame(thread, number, frame)
 
     saved = Frame(frame)
     if floating := frame.get(FLOATING_POINTER):
@@ -134,8 +151,9 @@ def _return_from_handler() -> int:
     STUB.write_frame(frame)
     thread = TASKS.current
     thread.mask = read_mask(address + frames.MASK)
-    if not find_signal(thread):  # a handler that only reports a fault raises its signal again
-        thread.fault = None
+    pending = find_signal(thread)
+    if not pending or pending.number not in RUNTIME_ERRORS:  # a handler that only reports a fault raises it again
+        forget_recovered_fault(thread)
     return KEEP
 
 

@@ -54,7 +54,11 @@ class Failures:
         """Report that the running process ends with this wait status. If it is the first, end the machine."""
         STUB.read_frame()  # it raises `ServerEnded` if the real process was killed, which would be the true cause
         is_first = TASKS.current.process is TASKS.first
-        if os.WIFSIGNALED(status):
+        fault = TASKS.current.fault
+        ends_itself = os.WIFEXITED(status) or status in ABORTS
+        if fault and fault.number in RUNTIME_ERRORS and ends_itself:  # the handler has only reported it
+            self._on_signal(fault.number, is_first=is_first)
+        elif os.WIFSIGNALED(status):
             self._on_signal(status, is_first=is_first)
         elif is_first:
             if not status and _has_daemon():
@@ -72,7 +76,7 @@ class Failures:
     def _on_signal(self, number: int, *, is_first: bool) -> None:
         thread = TASKS.current
         kind = name_signal(number)
-        instruction = thread.fault[1] if thread.fault and thread.fault[0] == number else 0
+        instruction = thread.fault.instruction if thread.fault and thread.fault.number == number else 0
         if cause := self._find_outside_cause(number, instruction):
             LINK.end("refused", f"{self.program} was ended by {kind}, {cause}")
         location = self._locate(instruction)

@@ -24,7 +24,7 @@ from ..linux.waits import CLOCK, Wait
 from ..scheduler import SCHEDULER
 from . import attributes, signal_files  # noqa: F401  # they register their system calls
 from .checksum import Checksum
-from .delivery import deliver_fault, deliver_signals, end_if_killed, is_interrupted
+from .delivery import deliver_fault, deliver_signals, end_if_killed, forget_recovered_fault, is_interrupted
 from .failures import FAILURES, list_waiting_calls
 from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
 from .loader import load
@@ -110,6 +110,7 @@ class _Server:
         number, CLOCK.now_ns, *words = request
         thread.call = self._names.get(number) or str(number)
         thread.arguments = decode(thread.call, words)
+        forget_recovered_fault(thread)
 
     def _answer(self, thread: Thread) -> int:
         """Make or continue the call of the current thread, and return the result for the stub, or raise `Blocked`."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from errno import ESRCH
 from itertools import count
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ..link import LINK
 from ..linux.process import PROCESS, Blocked
@@ -53,6 +53,14 @@ class Process:
         self.parent_death_signal = 0
 
 
+class Fault(NamedTuple):
+    """A signal that an instruction has caused. Its handler is running while the stack pointer is in `handler_stack`."""
+
+    number: int
+    instruction: int
+    handler_stack: range = range(0)
+
+
 class Thread:
     """A thread of the server.
 
@@ -66,7 +74,7 @@ class Thread:
         mask: The signals that it blocks.
         saved_mask: Its own mask while a call has replaced it, or None.
         signal_stack: The addresses of its alternate stack.
-        fault: The signal and the instruction of its latest fault, until the handler returns.
+        fault: The outermost fault whose handler it has not left, or None.
         id_address: The futex that is cleared when it ends, or 0.
         robust_list: The address of the list of robust mutexes that it holds, or 0.
         affinity, policy: What it has told the scheduler, which ignores them.
@@ -88,7 +96,7 @@ class Thread:
         self.saved_mask: int | None = None
         self.pending: list[Signal] = []
         self.signal_stack = range(0)
-        self.fault: tuple[int, int] | None = None
+        self.fault: Fault | None = None
         self.id_address = 0
         self.robust_list = 0
         self.affinity = -1
