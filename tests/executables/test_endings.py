@@ -89,6 +89,25 @@ def test_a_failed_assertion_refutes(run, action):
     assert anomaly.explanation[2] == "  Its last output:"
 
 
+def test_a_thread_may_wait_between_a_failed_assertion_and_its_abort(run):
+    assert find_violation(run("complain sleep abort").evidence).explanation[1].endswith("assertion failed: a < b")
+
+
+@pytest.mark.parametrize(
+    "requests",
+    [
+        pytest.param(["complain nothing"] * 2, id="survived"),
+        pytest.param(["complain exit 101"], id="exit"),
+        pytest.param(["complain nothing", "abort"], id="another thread aborts"),
+        pytest.param(["complain poll abort"], id="abort after further input"),
+    ],
+)
+def test_an_assertion_that_causes_no_abort_is_only_listed(run, requests):
+    evidence = run(*requests).evidence
+    assert find_violation(evidence) is None
+    assert [error.message for _, error in evidence.raised if error.is_handled] == ["assertion failed: a < b"]
+
+
 @pytest.mark.parametrize(
     ("action", "site"),
     [

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -66,6 +67,9 @@ static long perform(const char *line) {
     ON("abort") abort();
     ON("assert") assert(zero == 1);
     ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");
+    ON("complain") return fputs("assertion ", stderr), fputs("failed: a < b\n", stderr), perform(rest);
+    ON("poll") return poll(0, 0, 1), perform(rest);
+    ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);
     ON("terminate") raise(SIGTERM);
     ON("child") {

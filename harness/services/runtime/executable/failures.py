@@ -1,7 +1,8 @@
 """Explains why a process ended, and where the threads of a hanging server wait.
 
 A fault such as SIGSEGV refutes the server, unless the real computer caused it. An exit or an abort may be a deliberate
-answer to a fault of the plan, so it is only listed, unless an abort follows the message of a failed assertion.
+answer to a fault of the plan, so it is only listed, unless a thread aborts because of a failed assertion. The evidence
+for that is its own message, after which it has asked for no further input. It may still wait for a lock or a thread.
 """
 
 from __future__ import annotations
@@ -14,9 +15,10 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 from ..errors import refuse, scrub
 from ..link import LINK
-from ..linux.descriptors import OUTPUT
+from ..linux.descriptors import OUTPUT, TABLE
 from ..linux.ending import crash, shorten
 from ..linux.process import PROCESS
+from ..linux.sockets import OpenSocket
 from .frames import RIP, STUB
 from .tasks import TASKS, Thread
 
@@ -25,8 +27,10 @@ if TYPE_CHECKING:
 
 RUNTIME_ERRORS: Final = frozenset({SIGSEGV, SIGBUS, SIGILL, SIGFPE})
 ABORTS: Final = frozenset({SIGABRT, SIGTRAP})
-FAILED_ASSERTION: Final = re.compile(r"""\bassertion( [`'"(].*)? failed\b""", re.IGNORECASE)
+FAILED_ASSERTION: Final = re.compile(r"""\bassertion( [`'"(].*)? failed\b|\bAssertionError(:| \[|$)""", re.IGNORECASE)
 OUTPUT_LINES_MAX: Final = 6
+LINE_BYTES_MAX: Final = 4096
+INPUT_CALL: Final = re.compile(r"accept|recv|p?poll|p?select|epoll_p?wait")
 
 VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
 """The first bytes of the instructions of AVX and later extensions, which only some processors have."""
@@ -49,10 +53,25 @@ class Failures:
     def __init__(self) -> None:
         self.program = ""
         self.was_denied_memory = False
+        self._has_listed_assertion = False
+
+    def on_output(self, data: bytes) -> None:
+        """Note the failed assertions that the running thread prints. List the first, since the server may not abort."""
+        thread = TASKS.current
+        *lines, rest = (thread.unfinished_line + data).split(b"\n")
+        thread.unfinished_line = rest[:LINE_BYTES_MAX]
+        for line in lines:
+            text = line[:LINE_BYTES_MAX].decode(errors="replace")
+            if FAILED_ASSERTION.search(text):
+                thread.assertion = shorten(text)
+        if thread.assertion and not self._has_listed_assertion:
+            self._has_listed_assertion = True
+            LINK.emit("raised", "assertion", thread.assertion, self.program, "in its output", {"is_handled": True})
 
     def on_end(self, status: int) -> None:
         """Report that the running process ends with this wait status. If it is the first, end the machine."""
         STUB.read_frame()  # it raises `ServerEnded` if the real process was killed, which would be the true cause
+        self.on_output(b"\n")
         is_first = TASKS.current.process is TASKS.first
         fault = TASKS.current.fault
         ends_itself = os.WIFEXITED(status) or status in ABORTS
@@ -84,14 +103,11 @@ class Failures:
         if not is_first:
             place += " of a child process"
         message = shorten(_add_last_message(place))
-        lines = OUTPUT.last_lines()
-        assertions = [line for line in lines if FAILED_ASSERTION.search(line)]
-        details = tuple(map(shorten, lines[-OUTPUT_LINES_MAX:]))
+        details = tuple(map(shorten, OUTPUT.last_lines()[-OUTPUT_LINES_MAX:]))
         if number in RUNTIME_ERRORS:
             LINK.emit("raised", kind, message, location, "", {"violates": "runtime-check", "details": details})
-        elif number in ABORTS and assertions:
-            assertion = shorten(assertions[-1])
-            LINK.emit("raised", kind, assertion, location, place, {"violates": "assertion", "details": details})
+        elif number in ABORTS and thread.assertion:
+            LINK.emit("raised", kind, thread.assertion, location, place, {"violates": "assertion", "details": details})
         elif number in ABORTS and not is_first:
             LINK.emit("raised", kind, message, location, "", {})
         if is_first:
@@ -115,6 +131,13 @@ class Failures:
 
 
 FAILURES: Final = Failures()
+
+
+def asks_for_input(thread: Thread) -> bool:
+    """Return whether the running thread's call receives from a socket, or polls."""
+    if thread.call in {"read", "readv"}:
+        return isinstance(TABLE.get(thread.arguments[0]), OpenSocket)
+    return bool(INPUT_CALL.match(thread.call))
 
 
 def _has_daemon() -> bool:

@@ -14,6 +14,7 @@ from typing import Final, NoReturn
 from ..clocks import UPTIME_NS
 from ..errors import refusing
 from ..link import LINK
+from ..linux.descriptors import OUTPUT
 from ..linux.dispatch import EXECUTABLE, decode, perform
 from ..linux.memory_maps import MAP_HUGETLB
 from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
@@ -25,7 +26,7 @@ from ..scheduler import SCHEDULER
 from . import attributes, signal_files  # noqa: F401  # they register their system calls
 from .checksum import Checksum
 from .delivery import deliver_fault, deliver_signals, end_if_killed, forget_recovered_fault, is_interrupted
-from .failures import FAILURES, list_waiting_calls
+from .failures import FAILURES, asks_for_input, list_waiting_calls
 from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
 from .loader import load
 from .scheduling import Scheduler, back_off, block
@@ -55,6 +56,7 @@ def run_server(here: Path) -> NoReturn:
     FAILURES.program = os.path.basename(words[0])
     LINK.locate_caller = lambda: [FAILURES.program]
     LINK.on_query = list_waiting_calls
+    OUTPUT.on_write = FAILURES.on_output
     LINK.emit("approximated", RACES_UNEXPLORED)
     CLOCK.now_ns = LINK.now_ns
     try:
@@ -111,6 +113,8 @@ class _Server:
         thread.call = self._names.get(number) or str(number)
         thread.arguments = decode(thread.call, words)
         forget_recovered_fault(thread)
+        if thread.assertion and asks_for_input(thread):
+            thread.assertion = ""
 
     def _answer(self, thread: Thread) -> int:
         """Make or continue the call of the current thread, and return the result for the stub, or raise `Blocked`."""

@@ -75,6 +75,8 @@ class Thread:
         saved_mask: Its own mask while a call has replaced it, or None.
         signal_stack: The addresses of its alternate stack.
         fault: The outermost fault whose handler it has not left, or None.
+        unfinished_line: What it has printed since its last newline.
+        assertion: The message of a failed assertion that it has printed since it last asked for input, or "".
         id_address: The futex that is cleared when it ends, or 0.
         robust_list: The address of the list of robust mutexes that it holds, or 0.
         affinity, policy: What it has told the scheduler, which ignores them.
@@ -97,6 +99,8 @@ class Thread:
         self.pending: list[Signal] = []
         self.signal_stack = range(0)
         self.fault: Fault | None = None
+        self.unfinished_line = b""
+        self.assertion = ""
         self.id_address = 0
         self.robust_list = 0
         self.affinity = -1

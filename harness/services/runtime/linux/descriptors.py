@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import re
 from collections import deque
+from collections.abc import Callable
 from contextlib import suppress
 from errno import EAGAIN, EBADF, EINTR, EINVAL, ESPIPE
 from functools import partial
@@ -127,6 +128,7 @@ class Output(File):
         super().__init__()
         self._latest: deque[bytes] = deque(maxlen=OUTPUT_WRITES_KEPT)
         self._copied = 0
+        self.on_write: Callable[[bytes], None] = lambda _: None
 
     def events(self) -> int:
         return POLLOUT
@@ -157,6 +159,7 @@ class Output(File):
 
     def _record(self, data: bytes) -> None:
         self._latest.append(data)
+        self.on_write(data)
         if LINK.is_traced:
             os.write(1, data)
 
