@@ -35,6 +35,10 @@ SCRIPTS = {
     "link with a slash": "symlink . d; is-folder d -> false; is-folder d/ -> true",
     "socket file in TMPDIR": "socket l AF_UNIX SOCK_STREAM; bind l /n1.tmp/s; chmod /n1.tmp/s; list /n1.tmp -> s",
     "owner of a lock": "open f a O_RDWR|O_CREAT; lock f F_SETLK F_WRLCK 0; owns-lock f F_OFD_GETLK -> true",
+    "a map keeps the lock of its file": """
+        save a x; open f a O_RDWR; open g a O_RDWR; lock f F_OFD_SETLK F_WRLCK 0; mmap f 1 PROT_READ MAP_SHARED
+        close f; lock g F_OFD_SETLK F_WRLCK 0 -> EAGAIN; munmap; lock g F_OFD_SETLK F_WRLCK 0
+    """,
     "waiting fcntl lock": """
         open f a O_RDWR|O_CREAT; open g a O_RDWR; lock f F_OFD_SETLK F_WRLCK 0
         start lock g F_OFD_SETLKW F_WRLCK 0 -> waits; close f; join

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import struct
 from collections.abc import Callable
 from errno import EAGAIN, EBADF, EINVAL
 from typing import Final
@@ -23,34 +24,45 @@ LOCK: Final = "hhqqi0q"
 
 PROCESS_COMMANDS: Final = frozenset({fcntl.F_GETLK, fcntl.F_SETLK, fcntl.F_SETLKW})
 COMMANDS: Final = PROCESS_COMMANDS | {fcntl.F_OFD_GETLK, fcntl.F_OFD_SETLK, fcntl.F_OFD_SETLKW}
+QUERIES: Final = frozenset({fcntl.F_GETLK, fcntl.F_OFD_GETLK})
+WAITING_COMMANDS: Final = {fcntl.F_SETLKW: fcntl.F_SETLK, fcntl.F_OFD_SETLKW: fcntl.F_OFD_SETLK}
+"""For each command that waits for a lock, the one that does not."""
+
 INSUFFICIENT_ACCESS: Final = {fcntl.F_RDLCK: os.O_WRONLY, fcntl.F_WRLCK: os.O_RDONLY, fcntl.F_UNLCK: None}
 
 
 def control(number: int, command: int, address: int) -> None:
     """Perform one of the `COMMANDS` of `fcntl`."""
     file = lookup_file(number)
+    if not PROCESS.is_executable:
+        _control_real_lock(file.descriptor, command, address)
+        return
     owner = getpid() if command in PROCESS_COMMANDS else file
     wanted = _read_lock(address, file.descriptor, owner)
     key = identify_file(file.descriptor)
     conflict = find_conflict(key, wanted)
-    if command in {fcntl.F_GETLK, fcntl.F_OFD_GETLK}:
+    if command in QUERIES:
         _write_conflict(address, conflict)
     elif fcntl.fcntl(file.descriptor, fcntl.F_GETFL) & os.O_ACCMODE == INSUFFICIENT_ACCESS[wanted.kind]:
         raise os_error(EBADF)
     elif conflict is None:
         set_lock(key, wanted)
-    elif command in {fcntl.F_SETLK, fcntl.F_OFD_SETLK}:
+    elif command not in WAITING_COMMANDS:
         raise os_error(EAGAIN)
     else:
+        raise Blocked(lambda: not find_conflict(key, wanted))
 
-        def is_free() -> bool:
-            if find_conflict(key, wanted):
-                return False
-            if not PROCESS.is_executable:  # Go wakes all that are ready together, so the first must exclude the rest
-                set_lock(key, wanted)
-            return True
 
-        raise Blocked(is_free)
+def _control_real_lock(descriptor: int, command: int, address: int) -> None:
+    """Leave the locks of a Go server to Linux. It has only one process, and its saved runs depend on these answers."""
+    if command not in QUERIES:  # etcd asks about /dev/null, to learn whether the kernel has the command
+        require_own("locking", path_of(descriptor))
+    lock = PROCESS.read(address, struct.calcsize(LOCK))
+    if command in WAITING_COMMANDS:
+        _wait_for_lock(lambda: fcntl.fcntl(descriptor, WAITING_COMMANDS[command], lock))
+    else:
+        *fields, pid = struct.unpack(LOCK, fcntl.fcntl(descriptor, command, lock))
+        PROCESS.pack(LOCK, address, *fields, getpid() if pid > 0 else pid)
 
 
 def _read_lock(address: int, descriptor: int, owner: object) -> Lock:

@@ -1,4 +1,4 @@
-"""The table of locks on ranges of files. Real locks would all belong to the machine, whichever process took them."""
+"""An executable's locks on ranges of files. Real locks would all belong to the machine, whichever process took them."""
 
 from __future__ import annotations
 
