@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+import sys
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
@@ -18,6 +19,7 @@ from .fixed_layout import HERE
 from .processes import ENVIRONMENT, ForkServer
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
+NAMED_TEMPORARY: Final = re.compile(r"(?<![\w.])/tmp/[^\s:,;'\"]+")
 PYTHON_NAME: Final = re.compile(r"python[\d.]*t?")
 PYTHON_VARIABLES: Final = {**ENVIRONMENT, "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
 """A Python server gets the settings of the Python runtime, and must not write beside its modules."""
@@ -39,6 +41,17 @@ def executable_command(
     return CommandLine(environment, [name, *arguments])
 
 
+def _list_real_temporaries(paths: Iterable[str | Path], texts: Iterable[str]) -> list[str]:
+    """Return the existing names in /tmp that these paths, or those in the texts, lead through."""
+    named = [Path(each) for each in (*paths, *NAMED_TEMPORARY.findall(" ".join(texts)))]
+    names = set()
+    for path in (*named, *(Path(os.path.realpath(each)) for each in named)):
+        match path.parts:
+            case ("/", "tmp", name, *_) if os.path.lexists(Path(*path.parts[:3])):
+                names.add(name)
+    return sorted(names)
+
+
 class ExecutableProcess(ServerProcess):
     """The processes of a machine and of the stub into which it loads an executable."""
 
@@ -46,14 +59,18 @@ class ExecutableProcess(ServerProcess):
     start_advice = "install upheld on a file system from which programs may run"
 
     def __init__(
-        self, server: ForkServer, boot: Mapping[str, Any], executable: Executable, command: CommandLine
+        self, server: ForkServer, boot: Mapping[str, Any], executable: Executable, command: CommandLine, here: Path
     ) -> None:
         executable.require_unchanged()
         self._executable = executable
         variables = [f"{name}={value}" for name, value in command.environment.items()]
+        needed = [here, server.folder, *executable.files]
+        if executable.path == Path(sys.executable):
+            needed += map(Path, sys.path)
         boot = {
             **boot,
             "executable_command": (str(executable.path.resolve()), command.words, variables),
+            "real_temporaries": _list_real_temporaries(needed, [*command.words, *variables]),
             "sums_calls": boot["is_traced"],
             "traps_cpuid": traps_cpuid(),
         }

@@ -7,6 +7,7 @@ import re
 import select
 import socket
 import subprocess
+import tempfile
 from pathlib import Path
 from uuid import uuid4
 
@@ -115,6 +116,11 @@ def test_a_new_name_in_tmp_belongs_to_the_node(perform):
     path = Path("/tmp", uuid4().hex)
     assert perform("create_temporary", path) == ["ok"]
     assert not path.exists()
+
+
+def test_a_real_name_in_tmp_is_hidden_unless_the_command_has_its_path(perform):
+    with tempfile.TemporaryDirectory(dir="/tmp") as leftover:
+        assert perform("create_in_tmp", Path(leftover).name) == ["ok"]
 
 
 def test_a_power_loss_keeps_the_pages_that_were_synced(perform):

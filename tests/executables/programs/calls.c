@@ -413,6 +413,11 @@ void create_temporary(void) {
     CHECK(!mkdir(argument, 0700) && !chdir(getenv("TMPDIR")) && !access(basename(argument), F_OK));
 }
 
+void create_in_tmp(void) {
+    char *path;
+    CHECK(asprintf(&path, "/tmp/%s", argument) > 0 && !mkdir(path, 0700));
+}
+
 void create_file(void) { creat(argument, 0600); }
 void create_through_link(void) { CHECK(!symlink(argument, "b") && creat("b", 0600)); }
 void link_file(void) { CHECK(!link(argument, "b")); }

@@ -12,7 +12,6 @@ from typing import Final
 from ...fixed_layout import HERE
 from ...tree import HOME, TEMPORARY
 from ..errors import refuse
-from ..files import file_status_at
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..originals import lstat
@@ -55,10 +54,10 @@ def to_real(path: str) -> str:
     for virtual, real in _mounts.items():
         if f"{path}/".startswith(f"{virtual}/"):
             return real + path.removeprefix(virtual)
-    # Many programs ignore TMPDIR. For them, /tmp is the node's own, except for the names that the real one has.
+    # Many programs ignore TMPDIR. For them, /tmp is the node's own, except for what the server needs of the real one.
     if PROCESS.is_executable and (match := SHARED_TEMPORARY.match(path)):
         folder, name = match.groups()
-        if not name or not file_status_at(f"{folder}/{name}"):
+        if name not in LINK.real_temporaries:
             return LINK.folder + TEMPORARY + path.removeprefix(folder)
     return path
 
