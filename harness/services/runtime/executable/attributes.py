@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from errno import EINVAL, ENOSYS, EPERM, ESRCH
+from errno import EINVAL, EPERM, ESRCH
 from typing import Final
 
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
@@ -180,8 +180,3 @@ def _get_lowest_priority(policy: int) -> int:
 @system_call("sched_get_priority_max", only=EXECUTABLE)
 def _get_highest_priority(policy: int) -> int:
     return os.sched_get_priority_max(policy)
-
-
-@system_call("rseq", "clone3", "membarrier", "futex_waitv", "sched_getattr", "sched_setattr", only=EXECUTABLE)
-def _fail_as_too_new() -> int:
-    return -ENOSYS

@@ -12,14 +12,23 @@ from ..clocks import UPTIME_NS
 from ..link import LINK
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS
-from ..linux.waits import CLOCK, SECOND_NS, TIMERS, Wait, deadline_after, read_deadline, read_duration
+from ..linux.waits import (
+    CLOCK,
+    MICROSECOND_NS,
+    SECOND_NS,
+    TIMERS,
+    TIMEVAL_BYTES,
+    Wait,
+    deadline_after,
+    never_ready,
+    read_deadline,
+    read_duration,
+)
 from ..network.descriptors import os_error
 from .signals import Signal, send
 from .tasks import TASKS, Process
 
 TICKS_PER_SECOND: Final = 100
-MICROSECOND_NS: Final = 1000
-TIMEVAL_BYTES: Final = 16
 TIMER_ABSTIME: Final = 1
 
 SLEEP_MIN_NS: Final = 50_000
@@ -54,7 +63,7 @@ def _sleep_on_clock(clock: int, flags: int, address: int, remainder: int) -> NoR
             PROCESS.pack("qq", remainder, *divmod(max(until_ns - CLOCK.now_ns, 0), SECOND_NS))
         return -EINTR
 
-    raise Wait(bool, lambda: 0, until_ns, on_signal=on_signal)
+    raise Wait(never_ready, lambda: 0, until_ns, on_signal=on_signal)
 
 
 @system_call("nanosleep", only=EXECUTABLE)

@@ -9,12 +9,13 @@ from errno import EINTR, EINVAL, ENOMEM, EPERM
 from typing import Final
 
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
+from ..linux.ending import name_signal
 from ..linux.process import PROCESS, Blocked
 from ..linux.system import STACK_BYTES
 from ..linux.waits import Wait
 from ..network.descriptors import os_error
 from . import frames
-from .failures import RUNTIME_ERRORS, name_signal
+from .failures import RUNTIME_ERRORS
 from .frames import FLOATING_POINTER, INFO, KEEP, REGISTERS, RESTART, RIP, RSP, STUB, WORD, Frame
 from .processes import end_process
 from .signals import BLOCKABLE, SIGNAL_INFO, action_of, bit_of, find_signal, has_handler, read_mask, remove_pending

@@ -10,13 +10,13 @@ from __future__ import annotations
 import os
 import re
 from collections import defaultdict
-from signal import SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP, Signals
+from signal import SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP
 from typing import TYPE_CHECKING, Final, NoReturn
 
 from ..errors import refuse, scrub
 from ..link import LINK
 from ..linux.descriptors import OUTPUT, TABLE
-from ..linux.ending import crash, shorten
+from ..linux.ending import crash, name_signal, shorten
 from ..linux.process import PROCESS
 from ..linux.sockets import OpenSocket
 from .frames import RIP, STUB
@@ -34,10 +34,6 @@ INPUT_CALL: Final = re.compile(r"accept|recv|p?poll|p?select|epoll_p?wait")
 
 VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
 """The first bytes of the instructions of AVX and later extensions, which only some processors have."""
-
-
-def name_signal(number: int) -> str:
-    return next((each.name for each in Signals if each == number), f"signal {number}")
 
 
 class Failures:

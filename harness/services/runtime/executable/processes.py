@@ -11,6 +11,7 @@ from typing import Final, NoReturn
 from ..errors import refuse
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS, Blocked, ServerEnded
+from ..linux.waits import never_ready
 from ..network.descriptors import os_error
 from .failures import FAILURES
 from .frames import RSP, STUB
@@ -118,7 +119,7 @@ def _exit_thread(code: int) -> NoReturn:
     if thread.process.threads == [thread]:
         _exit_process(code)
     _remove_thread(thread)
-    raise Blocked(bool)
+    raise Blocked(never_ready)
 
 
 @system_call("exit_group", only=EXECUTABLE)
@@ -159,7 +160,7 @@ def end_process(status: int) -> NoReturn:
             _reap(process)
     else:
         _reap(process)
-    raise Blocked(bool)
+    raise Blocked(never_ready)
 
 
 def _describe_end(child: Process) -> Signal:

@@ -13,7 +13,7 @@ from typing import Final, NoReturn
 from ..link import LINK
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import Blocked
-from ..linux.waits import CLOCK, NEVER, TIMERS, Wait
+from ..linux.waits import CLOCK, NEVER, TIMERS, Wait, never_ready
 from ..scheduler import BUSY_STEPS, PERIOD_NS, SPIN_ROUNDS, SPIN_STEPS, STEP_NS
 from .delivery import is_interrupted
 from .signals import BLOCKABLE
@@ -48,7 +48,7 @@ def _delay_busy(thread: Thread, delay_ns: int) -> int:
 
 def back_off(result: int) -> NoReturn:
     """Let time pass for a thread that polls, and then give it the result."""
-    raise _Backoff(bool, lambda: result, _delay_busy(TASKS.current, YIELD_NS), on_signal=lambda: result)
+    raise _Backoff(never_ready, lambda: result, _delay_busy(TASKS.current, YIELD_NS), on_signal=lambda: result)
 
 
 @system_call("sched_yield", only=EXECUTABLE)
@@ -97,7 +97,7 @@ class Scheduler:
                 thread.until_ns += self._rng.choice(CALL_STALLS_NS)
         else:
             return False
-        thread.is_ready = bool
+        thread.is_ready = never_ready
         return True
 
     def switch(self) -> Thread:

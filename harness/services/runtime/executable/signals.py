@@ -11,7 +11,7 @@ from typing import Final, NamedTuple, NoReturn
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import PROCESS
 from ..linux.system import USER_ID
-from ..linux.waits import Wait, read_deadline, wait_until
+from ..linux.waits import Wait, never_ready, read_deadline, wait_until
 from ..network.descriptors import File, os_error
 from .tasks import INIT_ID, TASKS, Process, Thread
 
@@ -202,12 +202,12 @@ def _queue_for_thread(process_id: int, thread_id: int, number: int, address: int
 
 @system_call("pause", only=EXECUTABLE)
 def _pause() -> NoReturn:
-    raise Wait(bool, None)
+    raise Wait(never_ready, None)
 
 
 @system_call("rt_sigsuspend", only=EXECUTABLE)
 def _suspend(address: int) -> NoReturn:
-    raise Wait(bool, None, mask=read_mask(address))
+    raise Wait(never_ready, None, mask=read_mask(address))
 
 
 @system_call("rt_sigtimedwait", only=EXECUTABLE)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from ..link import LINK
 from ..linux.process import PROCESS, Blocked
 from ..linux.resources import Resources
+from ..linux.waits import never_ready
 from ..network.descriptors import os_error
 from .frames import STUB, Frame
 
@@ -91,7 +92,7 @@ class Thread:
         self.call = ""
         self.arguments: tuple[int, ...] = ()
         self.blocked: Blocked | None = None
-        self.is_ready: Callable[[], object] = bool
+        self.is_ready: Callable[[], object] = never_ready
         self.until_ns = 0
         self.busy_rounds = 0
         self.mask = 0

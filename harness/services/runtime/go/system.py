@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 from errno import ESRCH
-from signal import Signals
 
 from ..errors import refuse
 from ..link import LINK
 from ..linux.dispatch import GO, system_call
+from ..linux.ending import name_signal
 from ..linux.process import PROCESS
-from ..linux.system import WALL_CLOCKS, getpid, wall_ns
+from ..linux.system import PROCESSORS, WALL_CLOCKS, getpid, wall_ns
 from ..network.descriptors import os_error
 
 
@@ -29,6 +29,12 @@ def _yield() -> None:
     """Do nothing, since there is only one thread."""
 
 
+@system_call("sched_getaffinity", only=GO)
+def _get_affinity(_pid: int, size: int, buffer: int) -> int:
+    mask = (1 << PROCESSORS) - 1
+    return PROCESS.write(buffer, bytes([mask]).ljust(size, b"\0"))
+
+
 @system_call("gettimeofday", only=GO)
 def _gettimeofday(buffer: int) -> None:
     PROCESS.pack("qq", buffer, *divmod(wall_ns() // 1000, 10**6))
@@ -43,8 +49,7 @@ def _clock_gettime(clock: int, buffer: int) -> None:
 @system_call("kill", only=GO)
 def _kill(pid: int, signal: int) -> None:
     if signal:
-        name = next((each.name for each in Signals if each == signal), f"signal {signal}")
-        refuse(f"sending {name}", "turn off the feature that sends it, or use `upheld live`")
+        refuse(f"sending {name_signal(signal)}", "turn off the feature that sends it, or use `upheld live`")
     if pid != getpid():
         raise os_error(ESRCH)
 

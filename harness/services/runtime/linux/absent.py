@@ -8,11 +8,15 @@ from typing import Final
 from ..network.descriptors import os_error
 from .dispatch import EXECUTABLE, GO, system_call
 
-NEWER_FORMS: Final = ("copy_file_range", "epoll_pwait2", "faccessat2", "fchmodat2", "mlock2", "preadv2", "pwritev2")
+NEWER_FORMS: Final = (
+    *("copy_file_range", "epoll_pwait2", "faccessat2", "fchmodat2", "mlock2", "preadv2", "pwritev2"),
+    *("clone3", "futex_waitv", "sched_getattr", "sched_setattr"),
+)
 OPTIONAL_FEATURES: Final = (
     *("io_setup", "io_uring_setup", "inotify_init", "inotify_init1", "fanotify_init", "name_to_handle_at"),
     *("get_mempolicy", "set_mempolicy", "mbind", "move_pages", "pkey_alloc", "userfaultfd", "mseal", "cachestat"),
     *("capget", "capset", "seccomp", "landlock_create_ruleset", "bpf", "perf_event_open", "ioprio_get", "ioprio_set"),
+    *("rseq", "membarrier"),
 )
 EXTENDED_ATTRIBUTES: Final = tuple(
     f"{prefix}{verb}xattr" for prefix in ("", "l", "f") for verb in ("get", "set", "list", "remove")

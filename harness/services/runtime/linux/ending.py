@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from signal import Signals
 from typing import NoReturn
 
 from ..errors import MESSAGE_MAX, scrub
 from ..link import LINK
+
+
+def name_signal(number: int) -> str:
+    return next((each.name for each in Signals if each == number), f"signal {number}")
 
 
 def shorten(message: str) -> str:

@@ -29,12 +29,11 @@ from .paths import (
 from .process import PROCESS
 from .system import USER_ID, wall_ns
 from .system_files import system_status
-from .waits import read_duration
+from .waits import MICROSECOND_NS, TIMEVAL_BYTES, read_duration
 
 AT_REMOVEDIR: Final = 0x200
 AT_SYMLINK_FOLLOW: Final = 0x400
 RENAME_NOREPLACE: Final = 1
-TIMEVAL_BYTES: Final = 16
 UTIME_NOW: Final = (1 << 30) - 1
 UTIME_OMIT: Final = (1 << 30) - 2
 
@@ -176,7 +175,7 @@ def _set_seconds(address: int, times: int) -> None:
 
 @system_call("utimes")
 def _set_microseconds(address: int, times: int) -> None:
-    _touch(address, read_duration(times + TIMEVAL_BYTES, 1000) if times else wall_ns())
+    _touch(address, read_duration(times + TIMEVAL_BYTES, MICROSECOND_NS) if times else wall_ns())
 
 
 def _touch(address: int, time_ns: int) -> None:

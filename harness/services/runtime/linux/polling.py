@@ -14,10 +14,18 @@ from ..network.polling import SELECT_EVENTS, Interest, InterestList
 from .descriptors import DESCRIPTORS_MAX, TABLE, OpenFile, Pollable, add, lookup
 from .dispatch import EXECUTABLE, check_flags, system_call
 from .process import PROCESS
-from .waits import CLOCK, NEVER, SECOND_NS, deadline_after, follow_with, read_duration, wait_until
+from .waits import (
+    CLOCK,
+    MICROSECOND_NS,
+    MILLISECOND_NS,
+    NEVER,
+    SECOND_NS,
+    deadline_after,
+    follow_with,
+    read_duration,
+    wait_until,
+)
 
-MILLISECOND_NS: Final = 10**6
-MICROSECOND_NS: Final = 10**3
 EPOLL_CTL_ADD: Final = 1
 EPOLL_CTL_DEL: Final = 2
 EPOLL_CTL_MOD: Final = 3

@@ -38,7 +38,7 @@ from .interfaces import NetlinkSocket
 from .paths import to_real, to_virtual
 from .process import PROCESS
 from .system import BACKLOG_MAX
-from .waits import SECOND_NS
+from .waits import MICROSECOND_NS, SECOND_NS
 
 T = TypeVar("T")
 
@@ -68,7 +68,7 @@ class OpenSocket(Pollable):
         if not PROCESS.is_executable:
             refuse(f"waiting with {name}", "use the deadlines of package net")
         seconds, microseconds = TIMEOUT.unpack_from(value)
-        return max(1, int(seconds * SECOND_NS + microseconds * 1000))
+        return max(1, int(seconds * SECOND_NS + microseconds * MICROSECOND_NS))
 
     def may_block(self, flags: int) -> bool:
         return self.is_blocking and not flags & MSG_DONTWAIT

@@ -11,7 +11,7 @@ from typing import Final
 from ..link import LINK
 from ..network.descriptors import os_error
 from .descriptors import DESCRIPTORS_MAX
-from .dispatch import EXECUTABLE, GO, system_call
+from .dispatch import EXECUTABLE, system_call
 from .process import PROCESS
 
 IS_X86: Final = platform.machine() == "x86_64"
@@ -119,9 +119,3 @@ def _getpriority() -> int:
 @system_call("getrandom")
 def _getrandom(buffer: int, size: int) -> int:
     return PROCESS.write(buffer, os.urandom(size))
-
-
-@system_call("sched_getaffinity", only=GO)
-def _get_affinity(_pid: int, size: int, buffer: int) -> int:
-    mask = (1 << PROCESSORS) - 1
-    return PROCESS.write(buffer, bytes([mask]).ljust(size, b"\0"))

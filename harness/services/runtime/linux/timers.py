@@ -13,10 +13,9 @@ from ..network.descriptors import File, allocate, os_error
 from .descriptors import CREATION_FLAGS, Pollable, add, lookup
 from .dispatch import EXECUTABLE, check_flags, system_call
 from .process import PROCESS
-from .waits import CLOCK, NEVER, SECOND_NS, TIMERS, read_deadline, read_duration
+from .waits import CLOCK, NEVER, SECOND_NS, TIMERS, TIMESPEC_BYTES, read_deadline, read_duration
 
 TFD_TIMER_ABSTIME: Final = 1
-TIMESPEC_BYTES: Final = 16
 COUNT: Final = struct.Struct("Q")
 
 

@@ -26,6 +26,10 @@ T = TypeVar("T", bound=int | None)
 
 NEVER: Final = 1 << 62
 SECOND_NS: Final = 10**9
+MILLISECOND_NS: Final = 10**6
+MICROSECOND_NS: Final = 10**3
+TIMESPEC_BYTES: Final = 16
+TIMEVAL_BYTES: Final = 16
 
 
 @dataclass
@@ -36,6 +40,11 @@ class Clock:
 
 
 CLOCK: Final = Clock()
+
+
+def never_ready() -> bool:
+    """Return False, for a wait that no event ends."""
+    return False
 
 
 class Wait(Blocked):
