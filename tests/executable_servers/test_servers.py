@@ -128,7 +128,7 @@ def test_a_failover_of_sentinel_repeats():
 
 def test_redis_is_upheld_where_cpuid_cannot_be_trapped(monkeypatch):
     monkeypatch.setenv("UPHELD_TRAP_CPUID", "0")
-    assert "random numbers" in command("run", "redis_service.py:ALWAYS", "--runs", 3, status=0).stdout
+    assert "cpuid cannot be trapped" in command("run", "redis_service.py:ALWAYS", "--runs", 3, status=0).stdout
 
 
 def test_the_python_runtime_names_the_setting():
