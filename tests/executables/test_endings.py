@@ -16,6 +16,7 @@ from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Occurrence, Phases
 from upheld.harness.services import stub, watchdog
 from upheld.harness.services.diagnostics import describe_waiting
+from upheld.harness.services.executable_process import ExecutableProcess
 from upheld.harness.services.startup import CommandClient
 from upheld.histories.errors import UsageError
 from upheld.histories.trace import INTERRUPTED
@@ -151,6 +152,7 @@ def test_a_hang_names_the_call_of_each_thread(run):
         ("profile", "setitimer on CPU time"),
         ("call 222", "the system call timer_create"),
         ("call 65537", "the system call 65537"),
+        ("huge-read", "read exceeded a limit of this computer"),
         ("int80", "32-bit system call"),
         ("vector", "instruction that this processor lacks"),
     ],
@@ -180,6 +182,18 @@ def test_a_real_lack_of_memory_is_not_blamed_on_the_server(run, before_request):
     before_request(lambda server: server.rlimit(psutil.RLIMIT_AS, (1 << 29, 1 << 29)))
     with pytest.raises(UsageError, match="SIGSEGV, after this computer had denied it memory"):
         run("allocate")
+
+
+def test_the_real_limit_on_open_files_does_not_reach_the_server(run, monkeypatch):
+    start = ExecutableProcess.__init__
+
+    def start_with_limit(machine, *arguments):
+        start(machine, *arguments)
+        psutil.Process(machine.pid).rlimit(psutil.RLIMIT_NOFILE, (100, 100))
+
+    monkeypatch.setattr(ExecutableProcess, "__init__", start_with_limit)
+    with pytest.raises(UsageError, match=r"exceeded a limit of this computer \(Too many open files"):
+        run("open-many 100")
 
 
 def test_a_signal_cannot_reach_a_real_process(run):

@@ -6,7 +6,7 @@ import os
 from _socket import MSG_NOSIGNAL
 from collections.abc import Callable
 from contextlib import suppress
-from errno import ENOMEM, EPIPE
+from errno import EDQUOT, EMFILE, ENFILE, ENOMEM, ENOSPC, EPIPE
 from pathlib import Path
 from signal import SIGPIPE
 from typing import Final, NoReturn
@@ -45,6 +45,9 @@ REQUESTS: Final[dict[int, tuple[str, Callable[[], int]]]] = {
     STUCK: ("a loop", FAILURES.on_stuck),
 }
 """The name and the handler of each request that is no system call."""
+
+REAL_SHORTAGES: Final = frozenset({EMFILE, ENFILE, ENOSPC, EDQUOT})
+"""The errors that only the real computer causes. A server that saw one would not replay."""
 
 SEND_FLAGS: Final = {"sendto": 3, "sendmsg": 2, "sendmmsg": 3}
 """The position of the flags among the arguments."""
@@ -101,6 +104,8 @@ class _Server:
                     break
                 except Blocked as blocked:
                     block(thread, blocked)
+                except MemoryError:
+                    _refuse_shortage(thread, ENOMEM)
                 thread = self._scheduler.switch()
 
     def _run_to_next_call(self, thread: Thread, result: int) -> None:
@@ -147,11 +152,18 @@ def _continue_call(thread: Thread, blocked: Blocked) -> int:
     return perform(thread.call, thread.arguments, blocked.resume)
 
 
+def _refuse_shortage(thread: Thread, error: int) -> NoReturn:
+    problem = f"{thread.call} exceeded a limit of this computer ({os.strerror(error)})"
+    LINK.end("refused", f"{FAILURES.program}: {problem}; check `ulimit -a`, and the free memory and disk space")
+
+
 def _on_error(thread: Thread, error: int) -> None:
     if error == EPIPE:
         flags = thread.arguments[SEND_FLAGS[thread.call]] if thread.call in SEND_FLAGS else 0
         if not flags & MSG_NOSIGNAL:
             send(thread, Signal(SIGPIPE, SI_USER, PROCESS.id))
+    elif error in REAL_SHORTAGES:
+        _refuse_shortage(thread, error)
     elif error == ENOMEM and thread.call == "mmap":
         address, size, _, flags, *_ = thread.arguments
         if not address and 0 < size < MEMORY_BYTES and not flags & MAP_HUGETLB:
