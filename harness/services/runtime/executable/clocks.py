@@ -25,8 +25,8 @@ from ..linux.waits import (
     read_duration,
 )
 from ..network.descriptors import os_error
-from .signals import Signal, send
-from .tasks import TASKS, Process
+from .signals import send
+from .tasks import TASKS, Process, Signal
 
 TICKS_PER_SECOND: Final = 100
 TIMER_ABSTIME: Final = 1

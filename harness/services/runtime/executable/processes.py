@@ -16,8 +16,8 @@ from ..network.descriptors import os_error
 from .failures import FAILURES
 from .frames import RSP, STUB
 from .futexes import release_futexes
-from .signals import SIGNAL_INFO, Signal, action_of, send
-from .tasks import TASKS, Process, Thread
+from .signals import SIGNAL_INFO, action_of, send
+from .tasks import TASKS, Process, Signal, Thread
 
 CLONE_VM: Final = 0x100
 CLONE_FS: Final = 0x200

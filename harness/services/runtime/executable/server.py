@@ -30,8 +30,8 @@ from .failures import FAILURES, asks_for_input, list_waiting_calls
 from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
 from .loader import load
 from .scheduling import Scheduler, back_off, block
-from .signals import SI_USER, Signal, send
-from .tasks import TASKS, Thread
+from .signals import SI_USER, send
+from .tasks import TASKS, Signal, Thread
 
 ARCH_SET_CPUID: Final = 0x1012
 

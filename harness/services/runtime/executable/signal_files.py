@@ -12,8 +12,8 @@ from typing import Final
 from ..linux.descriptors import Pollable, add, lookup
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..network.descriptors import File, allocate, os_error
-from .signals import SIGNAL_FILES, Signal, list_pending, read_mask, remove_pending
-from .tasks import TASKS
+from .signals import SIGNAL_FILES, list_pending, read_mask, remove_pending
+from .tasks import TASKS, Signal
 
 RECORD: Final = struct.Struct("I4xiiI20xiIq72x")
 """A `signalfd_siginfo`: the number, code, sender and user, a child's status, and the value as an int and a pointer."""

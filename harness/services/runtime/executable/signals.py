@@ -6,14 +6,13 @@ import signal
 import struct
 from errno import EAGAIN, EINVAL, EPERM, ESRCH
 from select import POLLIN
-from typing import Final, NamedTuple, NoReturn
+from typing import Final, NoReturn
 
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import PROCESS
-from ..linux.system import USER_ID
 from ..linux.waits import Wait, never_ready, read_deadline, wait_until
 from ..network.descriptors import File, os_error
-from .tasks import INIT_ID, TASKS, Process, Thread
+from .tasks import INIT_ID, TASKS, Action, Process, Signal, Thread
 
 FIRST_QUEUED: Final = 32
 """The first real-time signal. A lower one is pending at most once."""
@@ -22,29 +21,9 @@ SIGNAL_MAX: Final = 64
 IGNORED_BY_DEFAULT: Final = frozenset({signal.SIGCHLD, signal.SIGURG, signal.SIGWINCH, signal.SIGCONT})
 
 SI_USER: Final = 0
-SI_KERNEL: Final = 0x80
 SI_TKILL: Final = -6
 SIGNAL_INFO: Final = struct.Struct("i4xi4xiIq96x")
 ACTION_LAYOUT: Final = "qqqQ"
-
-
-class Action(NamedTuple):
-    """The fields of the kernel's `struct sigaction`."""
-
-    handler: int = signal.SIG_DFL
-    flags: int = 0
-    restorer: int = 0
-    mask: int = 0
-
-
-class Signal(NamedTuple):
-    """The fields of `SIGNAL_INFO`. `value` is that of `sigqueue`, or the status of a child."""
-
-    number: int
-    code: int = SI_KERNEL
-    sender: int = 0
-    user: int = USER_ID
-    value: int = 0
 
 
 def bit_of(number: int) -> int:

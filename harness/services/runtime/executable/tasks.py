@@ -5,22 +5,41 @@ from __future__ import annotations
 from collections.abc import Callable
 from errno import ESRCH
 from itertools import count
-from typing import TYPE_CHECKING, Final, NamedTuple
+from signal import SIG_DFL
+from typing import Final, NamedTuple
 
 from ..link import LINK
 from ..linux.process import PROCESS, Blocked
 from ..linux.resources import Resources
+from ..linux.system import USER_ID
 from ..linux.waits import never_ready
 from ..network.descriptors import os_error
 from .frames import STUB, Frame
-
-if TYPE_CHECKING:
-    from .signals import Action, Signal
 
 INIT_ID: Final = 1
 """The parent of the first process and of orphans."""
 
 FIRST_IDS: Final = range(100, 30_000)
+SI_KERNEL: Final = 0x80
+
+
+class Action(NamedTuple):
+    """The fields of the kernel's `struct sigaction`."""
+
+    handler: int = SIG_DFL
+    flags: int = 0
+    restorer: int = 0
+    mask: int = 0
+
+
+class Signal(NamedTuple):
+    """The fields of `signals.SIGNAL_INFO`. `value` is that of `sigqueue`, or the status of a child."""
+
+    number: int
+    code: int = SI_KERNEL
+    sender: int = 0
+    user: int = USER_ID
+    value: int = 0
 
 
 class Process:
