@@ -83,6 +83,7 @@ class Folder:
         self._keeps_times = keeps_times
         self._has_sectors = has_sectors
         self.sees_all_syncs = False
+        self._ignores_umask = False
         self._syncs_begun = 0
         self._root, self._rng, self.path = root, rng, root / root.name
         self._create()
@@ -97,6 +98,12 @@ class Folder:
     @property
     def is_syncing(self) -> bool:
         return bool(self._syncs)
+
+    def ignore_umask(self) -> None:
+        """Give the directories their recorded modes, whatever the real umask is. Call it before the first start."""
+        if not self._ignores_umask:
+            self._ignores_umask = True
+            self._restore_directory_modes()
 
     def wipe(self) -> None:
         shutil.rmtree(self._root)
@@ -238,6 +245,14 @@ class Folder:
                     path.hardlink_to(existing[file])
                 path.chmod(stat.S_IMODE(mode))
                 self._files[path.stat().st_ino] = file
+        if self._ignores_umask:
+            self._restore_directory_modes()
+
+    def _restore_directory_modes(self) -> None:
+        self._root.chmod(0o755)
+        for name, (mode, _, _) in self._names.items():
+            if stat.S_ISDIR(mode):
+                Path(name).chmod(stat.S_IMODE(mode) | stat.S_IRWXU)
 
     def _has_unknown_file(self, names: _Names) -> bool:
         known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self.sees_all_syncs else {stat.S_IFDIR}
