@@ -3,6 +3,7 @@
 The behaviors are functions of programs/calls.c. Those that Go and Python share are in go_servers/test_behaviors.py.
 """
 
+import os
 import re
 import select
 import socket
@@ -123,7 +124,18 @@ def test_a_real_name_in_tmp_is_hidden_unless_the_command_has_its_path(perform):
         assert perform("create_in_tmp", Path(leftover).name) == ["ok"]
 
 
-def test_a_power_loss_keeps_the_pages_that_were_synced(perform):
+def test_the_mode_of_the_folder_ignores_the_real_umask(perform):
     crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
-    lines = perform("sync_parts_of_a_file", faults=(crash,), settings={"power_loss": True}, until_s=3)
+    before = os.umask(0o077)
+    try:
+        lines = perform("print_folder_mode", faults=(crash,), settings={"power_loss": True}, until_s=3)
+    finally:
+        os.umask(before)
+    assert lines == ["755", "755"]
+
+
+@pytest.mark.parametrize("step", ["sync_parts_of_a_file", "sync_parts_asynchronously"])
+def test_a_power_loss_keeps_the_pages_that_were_synced(perform, step):
+    crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
+    lines = perform(step, faults=(crash,), settings={"power_loss": True}, until_s=3)
     assert lines == ["0 1 0 1", "ok"]

@@ -6,6 +6,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
+#include <linux/aio_abi.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
@@ -227,6 +229,41 @@ void linux_descriptor_flags(void) {
     CHECK(!syscall(SYS_close, 1L << 40 | file));  // only the lower half of the register counts
 }
 
+void linux_low_maps(void) {
+    for (int i = 0; i < 20; i++) {  // more in all than the range holds
+        char *map = mmap(0, 1 << 27, WRITABLE, MAP_PRIVATE | MAP_ANON | MAP_32BIT, -1, 0);
+        CHECK(map != MAP_FAILED && (long)map + (1 << 27) <= 1L << 31 && !*map);
+        if (i) munmap(map, 1 << 27);
+    }
+}
+
+// Submits a request of asynchronous I/O, waits for its eventfd, and returns its result.
+static long submit(int descriptor, int command, int flags, void *data, long size, long offset) {
+    struct iocb request = {
+        .aio_data = 7, .aio_fildes = descriptor, .aio_lio_opcode = command, .aio_rw_flags = flags, .aio_buf = (long)data,
+        .aio_nbytes = size, .aio_offset = offset, .aio_flags = IOCB_FLAG_RESFD, .aio_resfd = eventfd(0, 0),
+    };
+    aio_context_t context = 0;
+    struct io_event event;
+    eventfd_t count;
+    CHECK(!syscall(SYS_io_setup, 1, &context));
+    if (syscall(SYS_io_submit, context, 1L, &(struct iocb *){&request}) != 1) return -1;
+    CHECK(!eventfd_read(request.aio_resfd, &count) && count == 1);
+    CHECK(syscall(SYS_io_getevents, context, 1L, 1L, &event, NULL) == 1 && event.data == 7 && event.obj == (long)&request);
+    CHECK(!syscall(SYS_io_getevents, context, 1L, 1L, &event, &(struct timespec){0, MS}));
+    CHECK(!syscall(SYS_io_destroy, context));
+    FAILS(syscall(SYS_io_destroy, context), EINVAL);
+    return event.res;
+}
+
+void linux_asynchronous_io(void) {
+    CHECK(submit(file, IOCB_CMD_PWRITEV, RWF_DSYNC, &(struct iovec){"xy", 2}, 1, 2) == 2);
+    CHECK(submit(file, IOCB_CMD_FSYNC, 0, 0, 0, 0) == 0);
+    CHECK(submit(file, IOCB_CMD_PREAD, 0, buffer, 9, 1) == 5 && !strcmp(buffer, "bxyef"));
+    FAILS(submit(open("a", O_RDONLY), IOCB_CMD_PWRITE, 0, "x", 1, 0), EBADF);
+    FAILS(submit(file, 99, 0, 0, 0, 0), EINVAL);
+}
+
 void linux_record_locks_after_fork(void) {
     CHECK(!lock(F_SETLK, F_WRLCK, 0, 5) && !lock(F_SETLK, F_WRLCK, 5, 5) && !lock(F_SETLK, F_UNLCK, 2, 1));
     CHECK(!fsync(file));
@@ -347,6 +384,7 @@ void machine_interfaces(void) {
     CHECK(is_address(last->ifa_addr, argument) && if_nametoindex(last->ifa_name) == 2);
     CHECK(!ioctl(near, SIOCGIFCONF, &list) && list.ifc_len == 2 * sizeof *entries);
     CHECK(!ioctl(near, SIOCGIFNETMASK, entries + 1) && is_address(&entries[1].ifr_addr, "255.255.0.0"));
+    FAILS(ioctl(near, SIOCETHTOOL, entries + 1), EOPNOTSUPP);
 }
 
 void machine_system_information(void) {
@@ -380,6 +418,22 @@ void sync_parts_of_a_file(void) {
     join();
     CHECK(!munmap(map, PAGE) && !msync(map + PAGE, PAGE, MS_SYNC));
     CHECK(pwrite(open("data", O_WRONLY | O_DSYNC), "\1", 1, 3 * PAGE) == 1);
+    pause();
+}
+
+void sync_parts_asynchronously(void) {
+    if (!access("data", F_OK)) return sync_parts_of_a_file();  // it prints what is left
+    int data = open("data", O_RDWR | O_CREAT, 0600);
+    CHECK(!ftruncate(data, 4 * PAGE) && !submit(data, IOCB_CMD_FSYNC, 0, 0, 0, 0));
+    submit(data, IOCB_CMD_PWRITE, 0, "\1", 1, 0);
+    submit(data, IOCB_CMD_PWRITE, RWF_DSYNC, "\1", 1, PAGE);
+    submit(open("data", O_WRONLY | O_DSYNC), IOCB_CMD_PWRITE, 0, "\1", 1, 3 * PAGE);
+    pause();
+}
+
+void print_folder_mode(void) {
+    CHECK(!stat(".", &status));
+    dprintf(1, "%o\n", status.st_mode & 0777);
     pause();
 }
 

@@ -11,6 +11,7 @@ from random import Random
 from typing import Final, NoReturn
 
 from ..link import LINK
+from ..linux.aio import complete_synced_requests
 from ..linux.dispatch import EXECUTABLE, system_call
 from ..linux.process import Blocked
 from ..linux.waits import CLOCK, NEVER, TIMERS, Wait, never_ready
@@ -153,6 +154,7 @@ def _list_ready() -> list[Thread]:
 def _pass_time(until_ns: int) -> None:
     LINK.exchange(None if until_ns >= NEVER else max(until_ns, LINK.now_ns + STEP_NS))
     CLOCK.now_ns = max(CLOCK.now_ns, LINK.now_ns)
+    complete_synced_requests()
     for expire, time_ns in list(TIMERS.items()):
         if time_ns <= LINK.now_ns:
             del TIMERS[expire]

@@ -10,10 +10,10 @@ from .dispatch import EXECUTABLE, GO, system_call
 
 NEWER_FORMS: Final = (
     *("copy_file_range", "epoll_pwait2", "faccessat2", "fchmodat2", "mlock2", "preadv2", "pwritev2"),
-    *("clone3", "futex_waitv", "sched_getattr", "sched_setattr"),
+    *("clone3", "futex_waitv", "io_pgetevents", "sched_getattr", "sched_setattr"),
 )
 OPTIONAL_FEATURES: Final = (
-    *("io_setup", "io_uring_setup", "inotify_init", "inotify_init1", "fanotify_init", "name_to_handle_at"),
+    *("io_uring_setup", "inotify_init", "inotify_init1", "fanotify_init", "name_to_handle_at"),
     *("get_mempolicy", "set_mempolicy", "mbind", "move_pages", "pkey_alloc", "userfaultfd", "mseal", "cachestat"),
     *("capget", "capset", "seccomp", "landlock_create_ruleset", "bpf", "perf_event_open", "ioprio_get", "ioprio_set"),
     *("rseq", "membarrier"),

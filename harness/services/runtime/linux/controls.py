@@ -5,7 +5,7 @@ from __future__ import annotations
 import fcntl
 import os
 import termios
-from errno import EINVAL, ENOTTY
+from errno import EINVAL, ENOTTY, EOPNOTSUPP
 from types import ModuleType
 from typing import Final
 
@@ -96,6 +96,8 @@ def _ioctl(number: int, request: int, address: int) -> None:
         PROCESS.pack("i", address, file.file.unsent())
     elif request in interfaces.REQUESTS and isinstance(file, OpenSocket):
         interfaces.control(request, address)
+    elif request in interfaces.DRIVER_REQUESTS:
+        raise os_error(EOPNOTSUPP)
     else:
         refuse_feature(f"ioctl request {_name_of(request, termios, 'FIO', 'TIOC')}")
 

@@ -34,6 +34,9 @@ SIOCGIFNETMASK: Final = 0x891B
 SIOCGIFMTU: Final = 0x8921
 SIOCGIFHWADDR: Final = 0x8927
 SIOCGIFINDEX: Final = 0x8933
+DRIVER_REQUESTS: Final = frozenset({0x8946, 0x8947, 0x8948, 0x8B01})
+"""SIOCETHTOOL, SIOCGMIIPHY, SIOCGMIIREG and SIOCGIWNAME, which a driver need not support."""
+
 INTERFACE_REQUEST: Final = struct.Struct("16s24s")
 MTU: Final = 1500
 

@@ -14,7 +14,7 @@ from .. import originals
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
-from .dispatch import EXECUTABLE, refuse_feature, system_call
+from .dispatch import EXECUTABLE, system_call
 from .files import lookup_file, whole_pages
 from .process import PROCESS, Blocked
 
@@ -24,6 +24,9 @@ FIRST_ADDRESS: Final = 0x2000_0000_0000
 
 END_ADDRESS: Final = 0x5000_0000_0000
 """Above this lie the stub of an executable, and what Linux has placed at random."""
+
+LOW_ADDRESSES: Final = range(1 << 30, 1 << 31)
+"""Where Linux places a map with MAP_32BIT."""
 
 MAP_FIXED: Final = 0x10
 MAP_32BIT: Final = 0x40
@@ -79,19 +82,22 @@ class SharedMap:
 
 
 class _Placement:
-    def __init__(self) -> None:
-        self._next = FIRST_ADDRESS
+    def __init__(self, addresses: range) -> None:
+        self.addresses = addresses
+        self._next = addresses.start
 
     def place(self, size: int) -> int:
         """Return an address that no map has had, until all have been used."""
-        if self._next + size > END_ADDRESS and PROCESS.is_executable:
-            self._next = FIRST_ADDRESS
+        if self._next + size > self.addresses.stop and PROCESS.is_executable:
+            self._next = self.addresses.start
         address = self._next
         self._next += (size // mmap.PAGESIZE + 2) * mmap.PAGESIZE
         return address
 
 
-place: Final = _Placement().place
+_USUAL_PLACEMENT: Final = _Placement(range(FIRST_ADDRESS, END_ADDRESS))
+_LOW_PLACEMENT: Final = _Placement(LOW_ADDRESSES)
+place: Final = _USUAL_PLACEMENT.place
 
 SHARED_MAPS: Final[dict[int, SharedMap]] = {}
 """Those of the running process, by address."""
@@ -130,15 +136,14 @@ def _create(address: int, size: int, protection: int, flags: int, lent: int, off
         if address + size > END_ADDRESS:
             raise os_error(ENOMEM)
         return PROCESS.execute("mmap", address, size, protection, flags, lent, offset)
-    if flags & MAP_32BIT:
-        refuse_feature("mmap with MAP_32BIT")
+    placement = _LOW_PLACEMENT if flags & MAP_32BIT else _USUAL_PLACEMENT
 
     # If the address is taken, Linux would choose a random one. Doubling the step gets past a large map quickly.
     address -= address % mmap.PAGESIZE
     step = max(size, 1)
-    while step <= END_ADDRESS - FIRST_ADDRESS:
-        if not 0 < address <= END_ADDRESS - size:
-            address = place(step)
+    while step <= len(placement.addresses):
+        if not 0 < address <= placement.addresses.stop - size:
+            address = placement.place(step)
             step *= 2
         try:
             return PROCESS.execute("mmap", address, size, protection, flags | MAP_FIXED_NOREPLACE, lent, offset)
