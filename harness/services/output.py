@@ -1,13 +1,14 @@
-"""Copies what a machine has printed into a full trace, line by line."""
+"""Copies what a machine has printed into a full trace, line by line, and quotes it from there."""
 
 from __future__ import annotations
 
 import os
 import re
+from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
-from ...histories.trace import OUTPUT
+from ...histories.trace import OUTPUT, Trace
 from ..simulator.kernel import Kernel
 from .machine import OUTPUT_SUFFIX
 from .runtime.errors import scrub
@@ -18,6 +19,28 @@ LINES_MAX: Final = 20_000
 
 READ_BYTES_MAX: Final = 1 << 22
 COLOR: Final = re.compile(r"\x1b\[[0-9;]*m")
+
+QUOTED_LINES: Final = 15
+ERROR_WORDS: Final = re.compile(r"fatal|panic|error|exception", re.IGNORECASE)
+
+
+def quote_first_process(trace: Trace, node: str) -> list[str]:
+    """Return a heading and an excerpt of what a node printed before its first restart.
+
+    A long stack dump may follow the cause, so the excerpt has the lines from the first error on, and the last ones.
+    """
+    notes = (note for note in trace.of_kind(OUTPUT, "restart") if note.node == node)
+    lines = [str(note.facts[0]) for note in takewhile(lambda note: note.kind == OUTPUT, notes)]
+    if not lines:
+        return [f"{node} printed nothing"]
+    if len(lines) > 2 * QUOTED_LINES:
+        earlier = lines[:-QUOTED_LINES]
+        start = next((index for index, line in enumerate(earlier) if ERROR_WORDS.search(line)), 0)
+        if start + QUOTED_LINES < len(earlier):
+            lines[start + QUOTED_LINES : len(earlier)] = ["..."]
+        if start:
+            lines[:start] = ["..."]
+    return [f"{node} printed:", *(f"    {line.expandtabs(4)}" for line in lines)]
 
 
 class OutputRecorder:

@@ -213,6 +213,7 @@ class Measurer:
         model = self._host.model
         has_standard_workload = service.workload is None
         samples = choose_samples(partial(self._draw_operations, plan), model, shares_key=has_standard_workload)
+        cluster = cluster_of(service)
         return Probe(
             system=self.tested_system,
             plan=plan,
@@ -221,7 +222,8 @@ class Measurer:
             targets=targets_among(service, plan.node_ids),
             crashable=[node for node in plan.node_ids if node not in service.never_crash],
             scale_ns=round((service.time_scale or 0) * SECOND),
-            advice=COMMAND_ADVICE if cluster_of(service) else USUAL_ADVICE,
+            advice=COMMAND_ADVICE if cluster else USUAL_ADVICE,
+            quotes_output=cluster is not None and not cluster.has_only_python,
         )
 
 

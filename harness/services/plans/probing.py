@@ -29,6 +29,7 @@ from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
 from ..diagnostics import NO_ANSWER, describe_unreachable, describe_waiting
+from ..output import quote_first_process
 from ..transport import splits_writes
 from .polling import ending_at, run_until
 from .samples import with_unique_values
@@ -81,6 +82,7 @@ class Probe:
         crashable: The nodes that may be restarted.
         scale_ns: The time scale that the user gave, or 0.
         advice: What to check if the service does not work for an unknown reason.
+        quotes_output: Whether the error then quotes a server's output, since there is no Python exception to show.
         polled: The run in which `start` polled the service.
         startup: The run in which the service became ready, or the last attempt.
     """
@@ -93,6 +95,7 @@ class Probe:
     crashable: Sequence[str]
     scale_ns: int
     advice: str
+    quotes_output: bool
     polled: Run = field(init=False)
     startup: Run = field(init=False)
 
@@ -244,6 +247,14 @@ class Probe:
             return False
         return self._works(run_plan(replace(plan, whole_writes=True), self.system).evidence)
 
+    def _quote_output(self, run: Run) -> list[str]:
+        """Repeat a run with a full trace, and quote the first node that crashed, or else the first target."""
+        if not self.quotes_output:
+            return []
+        trace = run_plan(run.plan, self.system, trace="full").evidence.trace
+        crashed = (note.node for note in trace.of_kind("crash") if note.node in run.plan.node_ids)
+        return quote_first_process(trace, next(crashed, self.targets[0]))
+
     def _explain(self, run: Run) -> str:
         actions = self._failing_actions(run.evidence)
         failed = [each for each in run.evidence.history.operations if each.action in actions]
@@ -256,6 +267,7 @@ class Probe:
             *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
             *(describe_waiting(failed[-1], run.evidence) if failed else ()),
             *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
+            *self._quote_output(run),
             SPLIT_ADVICE if self._works_without_splits(run.plan) else describe_unreachable(run.evidence) or self.advice,
         ]
         return "\n".join(map(escape, lines))
