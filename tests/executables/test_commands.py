@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from c_programs import SECOND, SOURCES
 
-from upheld import Plan
+from upheld import Plan, SimulatedCluster
 from upheld.harness.campaigns import determinism
 from upheld.harness.campaigns.executors import MEMORY_MAX, Job
 from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
@@ -156,6 +156,31 @@ def test_an_executable_that_changes_during_a_test_is_refused(programs):
     append_byte(file)
     with pytest.raises(UsageError, match="changing has changed since the test began"):
         programs.run("./changing {port} sync")
+
+
+def test_a_script_loses_an_unsynced_write(programs, tmp_path):
+    with SimulatedCluster(write_project(programs, tmp_path, "'./store {port} no-sync'")) as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        assert cluster.call("get", "x", at="n1") == 1
+        cluster.crash("n1", cause="power-loss")
+        cluster.finish()
+        assert cluster.check().verdict == "refuted"
+
+
+@pytest.mark.slow
+def test_setup_waits_for_a_server_that_first_probes_its_port(programs, tmp_path):
+    setup = "lambda servers: socket.create_connection((servers[0].host, servers[0].port)).close()"
+    with SimulatedCluster(write_project(programs, tmp_path, f"'./store {{port}} probe', setup={setup}")) as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        assert cluster.call("get", "x", at="n1") == 1
+
+
+@pytest.mark.slow
+def test_a_failed_start_quotes_the_first_error_and_the_last_output(programs, tmp_path):
+    (tmp_path / "log.txt").write_text("starting\n" * 50 + "fatal: no disk\n" + "frame\n" * 50 + "end\n")
+    excerpt = r"n1 printed:\s+\.{3}\s+fatal: no disk(\s+frame){14}\s+\.{3}(\s+frame){14}\s+end\nCheck"
+    with pytest.raises(UsageError, match=excerpt):
+        SimulatedCluster(write_project(programs, tmp_path, "'cat log.txt', time_scale=None"))
 
 
 def for_arm(data):

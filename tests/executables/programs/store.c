@@ -1,5 +1,6 @@
 // store PORT MODE: a key-value store with a log, and a thread for each connection.
 // A request is a line with the action, the key and the value, separated by tabs. The mode "no-sync" skips fsync.
+// The mode "probe" tests whether the port is free, some time before it serves.
 #include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
@@ -56,6 +57,12 @@ int main(int count, char **words) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(atoi(words[1]))};
     setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 64)) return 1;
+    if (!strcmp(words[2], "probe")) {
+        close(listener);
+        usleep(200000);
+        words[2] = "sync";
+        return main(count, words);
+    }
     for (;;) {
         int connection = accept(listener, NULL, NULL);
         if (connection < 0) continue;
