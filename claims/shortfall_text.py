@@ -100,6 +100,7 @@ def _describe_unresolved_runs(account: RunAccount) -> str:
     folder = account.campaign.totals.killed_folder
     if folder is not None:
         lines.append(f"To repeat the killed run: {shell.join(['upheld', 'replay', display_path(folder)])}")
+        lines.append("If it was killed for being slow, raise --run-timeout")
     lines.append(f"To base the verdict on the other runs, pass {ACCEPT_ALL_OPTION}")
     return "\n".join(lines)
 

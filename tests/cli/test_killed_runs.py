@@ -180,6 +180,7 @@ def test_a_looping_handler_is_named_and_its_plan_can_be_replayed(command, tmp_pa
     status, output = command("run", "node.py", "--jobs", 1, "--run-timeout", 6, "--executor", executor)
     assert status == 3, output
     assert "1 run was killed and could hide a violation" in output
+    assert "raise --run-timeout" in output
     assert f"hung for more than 6 s at {line}" in output
     (folder,) = tmp_path.glob("runs/cell/reference-killed-*")
     assert f"upheld replay {folder.relative_to(tmp_path)}" in output
