@@ -16,6 +16,7 @@ The commands share these modules:
 from __future__ import annotations
 
 import atexit
+import errno
 import gc
 import io
 import os
@@ -165,9 +166,12 @@ def _report_exception(error: BaseException) -> int:
         error.__traceback__ = None  # frees the memory that its frames hold
         print_error("out of memory, so there is no verdict; raise the limit, or make the test smaller")
         return Status.USAGE_ERROR
+    from ..harness.temporary_space import describe_full_folder
     from ..usercode.blame import as_usage_error, locate
 
-    if usage_error := as_usage_error(error) if locate(error) else vars(error).get("usage_error"):
+    if isinstance(error, OSError) and error.errno == errno.ENOSPC and (problem := describe_full_folder()):
+        print_error(problem)
+    elif usage_error := as_usage_error(error) if locate(error) else vars(error).get("usage_error"):
         print_error(str(usage_error))
     elif isinstance(error, OSError):  # a problem in the environment, such as a full disk
         print_error(f"{error.filename}: {error.strerror}" if error.filename else error.strerror or str(error))

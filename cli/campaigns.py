@@ -56,7 +56,7 @@ class CampaignOptions:
     memory: Annotated[
         str, Option("--memory", metavar="SIZE", help="Memory limit per worker; a run that exceeds it is killed.")
     ] = "4G"
-    run_timeout: Annotated[float, Option(unit="s", help="Kill a run after this wall time, such as 120s.")] = 120
+    run_timeout: Annotated[float, Option(unit="s", help="Kill a run after this time, such as 120s.")] = 120
     beyond_budget: Annotated[bool, Option(help="Also inject faults outside the system's fault budget.")] = False
     determinism: Annotated[
         str,

@@ -115,7 +115,7 @@ class MaelstromOptions:
             "--patience",
             min=0.001,
             unit="s",
-            help="Real time allowed to start or to handle one input.",
+            help="Time allowed to start or to handle one input.",
         ),
     ] = 30
     events_max: Annotated[int, Option(min=1, metavar="N", help="Stop a run after N events.")] = 5_000_000

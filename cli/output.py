@@ -19,7 +19,7 @@ import click
 
 from ..histories.errors import no_such
 from ..histories.io.standard_output import standard_output
-from ..usercode.stopping import RunControl
+from ..usercode.stopping import NotStarted, RunControl
 from .option_sections import SectionedCommand
 from .parameters import Option, to_click_parameter
 from .passwords import hide_passwords
@@ -213,6 +213,9 @@ def command(
                 return function(output, **options)
         except KeyboardInterrupt:
             return Status.INTERRUPTED
+        except NotStarted as error:
+            output.print_note(f"undecided: {error}")
+            return output.conclude("undecided", {"reason": str(error)})
 
     shared = vars(function).get("shared_parameters", [])
     declared = list(inspect.signature(function, eval_str=True).parameters.values())[1:]

@@ -7,5 +7,6 @@ The worlds and commands share these modules:
 - `probes` builds the requests that try every action after the heal.
 - `witnesses` distinguishes the witness of a *sometimes* claim from a failure.
 - `regression` prints a saved failure as a test.
+- `temporary_space` reports a full temporary folder.
 - `platform_support` refuses a feature that needs Linux or POSIX on other platforms.
 """

@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic
@@ -31,6 +32,12 @@ from .time_limits import RETRY_S, TimeUp, time_limit
 
 STOP_REASONS: Final = {"time-limit": "the time limit was reached", "interrupt": "the test was interrupted"}
 NOTHING_TO_SHRINK: Final = "the saved plan does not fail with the current code, so there is nothing to shrink"
+
+_CURRENT: Final[ContextVar[RunControl | None]] = ContextVar("control", default=None)
+
+
+class NotStarted(UpheldError):
+    """The time limit was reached before the test began, so its verdict is undecided."""
 
 
 @dataclass(kw_only=True)
@@ -52,13 +59,19 @@ class RunControl:
     stopped_by: Literal["time-limit", "interrupt"] | None = None
     store_error: str = ""
     _phase: Literal["starting", "testing", "reporting"] = field(default="starting", init=False, repr=False)
+    _outer: RunControl | None = field(default=None, init=False, repr=False)
 
     def __enter__(self) -> Self:
+        self._outer = _CURRENT.get()
+        _CURRENT.set(self)
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
+        _CURRENT.set(self._outer)
+        if isinstance(error, NotStarted):
+            self.stopped_by = self.stopped_by or "time-limit"
         if self.stopped_by == "interrupt" and kind is not KeyboardInterrupt:
             if self.store_error:
                 self.notify(self.store_error)
@@ -70,6 +83,14 @@ class RunControl:
     def remaining_s(self) -> float | None:
         """The time until the limit, or None if there is none."""
         return None if self.time_limit_s is None else max(self.started_s + self.time_limit_s - monotonic(), 0)
+
+    @staticmethod
+    def preparation_limit_s() -> float | None:
+        """Return the time left for a build that precedes the current test, or None. Later, `stoppable` ends a build."""
+        control = _CURRENT.get()
+        if control is None or control._phase != "starting":  # noqa: SLF001  # of this class
+            return None
+        return control.remaining_s
 
     @property
     def reason(self) -> str:

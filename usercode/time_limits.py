@@ -46,15 +46,19 @@ class TimeUp(Stop):
     """A time limit was reached. The traceback ends where the block was interrupted."""
 
 
-def time_limit(seconds: float | None, *, clock: Clock = "wall", repeat_s: float = 1.0) -> AbstractContextManager[None]:
+def time_limit(
+    seconds: float | None, *, clock: Clock = "wall", repeat_s: float = 1.0, elapsed_s: Callable[[], float] | None = None
+) -> AbstractContextManager[None]:
     """Return a context that raises `TimeUp` if its block runs longer than `seconds`, even if the block catches `Stop`.
 
     Args:
         seconds: The limit, or None or 0 for no limit.
         clock: `cpu` counts the CPU time of this process, which stands still in a debugger.
         repeat_s: The interval at which a block that continues is interrupted again, or 0 to interrupt it only once.
+        elapsed_s: A slower measure of the block's time, which must reach the limit too. It is polled only once `clock`
+            has reached it, because a signal can make a system call in native code fail.
     """
-    return _Limit(seconds, clock, repeat_s) if seconds else nullcontext()
+    return _Limit(seconds, clock, repeat_s, elapsed_s) if seconds else nullcontext()
 
 
 def repeat_caught_limit() -> None:
@@ -86,6 +90,17 @@ class _Timer:
     repeat_s: float
     handler: Any
     has_fired: bool = False
+    is_early: Callable[[], bool] | None = None
+
+    def postpone_if_early(self, now: Callable[[], float]) -> bool:
+        """Return whether this timer, which is due, must wait longer. If so, set the time at which to ask again."""
+        if self.has_fired or self.is_early is None:
+            return False
+        self.due = inf  # The question may take a while.
+        try:
+            return self.is_early()
+        finally:
+            self.due = now() + POLL_S
 
     def fire(self, now: float) -> None:
         self.due, self.has_fired = now + (self.repeat_s or inf), True
@@ -114,9 +129,11 @@ _ACTIVE: Final = _ActiveLimits()
 
 
 class _Limit(AbstractContextManager[None]):
-    def __init__(self, seconds: float, clock: Clock, repeat_s: float) -> None:
+    def __init__(self, seconds: float, clock: Clock, repeat_s: float, elapsed_s: Callable[[], float] | None) -> None:
         is_main = threading.current_thread() is threading.main_thread()
         self._timer = _Timer(_NOW[clock]() + seconds, repeat_s, _interrupt)
+        if elapsed_s is not None:
+            self._timer.is_early = lambda: elapsed_s() < seconds
         self._source = _ALARMS[clock] if is_main and _ALARMS else _Watchdog(_NOW[clock], is_main=is_main)
         self._retrying = retrying_if_discarded(_Expired, self._retry) if is_main else nullcontext()
 
@@ -187,10 +204,10 @@ class _Alarm:
     def _handle(self, number: int, frame: FrameType | None) -> None:
         now = self._now()
         timer = next((each for each in self._timers if each.due <= now), None)
-        if timer is None or _is_changing_limits(frame):
+        if timer is None or _is_changing_limits(frame) or timer.postpone_if_early(self._now):
             self._schedule()
             return
-        timer.fire(now)
+        timer.fire(self._now())
         self._schedule()
         if callable(timer.handler):
             timer.handler(number, frame)
@@ -237,8 +254,10 @@ class _Watchdog:
         import ctypes  # noqa: PLC0415  # slow to import, and rarely needed
 
         while not self._is_removed.wait(timer.delay_s(self._now())):
+            if self._now() < timer.due or timer.postpone_if_early(self._now):
+                continue
             frame = sys._current_frames().get(self._target)  # noqa: SLF001  # there is no public equivalent
-            if self._now() < timer.due or _is_changing_limits(frame):
+            if _is_changing_limits(frame):
                 continue
             timer.fire(self._now())
             if self._is_main:

@@ -14,6 +14,7 @@ from ...histories.errors import UsageError
 from ...impl.node import SECOND, Context
 from ..faults import clocks
 from ..plan import Plan, Program
+from ..temporary_space import require_temporary_space
 from .child import Launch, on_one_processor
 from .command import check_platform, resolve_command
 from .go.package import find_package
@@ -88,7 +89,12 @@ class ProgramHost:
                 self._files[node] = stack.enter_context(TemporaryFile("a+b"))
                 stack.callback(self._save_log, node)
                 stack.callback(self.crash, node)
-            yield
+            try:
+                yield
+            except OSError:  # from writing a node's log
+                require_temporary_space()
+                raise
+            require_temporary_space()
 
     def node(self, context: Context) -> ProgramNode:
         """Create a new incarnation. Its process starts in `on_start`."""

@@ -6,10 +6,11 @@ import os
 import selectors
 from io import FileIO
 from tempfile import NamedTemporaryFile
-from time import monotonic, sleep
+from time import sleep
 from typing import Final
 
 from ...platforms.pipes import CHUNK_BYTES, create_selector
+from ...platforms.watchdog import HangTimer
 from .child import Child
 
 GRACE_S: Final = 0.5
@@ -31,33 +32,33 @@ class LineProcess(Child):
     """A child process that answers each line with a line."""
 
     def exchange(self, request: bytes, seconds: float) -> bytes | None:
-        """Send `request`, and return the next line of output that is not blank, or None if `seconds` pass."""
-        deadline = monotonic() + seconds
+        """Send `request`, and return the next line of output that is not blank, or None if it hangs for `seconds`."""
         self.write(request)
         if not (self.unsent or self._unread) and self._selector.select(min(seconds, WAIT_MAX_S)):
             chunk = self.output.read(CHUNK_BYTES) or b""
             if chunk.startswith(b"{") and chunk.find(b"\n") == len(chunk) - 1:  # the usual case: one whole line
                 return chunk[:-1].removesuffix(b"\r")
             self._unread += chunk
+        timer = HangTimer(self.pid)
         while True:
             line, newline, rest = self._unread.lstrip().partition(b"\n")
             if newline or len(line) > ANSWER_BYTES_MAX:
                 self._unread = rest
                 return bytes(line.removesuffix(b"\r"))
-            while not self._receive(deadline):
-                if monotonic() >= deadline:
+            while not self._receive():
+                if timer.elapsed_s() >= seconds:
                     return None
-            if monotonic() >= deadline + GRACE_S:  # it writes nothing but blank lines
+            if timer.elapsed_s() >= seconds + GRACE_S:  # it writes nothing but blank lines
                 return None
 
-    def _receive(self, deadline: float) -> bool:
+    def _receive(self) -> bool:
         """Wait for output, and return whether a line may be complete."""
         if self.unsent:
             with create_selector() as selector:
                 selector.register(self.input, selectors.EVENT_WRITE)
                 selector.select(0.001)
             self.write()
-        if not self.wait(0 if self.unsent else min(max(deadline - monotonic(), 0), WAIT_MAX_S)):
+        if not self.wait(0 if self.unsent else WAIT_MAX_S):
             return False
         if (chunk := self.output.read(CHUNK_BYTES)) is None:
             return False
@@ -79,9 +80,9 @@ class LineProcess(Child):
     def wait_for_exit(self, seconds: float) -> str | None:
         """Discard the output until the process exits. Return how it failed, "" if it did not, or None if it still runs."""
         assert self._process is not None
-        deadline = monotonic() + seconds
+        timer = HangTimer(self.pid)
         while (status := self._process.poll()) is None:
-            if monotonic() >= deadline:
+            if timer.elapsed_s() >= seconds:
                 return None
             if self.wait(0.01) and not self.output.read(CHUNK_BYTES):
                 sleep(0.001)

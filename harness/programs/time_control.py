@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -13,6 +12,7 @@ from typing import ClassVar, Final
 
 from ...histories.errors import UsageError
 from ...impl.node import Clock
+from ...platforms.watchdog import HangTimer
 from ..plan import Timing
 from .child import Child, Launch
 from .protocol import Body, Misbehaviour, Output, body_of, parse_output
@@ -41,7 +41,7 @@ class TimeController(ABC):
 
     Args:
         clock: The node's clock.
-        timeout_s: The real-time limit for one step.
+        timeout_s: The limit for one step, as `HangTimer` counts it.
         prefers_cooperative: Whether to switch to cooperative time if the program supports it.
 
     Attributes:
@@ -114,9 +114,9 @@ class TimeController(ABC):
 
     def _until_timeout(self) -> Iterator[None]:
         """Yield repeatedly until the step timeout expires."""
-        yield from (None, None, None)  # most steps end sooner, and the determinism guard makes clock reads slow
-        until = time.monotonic() + self._timeout_s
-        while time.monotonic() < until:
+        yield from (None, None, None)  # most steps end sooner
+        timer = HangTimer(self.child.pid)
+        while timer.elapsed_s() < self._timeout_s:
             yield
 
     def _timeout_error(self, what: str) -> UncontrolledTime:

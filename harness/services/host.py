@@ -18,6 +18,7 @@ from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
+from ..temporary_space import require_temporary_space
 from .definition import Service, cluster_of
 from .executables import Executables
 from .fixed_layout import FixedLayout
@@ -99,6 +100,7 @@ class ServiceHost:
             try:
                 with _as_current(run):
                     yield
+                    require_temporary_space(server.folder.parent)
                     run.end_processes()
             finally:
                 run.abandon_processes()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import re
 import signal
-import sys
 import sysconfig
 import time
 from collections.abc import Callable, Sequence
@@ -13,8 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-import psutil
-
+from ...platforms.watchdog import HangTimer
 from .runtime.errors import locate
 from .runtime.fatal import DUMP_SIGNAL
 from .runtime.imports import is_library_file
@@ -41,38 +39,18 @@ def watch(pid: int, has_reply: Callable[[float], bool], take_report: Callable[[]
 
 
 def wait_for_reply(pids: Sequence[int], has_reply: Callable[[float], bool]) -> str | None:
-    """Wait for a reply from processes that take turns and return None, or return a phrase for how they are stuck.
-
-    Time in which one waits for a CPU or a disk, or is stopped, does not count, so the load of the computer is irrelevant.
-    """
-    if has_reply(SAMPLE_S):
-        return None
-    with suppress(psutil.NoSuchProcess):
-        processes = [psutil.Process(pid) for pid in pids]
-        start_s, blocked_s = _cpu_s(processes), 0.0
-        while not has_reply(SAMPLE_S):
-            blocked_s += SAMPLE_S * all(map(_is_blocked, processes))
-            busy_s = _cpu_s(processes) - start_s
-            if busy_s + blocked_s >= PATIENCE_S:
-                return (
-                    f"computed for {PATIENCE_S} s without waiting; if this loop polls, add a sleep to it"
-                    if busy_s > blocked_s
-                    else f"blocked for {PATIENCE_S} s in a call that is not simulated; "
-                    "wait with Python's time, threading, socket or asyncio module instead"
-                )
+    """Wait for a reply from processes that take turns and return None, or return a phrase for how they are stuck."""
+    timer = HangTimer(*pids)
+    while not has_reply(SAMPLE_S):
+        if timer.elapsed_s() < PATIENCE_S:
+            continue
+        if timer.busy_s > timer.blocked_s:
+            return f"computed for {PATIENCE_S} s without waiting; if this loop polls, add a sleep to it"
+        return (
+            f"blocked for {PATIENCE_S} s in a call that is not simulated; "
+            "wait with Python's time, threading, socket or asyncio module instead"
+        )
     return None
-
-
-def _cpu_s(processes: Sequence[psutil.Process]) -> float:
-    return sum(sum(each.cpu_times()[:2]) for each in processes)
-
-
-def _is_blocked(process: psutil.Process) -> bool:
-    try:
-        threads = [psutil.Process(each.id) for each in process.threads()] if sys.platform == "linux" else [process]
-        return all(each.status() == psutil.STATUS_SLEEPING for each in threads)
-    except psutil.NoSuchProcess:
-        return False
 
 
 def _dump(pid: int, take_report: Callable[[], str]) -> str:

@@ -11,6 +11,7 @@ from math import inf
 from typing import Final
 
 from ....usercode.sources import record_imports, sources_on_disk
+from ...temporary_space import require_temporary_space
 from .. import hash_seeds
 from .backlog import Backlog
 from .contract import Job, Limits, SeedResult, add_line
@@ -175,6 +176,7 @@ class Local:
         yield from self._collect(worker)  # results sent before it died
         culprit, remaining = worker.culprit(), list(worker.seeds)
         plan = worker.monitor.read_plan() if worker.monitor else b""
+        require_temporary_space()  # A worker dies if the file that it shares with us cannot grow.
         self._remove(worker)
         self._check_exit(worker, culprit, reason)
         if culprit is not None:

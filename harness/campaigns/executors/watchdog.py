@@ -98,11 +98,9 @@ class WorkerMonitor(_SharedFile):
         self._file = os.fdopen(os.dup(shared.fileno()), "rb", buffering=0)
         super().__init__(shared.fileno())
 
-    def time_plan(self) -> float:
-        """Return the seconds since the recorded plan began to run, or 0 if there is none."""
-        if not any(self._memory[PLAN_SIZE]):
-            return 0.0
-        return (monotonic_ns() - int.from_bytes(self._memory[PLAN_TIME])) / 1e9
+    def read_plan_start_ns(self) -> int:
+        """Return the time at which the recorded plan began to run, or 0 if there is none."""
+        return int.from_bytes(self._memory[PLAN_TIME]) if any(self._memory[PLAN_SIZE]) else 0
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, as `path:line`, or "" if there is none."""

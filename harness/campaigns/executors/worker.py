@@ -14,7 +14,6 @@ import pickle
 import signal
 import subprocess
 import sys
-import time
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext, suppress
@@ -25,6 +24,7 @@ from multiprocessing.connection import Connection
 from tempfile import NamedTemporaryFile
 from typing import IO, Final
 
+from ....platforms.watchdog import HangTimer
 from ...plan_listeners import reporting_plans
 from .contract import Job, add_line
 from .processes import (
@@ -89,7 +89,8 @@ class Worker:
     monitor: WorkerMonitor | None = None
     is_loading: bool = False
     is_sampled: bool = False
-    _since: float = 0.0
+    _timer: HangTimer = field(default_factory=HangTimer)
+    _plan_start_ns: int = 0
     _is_disconnected: bool = False
 
     @classmethod
@@ -109,7 +110,7 @@ class Worker:
         """Send a block to the worker. If it cannot be pickled, the worker stays idle."""
         message = pickle.dumps(block.work), tuple(block.seeds)
         self.block = block
-        self._since = time.monotonic()
+        self._timer = HangTimer(self.process.pid)
         self.seeds.extend(block.seeds)
         if self.has_started:
             self._send(message)
@@ -125,7 +126,7 @@ class Worker:
         try:
             while self.seeds and self.connection.poll():
                 reply = self.connection.recv()
-                self._since = time.monotonic()
+                self._timer = HangTimer(self.process.pid)
                 self.is_sampled = False
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
@@ -146,12 +147,19 @@ class Worker:
         return self.seeds[index - finished] if index >= finished else None
 
     def waited_s(self) -> float:
-        """Return the time spent on the current seed, or on startup if the worker has not sent a message yet."""
-        return time.monotonic() - self._since if self.seeds else 0.0
+        """Return the time since the worker's last progress, which is a message or the start of a simulated run."""
+        if not self.seeds:
+            return 0.0
+        start_ns = self.monitor.read_plan_start_ns() if self.monitor else 0
+        if start_ns != self._plan_start_ns:
+            self._plan_start_ns = start_ns
+            self._timer = HangTimer(self.process.pid)
+        return self._timer.elapsed_s()
 
     def run_waited_s(self) -> float:
         """Return the time since the worker began its latest simulated run of this seed, or 0 if it has begun none."""
-        return self.monitor.time_plan() if self.monitor and self.seeds else 0.0
+        waited_s = self.waited_s()
+        return waited_s if self._plan_start_ns else 0.0
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, or "" if there is none."""

@@ -12,6 +12,7 @@ from ....checkers.verdict import Refuted, Upheld, Verdict
 from ....histories.errors import UsageError
 from ....platforms import shell
 from ....usercode.ownership import display_path
+from ...temporary_space import require_temporary_space
 from .implementation import Implementation, Interface
 from .process_driver import ProcessDriver
 from .python_driver import PythonDriver
@@ -59,7 +60,8 @@ class Driver:
         """Return the verdict of `play` on a new connection to the driver, and close that.
 
         Raises:
-            UsageError: The verdict would be upheld, but the driver could not be closed.
+            UsageError: The verdict would be upheld, but the driver could not be closed. Or it would be refuted, but
+                the temporary folder is full.
         """
         connection = (
             ProcessDriver(self.command, self.folder, self.step_timeout_s)
@@ -70,7 +72,9 @@ class Driver:
             verdict = play(connection)
             if is_replay and isinstance(connection, ProcessDriver):
                 verdict = _with_standard_error(verdict, connection)
-            if not isinstance(verdict, Refuted):
+            if isinstance(verdict, Refuted):
+                require_temporary_space()
+            else:
                 entries = [each for each in connection.finish() if not (is_replay and each.kind == "method")]
                 notes = (*verdict.notes, *(str(each) for each in entries if each.treatment == "ignored"))
                 verdict = add_entries(replace(verdict, notes=notes), entries, accept=self.accept)

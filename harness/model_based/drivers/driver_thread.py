@@ -8,6 +8,7 @@ one. Otherwise all calls use the same thread, because objects such as SQLite con
 from __future__ import annotations
 
 import asyncio
+import os
 import sys
 import threading
 from collections.abc import Callable
@@ -19,6 +20,7 @@ from types import TracebackType
 from typing import Any, Final
 
 from ....histories.errors import UsageError
+from ....platforms.watchdog import HangTimer
 from ....usercode.blame import message_of
 from ....usercode.time_limits import TimeUp
 from ...clients.call_thread import CallThread
@@ -51,10 +53,12 @@ class DriverThread:
         """Return the result of `function`, or raise its exception. If it stays blocked, raise `TimeUp` with its stack."""
         thread, _IDLE.thread = _IDLE.thread or CallThread(), None
         context, deadline = self._context, monotonic() + self._timeout_s + GRACE_S
+        timer = HangTimer(os.getpid())
         future = thread.submit(lambda: context.run(function))
         try:
             while not wait([future], POLL_S).done:
-                if monotonic() > deadline:
+                # The call's own limit also starts to sample only at its deadline, and must expire first.
+                if monotonic() > deadline and timer.elapsed_s() > self._timeout_s + GRACE_S:
                     raise TimeUp().with_traceback(_traceback_of(thread))
         finally:
             if wait([future], min(GRACE_S, max(deadline - monotonic(), 0))).done:

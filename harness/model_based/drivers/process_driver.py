@@ -13,6 +13,7 @@ from ....platforms import shell
 from ...programs.child import Launch
 from ...programs.lines import GRACE_S, ErrorLog, Exited, LineProcess, quote_output
 from ...programs.memory import find_out_of_memory
+from ...temporary_space import require_temporary_space
 from ..values.value_forms import NULL, to_json
 from .implementation import StepFailed
 
@@ -205,10 +206,12 @@ class ProcessDriver:
         return state
 
     def _failure(self, kind: str, reason: str) -> StepFailed:
+        require_temporary_space()
         self._kill()
         return StepFailed(kind, "\n".join([reason, *self.standard_error()]))
 
     def _mistake(self, problem: str) -> UsageError:
+        require_temporary_space()
         self._kill()
         return UsageError("\n".join([f"the driver `{shell.join(self._command)}` {problem}", *self.standard_error()]))
 

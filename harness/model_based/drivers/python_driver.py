@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import os
 import sys
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from functools import partial
@@ -12,10 +13,12 @@ from typing import Any
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
+from ....platforms.watchdog import HangTimer
 from ....usercode.blame import format_exception, is_stop, message_of, user_location
 from ....usercode.ownership import display_path
 from ....usercode.signatures import signature_of
 from ....usercode.time_limits import Stop, TimeUp, time_limit
+from ...temporary_space import require_temporary_space
 from ..values.value_forms import display, members_of
 from . import driver_thread
 from .background import Background
@@ -221,7 +224,7 @@ class PythonDriver:
         return self._guard(run)
 
     def _within_limit(self, function: Callable[[], Any]) -> Any:
-        with time_limit(self._timeout_s, repeat_s=0.25):
+        with time_limit(self._timeout_s, repeat_s=0.25, elapsed_s=HangTimer(os.getpid()).elapsed_s):
             return function()
 
     def _on_thread(self, thread: driver_thread.DriverThread, function: Callable[[], Any]) -> Any:
@@ -241,6 +244,7 @@ class PythonDriver:
             ):
                 raise
             self._has_failed = True
+            require_temporary_space()
             raise self._failure(error) from error
 
     def _failure(self, error: BaseException) -> StepFailed:

@@ -20,6 +20,7 @@ import msgspec
 from ....histories.errors import PlanError, UsageError
 from ....impl.node import Clock
 from ...modules import ProgramOrigin
+from ...temporary_space import require_temporary_space
 from ..child import Child, Launch, ProgramKilled
 from ..lines import ErrorLog, Exited, LineProcess, quote_output
 from ..memory import find_out_of_memory
@@ -155,6 +156,7 @@ class Connection:
             self._log.clear()
         try:
             yield
+            require_temporary_space()
         finally:
             self._is_running = False
             self._freed += self._live
@@ -241,6 +243,7 @@ class Connection:
         return answer.ok
 
     def _error(self, kind: Literal["panic", "exit"], text: str, where: str | None) -> ProgramError:
+        require_temporary_space()
         text, where = (
             each.encode(errors="backslashreplace").decode() for each in (text, where or self.executable.stem)
         )

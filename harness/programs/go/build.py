@@ -23,6 +23,7 @@ from tempfile import mkdtemp
 from typing import Final
 
 from ....histories.errors import UsageError
+from ....usercode.stopping import NotStarted, RunControl
 from ...platform_support import Feature, require_platform, warn_if_untested
 from ..time_control import UncontrolledTime
 from .overlay import (
@@ -201,22 +202,34 @@ class GoBuildError(UsageError):
 
 
 def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] | None = None) -> str:
-    """Run the `go` command in the package's folder, and return its output."""
+    """Run the `go` command in the package's folder, and return its output.
+
+    Raises:
+        NotStarted: The test reached its time limit.
+    """
+    scratch = mkdtemp(prefix="upheld-go-")  # Go does not remove its work folder if it is killed.
     try:
         process = subprocess.run(  # noqa: S603  # the user's toolchain
             ["go", *arguments],  # noqa: S607
             cwd=package.folder,
-            env={**os.environ, "PWD": str(package.folder), **(environment or {})},
+            env={**os.environ, "PWD": str(package.folder), "TMPDIR": scratch, **(environment or {})},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             encoding="utf-8",
             errors="replace",
             check=False,
+            timeout=RunControl.preparation_limit_s(),
         )
+    except subprocess.TimeoutExpired:
+        raise NotStarted(
+            f"the time limit was reached while building {package.folder}; raise it, or run again to continue the build"
+        ) from None
     except OSError as error:
         raise UsageError(
             f"cannot run `go` to build {package.folder}: {error.strerror}. Install Go and add it to the PATH"
         ) from error
+    finally:
+        shutil.rmtree(scratch, ignore_errors=True)
     if process.returncode:
         raise GoBuildError(package, process.stderr)
     return process.stdout

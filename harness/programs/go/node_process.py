@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Final
 
 from ....impl.node import Clock
+from ....platforms.watchdog import HangTimer
 from ...randomness import SeededRng, stream
 from ..child import EXIT_TIMEOUT_S, Launch
-from ..lines import ErrorLog, LineProcess
+from ..lines import WAIT_MAX_S, ErrorLog, LineProcess
 from .tracebacks import Traceback, find_traceback
 from .virtual_time import ENVIRONMENT
 
@@ -84,7 +85,7 @@ class NodeProcess(LineProcess):
         self.begin_step(now_ns, clock.wall_ns())
         if had_events:
             return None
-        self.is_hung = not self._selector.select(self._timeout_s)
+        self.is_hung = not self._wait_for_output()
         chunk = self.output.read(IDLE_ANSWER_BYTES_MAX) or b""  # a short answer arrives in one piece
         if idle := IDLE_ANSWER.fullmatch(chunk):
             delay_ns = int(idle[1])
@@ -92,6 +93,15 @@ class NodeProcess(LineProcess):
             return delay_ns
         self._unread += chunk
         return None
+
+    def _wait_for_output(self) -> bool:
+        """Return True when there is output, or False if the process hangs."""
+        timer = None
+        while not self._selector.select(WAIT_MAX_S):
+            timer = timer or HangTimer(self.pid)
+            if timer.elapsed_s() >= self._timeout_s:
+                return False
+        return True
 
     def read_errors(self) -> str:
         """Return the end of its standard error."""

@@ -5,7 +5,6 @@ import os
 import select
 import signal
 import socket
-import subprocess
 import sys
 import threading
 import time
@@ -148,15 +147,6 @@ def test_a_stuck_machine_is_refused(action, problem, monkeypatch):
     run("masked")
     monkeypatch.setattr(watchdog, "PATIENCE_S", 0.5)
     assert refusal(action).startswith(f"the program {problem} for")
-
-
-def test_time_without_a_cpu_does_not_count():
-    replies = iter([False] * 2 * round(watchdog.PATIENCE_S / watchdog.SAMPLE_S) + [True])
-    with subprocess.Popen(["/bin/sh", "-c", "kill -STOP $$"]) as process:
-        os.waitpid(process.pid, os.WUNTRACED)
-        verdict = watchdog.watch(process.pid, lambda _: next(replies), str)
-        process.kill()
-    assert verdict is None
 
 
 @pytest.mark.long

@@ -1,0 +1,60 @@
+"""A full temporary folder and a build that outlasts `--max-time` are not failures of the user's code."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+pytestmark = [pytest.mark.posix("its programs are shell scripts"), pytest.mark.slow]
+
+SPECIFICATION = """
+from upheld.specs.protocols import Immutable, Specification, action
+
+class State(Immutable):
+    count: int
+
+class Counter:
+    def initial(self):
+        return State(0)
+
+    @action()
+    def add(self, state):
+        return State(1)
+
+SPEC = Specification(name="counter", protocol=Counter)
+"""
+
+
+@pytest.mark.parametrize(
+    ("command", "first_answer"),
+    [
+        ("spec test counter.py -- ./node", {"state": {"count": 0}}),
+        ("conform partitioning --bin ./node --executor inline", {"seq": 0, "ok": {"protocol": 1}}),
+        ("maelstrom -w echo --bin ./node --time cooperative", {"done": True}),
+    ],
+)
+def test_a_program_that_exits_on_a_full_disk_is_not_refuted(upheld, monkeypatch, command, first_answer):
+    Path("counter.py").write_text(SPECIFICATION)
+    Path("node").write_text(f"#!/bin/sh\nread line; echo '{json.dumps(first_answer)}'; read line; exit 1")
+    Path("node").chmod(0o755)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(total=1 << 30, free=0))
+    result = upheld(*command.split())
+    assert result.status == 2
+    assert "is full; free some space, or set TMPDIR" in result.err
+    assert "refuted" not in result.out + result.err
+
+
+@pytest.mark.parametrize("command", ["conform raft", "maelstrom -w echo"])
+def test_the_time_limit_ends_a_build(upheld, monkeypatch, tmp_path, command):
+    Path("go").write_text("#!/bin/sh\nexec sleep 3600")
+    Path("go").chmod(0o755)
+    Path("main.go").write_text("package main\nfunc main() {}\n")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    result = upheld(*command.split(), "--bin", "main.go", "--max-time", "0.5", "--json")
+    assert result.status == 3
+    assert json.loads(result.out)["stopped_by"] == "time-limit"

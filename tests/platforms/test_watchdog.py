@@ -1,0 +1,89 @@
+"""Which time counts toward a hang. The clock and the processes are simulated."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import psutil
+import pytest
+
+from upheld.harness.campaigns.executors.worker import Worker
+from upheld.platforms import watchdog
+from upheld.platforms.watchdog import HangTimer
+from upheld.usercode import time_limits
+from upheld.usercode.time_limits import TimeUp, time_limit
+
+PARENT, CHILD = -1, -2
+
+
+@pytest.fixture
+def machine(monkeypatch):
+    """A machine with two processes. `cpu`, `delay` and `idle` are shares of the time."""
+    state = SimpleNamespace(now=0, parent="sleeping", child="sleeping", cpu=0, delay=0, idle=0)
+
+    def process(pid):
+        return SimpleNamespace(
+            pid=pid,
+            status=lambda: state.parent if pid == PARENT else state.child,
+            threads=lambda: [SimpleNamespace(id=pid)],
+            children=lambda **_: [process(CHILD)],
+            cpu_times=lambda: (state.now * state.cpu if pid == CHILD else 0, 0, 0, 0),
+        )
+
+    monkeypatch.setattr(psutil, "Process", process)
+    monkeypatch.setattr(psutil, "cpu_times", lambda: SimpleNamespace(idle=state.now * state.idle))
+    monkeypatch.setattr(watchdog, "monotonic", lambda: state.now)
+    monkeypatch.setattr(watchdog, "_read_run_delay_s", lambda _: state.now * state.delay)
+    monkeypatch.setattr(watchdog, "HAS_THREAD_STATES", True)
+    return state
+
+
+@pytest.mark.parametrize(
+    ("has_states", "conditions", "expected_s"),
+    [
+        pytest.param(True, {}, 100, id="deadlock"),
+        pytest.param(True, {"child": "zombie"}, 100, id="deadlock beside an ended child"),
+        pytest.param(True, {"child": "running", "cpu": 1}, 100, id="loop"),
+        pytest.param(True, {"child": "running", "cpu": 4}, 100, id="loop on four cores"),
+        pytest.param(True, {"child": "running", "cpu": 0.1}, 10, id="loop under load"),
+        pytest.param(True, {"delay": 0.9}, 10, id="own thread under load"),
+        pytest.param(True, {"child": "disk-sleep"}, 0, id="slow disk"),
+        pytest.param(True, {"parent": "stopped"}, 0, id="stopped"),
+        pytest.param(False, {}, 100, id="deadlock without states"),
+        pytest.param(False, {"cpu": 0.1, "idle": 1}, 100, id="polling without states"),
+        pytest.param(False, {"cpu": 0.1}, 10, id="load without states"),
+    ],
+)
+def test_the_part_of_100_seconds_that_counts(machine, monkeypatch, has_states, conditions, expected_s):
+    monkeypatch.setattr(watchdog, "HAS_THREAD_STATES", has_states)
+    vars(machine).update(conditions)
+    timer = HangTimer(PARENT)
+    for _ in range(400):
+        machine.now += 0.25
+        timer.elapsed_s()
+    assert timer.elapsed_s() == pytest.approx(expected_s, abs=0.6)
+
+
+def test_each_run_of_a_job_has_its_own_time(machine):
+    starts = iter([1, 1, 2, 2])
+    monitor = SimpleNamespace(read_plan_start_ns=lambda: next(starts))
+    worker = Worker(SimpleNamespace(pid=PARENT), None, None, None, 0, [], seeds=[0], monitor=monitor)
+    waits = []
+    for _ in range(4):
+        machine.now += 100
+        waits.append(worker.waited_s())
+    assert waits == [0, 100, 0, 100]
+
+
+def spin():
+    while True:
+        pass
+
+
+@pytest.mark.parametrize("alarms", [time_limits._ALARMS, {}], ids=["interval timer", "thread"])
+def test_a_limit_waits_for_the_slower_measure(monkeypatch, alarms):
+    monkeypatch.setattr(time_limits, "_ALARMS", alarms)
+    early = [0, 0]
+    with pytest.raises(TimeUp), time_limit(0.001, elapsed_s=lambda: early.pop() if early else 1):
+        spin()
+    assert not early
