@@ -91,7 +91,7 @@ def stress(
         int | None, Option(min=0, metavar="N", help="Run all schedules with up to N preemptions.")
     ] = None,
     max_stall: Annotated[
-        float | None, Option(unit="s", help="Most time that passes while threads are preempted, such as 30s.")
+        float | None, Option(unit="s", help="Most time that passes at preemptions and awaits, such as 30s.")
     ] = None,
     no_cancel: Annotated[bool, Option("--no-cancel", help="Never cancel a task during a call.")] = False,
     cancel_safe: Annotated[

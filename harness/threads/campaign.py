@@ -121,7 +121,7 @@ def stress(
         cancel_safe: Without a model, the methods whose cancelled calls must have no effect, or `none`. Default: blocking
             methods with names such as `get` and `acquire`.
         preemptions: If given, run all schedules of each program with at most this many preemptions, and no others.
-        max_stall: The most time that passes in one run while threads are preempted, in seconds or as text such as `2m`.
+        max_stall: The most time that passes in the stalls of one run, in seconds or as text such as `2m`.
             Default: no limit, but with a model, time then passes only for sleeps.
         accept: The names of unchecked methods that must not make the verdict undecided, or `all`.
         announce: Without a model, receives the names of the methods before any of them is called.
@@ -217,8 +217,8 @@ def stress(
         in one process and without the bound of `preemptions`. A failure there replays only while its entry has not
         expired, and is undecided if an earlier run imported a module that read the clock.
 
-        Runs of threads also have up to four stalls, in which time passes while a thread is preempted. Tasks and
-        state machines have none. A stall never ends a caller's wait with a timeout, and a call that polls may give up.
+        Runs also have up to four stalls, in which time passes while a thread is preempted or a task is suspended. State
+        machines have none. A stall may make a task's wait time out, but not a thread's. A call that polls may give up.
         A call that sees its own stall may raise an exception, but no `KeyError`, `ValueError` or the like that it does
         not raise alone. Durations are of all scales, or fractions of your constants and of attributes such as `ttl`.
 
@@ -312,7 +312,7 @@ def stress(
             return undecided_result(control.reason)
         validate_must_finish(plan, prepared.programs.calls)
         if not prepared.testbed.can_stall:
-            _reject({"max-stall": max_stall_s}, "cannot be used with tasks or a state machine, which have no stalls")
+            _reject({"max-stall": max_stall_s}, "cannot be used with a state machine, which has no stalls")
         coverage = Coverage(prepared.testbed, prepared.programs, accept=as_names(accept))
         new_sampler = partial(
             _make_sampler,

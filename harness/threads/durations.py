@@ -1,4 +1,4 @@
-"""Chooses how much time passes before the threads start, and while a thread is preempted.
+"""Chooses how much time passes before the threads start, and in a stall.
 
 A race may need an entry of a certain age, such as between half of its TTL and all of it. So some durations are fractions
 and multiples of numbers that may be the object's own durations. The others cover all scales.

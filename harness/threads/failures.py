@@ -48,9 +48,7 @@ DETERMINISM_REPETITIONS: Final = 20
 FREE_THREADED_NOTE: Final = "CPython does not switch threads there while it has the GIL; free-threaded builds do, and the language guarantees neither"
 """The note for a failure whose schedule cannot occur under the GIL, if no other was found."""
 
-STALL_NOTE: Final = (
-    "{:,.10g} s pass while a thread is preempted, as in a pause of its process; to rule that out, lower --max-stall"
-)
+STALL_NOTE: Final = "{:,.10g} s pass while {}, as in a pause of its process; to rule that out, lower --max-stall"
 BACKGROUND_NOTE: Final = "the calls do not overlap: they race with the object's own threads, tasks or timers"
 NOT_REPRODUCED_ADVICE: Final = (
     "Common causes are real I/O and the order of a set. Remove the cause, or check against a --model"
@@ -143,7 +141,8 @@ def confirm(testbed: Testbed, failure: CheckedRun) -> CheckedRun:
     if failure.run.log.is_sampled:
         failure = failure.with_note(SAMPLING_NOTE)
     if stall_s := sum(failure.stalls_s):
-        failure = failure.with_note(STALL_NOTE.format(stall_s))
+        during = "a task is suspended" if failure.plan.tasks else "a thread is preempted"
+        failure = failure.with_note(STALL_NOTE.format(stall_s, during))
     if failure.has_cancellation:
         failure = failure.with_note(failure_note(failure.plan, failure.run))
     return with_interleaving(failure, testbed)

@@ -58,15 +58,16 @@ class Switch(msgspec.Struct, frozen=True, omit_defaults=True):
         to: The thread that runs next. The object's own threads are negative.
         before: A description of the location, for display.
         event: With tasks, what happens instead of a switch: task `to` may `start` its next operation, has to `delay`
-            it or gets a `cancel`, or the loop `wait`s for the next timer or executor.
-        stall_s: The seconds that pass before thread `to` runs.
+            it or gets a `cancel`, or the loop `wait`s for the next timer or executor. After a `stall`, the loop does
+            what it would have done by default.
+        stall_s: The seconds that pass before thread `to` runs, or in a `stall` of the loop.
     """
 
     operation: int
     step: int
     to: int
     before: str = ""
-    event: Literal["", "start", "delay", "cancel", "wait"] = ""
+    event: Literal["", "start", "delay", "cancel", "wait", "stall"] = ""
     stall_s: float = 0
 
 

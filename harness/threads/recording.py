@@ -67,6 +67,9 @@ class CallRecord:
     def has_returned(self) -> bool:
         return self.outcome is not None and not self.outcome.is_raised
 
+    def overlaps(self, stall: Stall) -> bool:
+        return self.invoked < stall.at < self.completed
+
     def has_measured(self, stall: Stall) -> bool:
         return bool(self.readings) and self.readings[0] <= stall.start_us < self.readings[-1]
 

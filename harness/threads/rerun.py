@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...histories.text import counted
+from ..randomness import SeededRng, stream
 from .control.choices import script_of
 from .coverage import Coverage
 from .failures import confirm
@@ -27,7 +28,7 @@ from .reporting.stress_result import StressResult, result_of
 from .search.exhaustive import Exploration
 from .search.sampling import PREEMPTIONS, Sampler, Trial
 from .search.shrink import shrink
-from .search.stalls import repeat_stalls
+from .search.stalls import repeat_stalls, stall_loop
 from .testbed import CheckedRun, Testbed
 from .validation import validate_actions, validate_plan
 
@@ -68,7 +69,7 @@ def rerun(plan: StressPlan, factory: Any, runs: int = RUNS) -> RerunResult:
     with prepare_replay(replace(plan, scheduler=2, all_clocks=True), factory) as testbed:
         coverage, broken = Coverage(testbed), _broken_actions(saved)
         coverage.add(saved)
-        for trial in islice(_trials(plan, runs, coverage), runs):
+        for trial in islice(_trials(plan, runs, coverage, stalls_s), runs):
             checked = testbed.run(testbed.plan(trial.program, trial.loop_phase), repeat_stalls(trial.script, stalls_s))
             coverage.add(checked, trial.strategy)
             broken &= _broken_actions(checked)
@@ -88,18 +89,20 @@ def _positions(plan: StressPlan) -> list[object]:
     return [replace(each, before=re.sub(r"^.*?:\d+", "", each.before)) for each in plan.switches]
 
 
-def _trials(plan: StressPlan, runs: int, coverage: Coverage) -> Iterator[Trial]:
+def _trials(plan: StressPlan, runs: int, coverage: Coverage, stalls_s: list[float]) -> Iterator[Trial]:
     """Yield the schedules with few preemptions, and then random ones. They cancel tasks only if the plan does."""
     cancel, budget = any(each.event == "cancel" for each in plan.switches), runs * 3 // 4
     bound = max(PREEMPTIONS, len(plan.switches))
-    exploration = Exploration(bound, lambda _, move: cancel or move.event != "cancel", budget)
+    exploration = Exploration(bound, lambda _, move: cancel or move.event != "cancel", budget, stalls_s)
     yield from (Trial(plan.operations, script, "exhaustive") for script in islice(exploration, budget))
     if exploration.completed >= 0:
         coverage.explored[exploration.completed] += 1
     sampler = Sampler(
         draw=lambda *_: plan.operations, threads=0, operations=0, runs=0, seed=0, cancel=cancel, preemptions=None
     )
-    yield from islice(sampler.random("rerun"), runs // 20 if exploration.completed == bound else runs)
+    rng = SeededRng(stream(0, "rerun stalls"))
+    for trial in islice(sampler.random("rerun"), runs // 20 if exploration.completed == bound else runs):
+        yield trial._replace(script=stall_loop(trial.script, rng, stalls_s))
 
 
 def _broken_actions(checked: CheckedRun) -> set[str]:

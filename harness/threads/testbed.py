@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+from asyncio import CancelledError
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -34,6 +35,7 @@ from .sequential.runs import Inconclusive
 
 OUT_OF_MEMORY: Final = "a run ran out of memory; allow more, lower --operations, or --exclude the method that needs it"
 STILL_COMPUTING: Final = f"a call has not ended after {COMPUTING_STEPS_MAX:,} steps, but it may be computing"
+TIMEOUT_EXPLANATION: Final = "A stall may have caused a timeout, so the calls that it could affect count as cancelled."
 
 CRASHES: Final = (ArithmeticError, AttributeError, LookupError, NameError, StopIteration, TypeError, ValueError)
 """The exceptions that show a mistake. With others, a call may report that its lease or deadline has expired."""
@@ -69,9 +71,10 @@ class CheckedRun(NamedTuple):
 
     @property
     def stalls_s(self) -> list[float]:
-        """The stall at each preemption inside a call, or 0."""
+        """The stall at each preemption inside a call, or 0, and each stall of the event loop."""
         log = self.run.log
-        return [switch.stall_s for choice, switch in zip(log.choices, log.switches, strict=True) if choice.point]
+        made = zip(log.choices, log.switches, strict=True)
+        return [switch.stall_s for choice, switch in made if choice.point or switch.stall_s]
 
     @property
     def has_cancellation(self) -> bool:
@@ -119,7 +122,7 @@ class Testbed:
 
     @property
     def can_stall(self) -> bool:
-        return not (self.is_state_machine or self.caller.is_async)  # a machine's shadow model would miss a stall
+        return not self.is_state_machine  # a machine's shadow model would miss a stall
 
     @property
     def has_stalls(self) -> bool:
@@ -190,6 +193,8 @@ class Testbed:
         A call that waits until a deadline gives up as in no sequential run, so there the run must also fail if such
         calls do not see the stall. It does when a lease expires, because another call sees the later time.
         """
+        if _has_timeout_after_stall(run):
+            return self._compare_after_timeout(run)
         verdict = self.oracle.check(run)
         stalled = [call for call in run.calls if any(map(call.has_measured, run.log.stalls))]
         if verdict is None and (crashed := [call for call in stalled if isinstance(call.error, CRASHES)]):
@@ -203,6 +208,31 @@ class Testbed:
                 return None
         return verdict
 
+    def _compare_after_timeout(self, run: StressRun) -> Refuted | Undecided | None:
+        """Return the oracle's verdict on a run of tasks in which a stall may have caused a timeout.
+
+        A timeout may be caught, or passed on to other callers. So the stalled calls and the later ones that raise count
+        as cancelled, unless they crash. The object may also remember it, as a circuit breaker does and no sequential
+        run shows. So only a model can reject a return value.
+        """
+        stalls = run.log.stalls
+        failed = [call for call in run.calls if call.is_blocked or isinstance(call.error, CRASHES)]
+        if not (failed or self.model):
+            return None
+        calls = []
+        for call in run.calls:
+            raises_later = call.error is not None and call.completed > stalls[0].at
+            if call not in failed and (raises_later or any(map(call.overlaps, stalls))):
+                calls.append(dataclasses.replace(call, outcome=None, error=None, is_cancelled=True))
+            else:
+                calls.append(call)
+        verdict = self.oracle.check(dataclasses.replace(run, calls=calls))
+        if not isinstance(verdict, Refuted):
+            return verdict
+        if verdict.anomaly.kind == "not-linearizable" and not self.model:
+            return None
+        return with_explanation(verdict, [TIMEOUT_EXPLANATION])
+
     def _check(self, plan: StressPlan, run: StressRun) -> Refuted | Undecided | None:
         properties = self.properties
         verdict = properties.explain_invariant(run) if run.broken_invariant else self._compare(plan, run)
@@ -210,7 +240,10 @@ class Testbed:
         if verdict is None and any(type(error) not in sequential_runs.errors for _, error in run.log.errors):
             with suppress(Inconclusive):
                 find_mismatch(run, sequential_runs)  # shows which of them sequential runs raise too
-        errors = [*dict.fromkeys(describe_background_errors(run, self.runner.points, sequential_runs.errors))]
+        allowed = sequential_runs.errors
+        if run.log.has_timeout_after_stall:
+            allowed = allowed | {TimeoutError}
+        errors = [*dict.fromkeys(describe_background_errors(run, self.runner.points, allowed))]
         if errors and verdict is None:
             first = "an exception is raised where no caller can catch it:"
             verdict = refutation("background-exception", first, errors, self.oracle.history(run))
@@ -230,6 +263,15 @@ class Testbed:
         if verdict is not None and verdict.checker == "stress":
             return dataclasses.replace(verdict, model=self.model, method=self.method)
         return verdict
+
+
+def _has_timeout_after_stall(run: StressRun) -> bool:
+    """Return whether a timer ended a wait of a task after a stall, or a stalled call ended as if one had."""
+    if run.noun != "task":
+        return False
+    stalled = (call for call in run.calls if any(map(call.overlaps, run.log.stalls)))
+    has_raised = any(isinstance(call.error, TimeoutError | CancelledError) for call in stalled)
+    return has_raised or run.log.has_timeout_after_stall
 
 
 def _may_still_end(run: StressRun, kind: str) -> bool:

@@ -275,9 +275,8 @@ def test_verdicts_with_stalls(factory: type, options: dict[str, Any], expected: 
 def test_a_pass_without_stalls_says_so() -> None:
     assert any("--max-stall" in note for note in stress(TimedCounter, "counter", runs=10).verdict.notes)
     assert not stress(TimedCounter, "counter", runs=10, max_stall=1).verdict.notes
-    assert any("reads a clock" in note for note in stress(TimedTask, runs=2).verdict.notes)
-    with pytest.raises(UsageError, match="--max-stall cannot be used with tasks"):
-        stress(TimedTask, max_stall=1)
+    assert any("reads a clock" in note for note in stress(TimedTask, runs=2, max_stall=0).verdict.notes)
+    assert not any("reads a clock" in note for note in stress(TimedTask, runs=2).verdict.notes)
 
 
 def test_durations_come_from_constants_and_named_attributes() -> None:

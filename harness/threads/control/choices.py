@@ -15,7 +15,7 @@ class Move(msgspec.Struct, frozen=True, gc=False):
     """One alternative of a choice. The fields are those of `plan.Switch`."""
 
     to: int
-    event: Literal["", "start", "delay", "cancel", "wait"] = ""
+    event: Literal["", "start", "delay", "cancel", "wait", "stall"] = ""
     stall_s: float = 0
 
 
@@ -34,6 +34,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
         place, point: The switch point, if any.
         woken: The tasks that are inside a call and ready to continue.
         can_stall: Whether a move may have a stall, and the object could notice it.
+        can_stall_loop: Whether the event `stall` is possible. It is not among the moves, because it needs a duration.
     """
 
     kind: str
@@ -46,6 +47,12 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
     point: Point | None = None
     woken: Sequence[int] = ()
     can_stall: bool = False
+    can_stall_loop: bool = False
+
+    def allows(self, move: Move) -> bool:
+        if move.event == "stall":
+            return self.can_stall_loop
+        return Move(move.to, move.event) in self.moves
 
     def is_preemption(self, event: str) -> bool:
         """Return whether a move with this event counts towards the bound on preemptions."""
@@ -53,7 +60,7 @@ class Choice(msgspec.Struct, frozen=True, gc=False):
 
 
 Script: TypeAlias = Callable[[Choice], Move | None]
-"""Returns one of the choice's moves, or None for the default."""
+"""Returns a move, or None for the default. A move that the choice does not allow is ignored."""
 
 
 def script_of(switches: Iterable[Switch]) -> Script:

@@ -67,6 +67,10 @@ class Clock:
             if readings and self.hides_stalls:
                 self._hidden_us[reader] = self._hidden_us.get(reader, 0) + duration_us(duration_s)
 
+    def hidden_s(self, reader: str) -> float:
+        """Return the length of the stalls that the reader's current operation does not see."""
+        return self._hidden_us.get(reader, 0) / 1e6
+
     def end_operation(self, reader: str) -> None:
         self.reads = 0
         for each in (self.readings, self.replayed, self._hidden_us):

@@ -18,7 +18,7 @@ class TraceStep(NamedTuple):
     Attributes:
         actor: The thread, task or callback, such as `thread 1`.
         kind: `point` if it executes the instruction at `place`; `preempted`, `stalls`, `waits`, `sleeps` or `awaits` if
-            it stops there; `invokes`, `completes` or `cancelled` for an operation.
+            it stops there; `loop stalls` while it is suspended; `invokes`, `completes` or `cancelled` for an operation.
         place: The location in the user's code, or None.
         operation: The index of the operation in the plan, for the last three kinds.
         caller: The innermost location in the user's own files, which differs from `place` inside a library.
@@ -32,7 +32,7 @@ class TraceStep(NamedTuple):
 
 
 class Stall(NamedTuple):
-    """Time that passed while a thread was preempted: the logical time, the clock before it, and its length."""
+    """Time that passed during a preemption or an `await`: the logical time, the clock before it, and its length."""
 
     at: int
     start_us: int
@@ -47,6 +47,7 @@ class RunLog:
         steps: Every step, or None if they are not recorded.
         switches, choices: The moves that the script made, and the choice at which it made each.
         stalls: The stalls of those moves.
+        has_timeout_after_stall: Whether a timer of the event loop ended a wait after one of them.
         errors: The exceptions that no operation received, each with its source: `thread`, `task` or `callback`.
         assertions: The failed assertions in the object's code, including those that it caught.
         late_assertions: The assertions that do not count, because they failed only in the final jump of the clock.
@@ -60,6 +61,7 @@ class RunLog:
     switches: list[Switch] = field(default_factory=list)
     choices: list[Choice] = field(default_factory=list)
     stalls: list[Stall] = field(default_factory=list)
+    has_timeout_after_stall: bool = False
     errors: list[tuple[str, BaseException]] = field(default_factory=list)
     assertions: list[AssertionError] = field(default_factory=list)
     late_assertions: list[AssertionError] = field(default_factory=list)
@@ -78,9 +80,9 @@ class RunLog:
         self.locked_at[operation] = self.tick()
 
     def has_wait_or_loop(self) -> bool:
-        """Return whether a thread waits, sleeps or jumps backward in the recorded steps."""
+        """Return whether a thread or task waits, sleeps or jumps backward in the recorded steps."""
         steps = self.steps or []
-        return any(step.kind in {"waits", "sleeps"} for step in steps) or any(
+        return any(step.kind in {"waits", "sleeps", "awaits"} for step in steps) or any(
             one.actor == other.actor and one.place[0] is other.place[0] and other.place[1] < one.place[1]
             for one, other in pairwise(steps)
             if one.place and other.place

@@ -58,11 +58,17 @@ class ControlledLoop(asyncio.SelectorEventLoop):
     def time(self) -> float:
         if asyncio.current_task(self) is not None:
             self._creator.clock.note_reading(str(self._creator))
-        return self._creator.clock.monotonic_start_ns / 1e9 + self._creator.clock.now_us / 1e6
+        return self._creator.clock.monotonic_start_ns / 1e9 + self._creator.clock.now_us / 1e6 - self._hidden_s()
 
     def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> asyncio.TimerHandle:  # type: ignore[override]  # the stub is generic
         self._creator.clock.is_used = True
-        return super().call_at(when, callback, *arguments, context=context)
+        return super().call_at(when + self._hidden_s(), callback, *arguments, context=context)
+
+    def _hidden_s(self) -> float:
+        """Return how far the running task's clock is behind that of the timers; see `Clock.hides_stalls`."""
+        if asyncio.current_task(self) is None:
+            return 0
+        return self._creator.clock.hidden_s(str(self._creator))
 
     def _has_timeout(self) -> bool:
         """Return whether a timer is set for something other than a sleep."""

@@ -51,6 +51,7 @@ class Scheduler:
         gil_points_only: Whether to switch only at points where this interpreter can do so by itself.
         loop_phase: As in `StressPlan`.
         stall_left_s: The time that may still pass while a thread could run.
+        stalls_at_points: Whether a preemption may have a stall. Tasks stall only where they are suspended.
         uses_network: Whether a thread that waits outside the scheduler's control may be waiting for a real server.
             The clock then follows real time, so that no timeout overtakes the reply.
         reply_wait_s: The time for which it has done so since an operation last completed.
@@ -64,6 +65,7 @@ class Scheduler:
         self.gil_points_only = self.has_timed_out = self.is_closed = False
         self.uses_network, self.reply_wait_s = False, 0.0
         self.stall_left_s = inf
+        self.stalls_at_points = True
         self.loop_phase: int | None = None
         self.is_version_1 = version == 1
         self._threads: list[Thread] = []
@@ -173,7 +175,7 @@ class Scheduler:
             if kind == "point" and point is not None and point.access == "lock":
                 kind = "lock"
             thread.point_kind = "point"
-            can_stall = point is not None and self._can_stall(thread)
+            can_stall = point is not None and self.stalls_at_points and self.can_stall(thread)
             position = thread.operation, thread.step, thread.number
             move = self.choose(Choice(kind, *position, [*others], None, place, point, can_stall=can_stall))
         if move is not None:
@@ -192,13 +194,23 @@ class Scheduler:
         if self.script is None or not choice.moves or (self.progress.is_stalled and not self.is_version_1):
             return None
         move = self.script(choice)
-        if move is None or (plain := Move(move.to, move.event)) not in choice.moves:
+        if move is None or not choice.allows(move):
             return None
-        stall_s = min(move.stall_s, self.stall_left_s) if choice.can_stall else 0
-        move = Move(move.to, stall_s=stall_s) if stall_s > 0 and not self._ends_timed_wait(stall_s) else plain
+        stall_s = min(move.stall_s, self.stall_left_s) if choice.can_stall or move.event == "stall" else 0
+        if stall_s <= 0 or self._ends_timed_wait(stall_s):
+            if move.event == "stall":
+                return None
+            stall_s = 0
+        move = Move(move.to, move.event, stall_s)
         self.log.switches.append(Switch(choice.operation, choice.step, move.to, event=move.event, stall_s=move.stall_s))
         self.log.choices.append(choice)
         return move
+
+    def pass_stall(self, duration_s: float) -> None:
+        """Record a stall, and advance the clock."""
+        self.log.stalls.append(Stall(self.log.tick(), self.clock.now_us, duration_s))
+        self.clock.stall(duration_s)
+        self.stall_left_s -= duration_s
 
     def wait(self, thread: Thread, lock: VisibleLock | None, timeout_s: float | None) -> None:
         """Run other threads until the lock is free or the time is over."""
@@ -275,7 +287,7 @@ class Scheduler:
             return False
         return not any(each.lock and each.deadline_us and each.deadline_us <= deadline for each in self._clients)
 
-    def _can_stall(self, thread: Thread) -> bool:
+    def can_stall(self, thread: Thread) -> bool:
         """Return whether the thread is a client of an object that has a clock or a timer, and no work of its own now."""
         return self.clock.is_used and thread.number >= 0 and not (self.has_background_work() or self._awaits_reply())
 
@@ -295,9 +307,7 @@ class Scheduler:
 
     def _stall(self, duration_s: float, successor: Thread) -> Thread:
         """Let time pass, and return the next thread. The object's timers that are now due run before `successor`."""
-        self.log.stalls.append(Stall(self.log.tick(), self.clock.now_us, duration_s))
-        self.clock.stall(duration_s)
-        self.stall_left_s -= duration_s
+        self.pass_stall(duration_s)
         first, *self._queued = *filter(self.can_run, self._object_threads), successor
         return first
 

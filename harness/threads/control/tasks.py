@@ -3,6 +3,9 @@
 Callbacks run first in, first out, as asyncio documents. The script chooses only what comes from outside the loop: when
 an operation starts, when a task is cancelled and when a timer is due. Executors are threads of the scheduler, which
 decides when they finish. By default, an operation starts when the loop is idle or when its task's previous one ends.
+
+While a call is suspended, the script may also stall the loop between two callbacks. Only the clock jumps, as in a pause
+of the process, so the loop itself runs the timers that are then due, in order.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ from .thread import Thread
 from .workers import Job, Worker
 
 BUSY_MAX_S: Final = 0.0101
-"""The most time that may pass between two ready callbacks. More would cause timeouts that a real loop does not have."""
+"""The most time that passes between two ready callbacks without a stall. More would cause unexplained timeouts."""
 
 CLEANUP_ITERATIONS_MAX: Final = 12
 
@@ -50,6 +53,7 @@ class _Task:
         job: The job in progress, or None.
         gate: The future that it awaits before its next job, or None if it has been started.
         held: Its wakeups that are kept back because only other workers may run.
+        follows_stall: Whether its next job was started in a stall.
     """
 
     worker: Worker
@@ -59,6 +63,7 @@ class _Task:
     gate: asyncio.Future[None] | None = None
     is_cancelled: bool = False
     held: list[asyncio.Handle] = field(default_factory=list)
+    follows_stall: bool = False
 
     @property
     def can_start(self) -> bool:
@@ -70,6 +75,7 @@ class TaskWorkers:
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
+        scheduler.stalls_at_points = False
         self._thread = scheduler.spawn(0, "the event loop")
         self._loop: Any = ControlledLoop(self._thread)
         vars(self._loop)["_ready"] = self._ready = _ReadyQueue()  # the loop has no hook between callbacks
@@ -175,6 +181,12 @@ class TaskWorkers:
     async def _serve(self, state: _Task) -> None:
         assert state.task is not None
         while True:
+            if state.follows_stall:
+                state.follows_stall = False
+                with suppress(asyncio.CancelledError):  # as in `_await_start`
+                    await asyncio.sleep(0)  # the timers that are due run first
+                if self._scheduler.is_closed:
+                    return
             job = state.job = state.jobs.popleft()
             result, error = None, None
             try:
@@ -240,6 +252,9 @@ class TaskWorkers:
             move = self._choose("turn", self._moves(can_wait=0 < delay_s <= BUSY_MAX_S))
             if move is None:
                 break
+            if move.event == "stall":
+                self._stall(move.stall_s)
+                break
             if move.event == "wait":
                 self._scheduler.clock.advance(delay_s)
             self._apply(move)
@@ -250,7 +265,7 @@ class TaskWorkers:
             state.held.append(handle)
             return asyncio.Handle(int, (), self._loop)
         if isinstance(handle, asyncio.TimerHandle):
-            self._has_timed_out |= getattr(_callback_of(handle), "__name__", "") in TIMEOUT_CALLBACKS
+            self._note_timer(handle)
         if state is not None:
             self._thread.name = state.worker.name("task")
         elif task is not None:
@@ -259,6 +274,27 @@ class TaskWorkers:
             self._thread.name = "a callback"
         self._previous = task
         return handle
+
+    def _note_timer(self, timer: asyncio.TimerHandle) -> None:
+        name = getattr(_callback_of(timer), "__name__", "")
+        self._has_timed_out |= name in TIMEOUT_CALLBACKS
+        if self._scheduler.log.stalls and name in TIMEOUT_CALLBACKS:
+            self._scheduler.log.has_timeout_after_stall = True
+
+    def _can_stall(self) -> bool:
+        """Return whether a call is suspended, and a stall would overtake no background work and no real reply."""
+        return (
+            self._scheduler.script is not None
+            and self._scheduler.can_stall(self._thread)
+            and any(each.job and not each.worker.is_main for each in self._active)
+            and not self.has_background_work()
+            and not self._loop.selector.get_map()
+        )
+
+    def _stall(self, duration_s: float) -> None:
+        suspended = next(each for each in self._active if each.job)
+        self._scheduler.log.trace(suspended.worker.name("task"), "loop stalls")
+        self._scheduler.pass_stall(duration_s)
 
     def _help_spinning_tasks(self) -> None:
         """Do what would happen if the loop were idle, because tasks that spin on `sleep(0)` keep it busy."""
@@ -277,6 +313,12 @@ class TaskWorkers:
         moves = self._moves(can_wait=can_start and is_busy and may_progress and not self._must_start)
         default = moves.pop(0) if can_start else Move(0, "wait")
         move = self._choose("idle", moves, default) or default
+        if move.event == "stall":
+            self._stall(move.stall_s)
+            if can_start:
+                self._tasks[Worker(default.to)].follows_stall = True
+                self._apply(default)
+            return False  # `timeout` is out of date
         self._apply(move)
         return move.event == "wait"
 
@@ -290,7 +332,9 @@ class TaskWorkers:
         thread = self._thread
         thread.step += 1
         woken = [move.to for move in moves if move.event == "cancel" and self.can_run(Worker(move.to))]
-        return self._scheduler.choose(Choice(kind, thread.operation, thread.step, 0, moves, default, woken=woken))
+        can_stall = kind != "next" and self._can_stall()
+        choice = Choice(kind, thread.operation, thread.step, 0, moves, default, woken=woken, can_stall_loop=can_stall)
+        return self._scheduler.choose(choice)
 
     def _apply(self, move: Move) -> None:
         if move.event == "start":

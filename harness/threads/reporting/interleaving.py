@@ -192,6 +192,8 @@ class Interleaving:
             yield self._result(actor, call)
         elif step.kind == "cancelled":
             yield Row(actor, "stop", "gets a cancellation request")
+        elif step.kind == "loop stalls":
+            yield Row(actor, "stop", f"the event loop stalls for {next(self._stalls).duration_s:,.10g} s")
         elif place is not None:
             line = self._source_line(actor, place)
             if line.place in self._libraries and step.caller is not None:

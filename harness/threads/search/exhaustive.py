@@ -10,7 +10,7 @@ Cost: about n^k runs for n switch points and k preemptions.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from math import inf
 
@@ -26,6 +26,7 @@ class Exploration:
         bound: The maximum number of preemptions.
         is_allowed: Returns whether a move is explored.
         width_max: The exploration ends before a number of preemptions that is known to have more schedules than this.
+        stalls_s: The durations for which a schedule may stall the event loop, in order. Each counts as a preemption.
 
     Attributes:
         completed: The number of preemptions up to which all schedules have been run, or -1.
@@ -33,7 +34,10 @@ class Exploration:
         can_stall: Whether its last switch was made at a choice that allows a stall.
     """
 
-    def __init__(self, bound: int, is_allowed: Callable[[Choice, Move], bool], width_max: int) -> None:
+    def __init__(
+        self, bound: int, is_allowed: Callable[[Choice, Move], bool], width_max: int, stalls_s: Sequence[float] = ()
+    ) -> None:
+        self._stalls = [Move(0, "stall", each) for each in stalls_s if each]
         self._bound, self._is_allowed, self._width_max = bound, is_allowed, width_max
         self._current: deque[tuple[Switch, ...]] = deque([()])
         self._next: deque[tuple[Switch, ...]] = deque()
@@ -70,18 +74,21 @@ class Exploration:
     def _script(self, switches: tuple[Switch, ...]) -> Script:
         follow, remaining = script_of(switches), len(switches)
         self._is_reproduced, self.switches, self.can_stall = not remaining, switches, False
+        stalled = sum(each.event == "stall" for each in switches)
 
         def script(choice: Choice) -> Move | None:
             nonlocal remaining
             if remaining:
                 planned = follow(choice)
-                remaining -= planned in choice.moves
+                remaining -= planned is not None and choice.allows(planned)
                 self._is_reproduced, self.can_stall = not remaining, choice.can_stall
                 return planned
-            for move in choice.moves:
+            next_stall = self._stalls[stalled : stalled + 1] if choice.can_stall_loop else []
+            for move in (*choice.moves, *next_stall):
                 queue = self._next if choice.is_preemption(move.event) else self._current
                 if self._is_allowed(choice, move) and (queue is self._current or len(queue) <= self._width_max):
-                    queue.append((*switches, Switch(choice.operation, choice.step, move.to, event=move.event)))
+                    switch = Switch(choice.operation, choice.step, move.to, event=move.event, stall_s=move.stall_s)
+                    queue.append((*switches, switch))
             return None
 
         return script

@@ -61,8 +61,8 @@ class Sampler:
         draw: Returns a program, given the number of threads and the maximum number of operations of each.
         preemptions: If not None, every program is explored up to this bound, and none is scheduled at random.
         has_tasks: Whether the calls run as tasks. Only those can be cancelled.
-        stalls: Whether time may pass while a thread is preempted. An exhaustive search then repeats each schedule that
-            has one preemption with the longest stall.
+        stalls: Whether time may pass during a preemption or an `await`. An exhaustive search then repeats each schedule
+            of threads that has one preemption with the longest stall. For tasks, that stall is one of the `preemptions`.
         hints: The numbers that may be durations of the object.
         baseline: The length of the object's calls.
         explored: The number of programs by the number of preemptions up to which all their schedules were run.
@@ -132,6 +132,7 @@ class Sampler:
     def _exhaustive(self, threads: int, operations: int, bound: int, width_min: int) -> Iterator[Trial]:
         rng, seen, repeats = SeededRng(stream(self.seed, "exhaustive")), set(), 0
         made = 0
+        stalls_s = [DURATION_MAX_S] if self.stalls and self.preemptions is not None else []
         while repeats < REPEATED_PROGRAMS_MAX:
             program = self.draw(rng, threads, operations)
             repeats = repeats + 1 if program in seen else 0
@@ -139,7 +140,7 @@ class Sampler:
                 continue
             seen.add(program)
             width_max = max(width_min, made // 2)
-            exploration = Exploration(bound, lambda _, move: self.cancel or move.event != "cancel", width_max)
+            exploration = Exploration(bound, lambda _, move: self.cancel or move.event != "cancel", width_max, stalls_s)
             counted = -1
             for script in chain(exploration, [None]):
                 if exploration.completed > counted:

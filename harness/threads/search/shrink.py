@@ -23,7 +23,7 @@ from ..durations import ROUND_DURATIONS_S
 from ..plan import StressPlan, Switch
 from ..testbed import CheckedRun, Testbed
 from .exhaustive import Exploration, explore_places
-from .stalls import repeat_stalls
+from .stalls import repeat_stalls, stall_loop
 from .strategies import Profile, draw_script
 
 SCHEDULES_MAX: Final = 20
@@ -124,9 +124,11 @@ class _Shrinker:
                 return previous.has_cancellation and not is_same_program
             return choice.place is None or choice.place in (self._places if is_same_program else places)
 
-        others = Exploration(previous.preemptions, is_allowed, STEPS_MAX)
+        others = Exploration(previous.preemptions, is_allowed, STEPS_MAX, previous.stalls_s)
         profile = Profile()
         drawn = (draw_script(self._rng, profile, cancels=previous.has_cancellation)[1] for _ in range(SCHEDULES_MAX))
+        if any(previous.stalls_s):
+            drawn = (stall_loop(each, self._rng, previous.stalls_s) for each in drawn)
         scripts = (repeat_stalls(each, previous.stalls_s) for each in chain(islice(others, SCHEDULES_MAX), drawn))
         for script in chain([None], scripts):
             if self._steps > STEPS_MAX or (self.fails(plan, script) and self.best is not previous):
