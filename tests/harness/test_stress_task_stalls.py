@@ -33,7 +33,7 @@ class LateRelease:
     async def _release(self, token):
         if self._holder() is token:
             await self._send()
-            assert self._holder() in {None, token}
+            assert self._holder() is None or self._holder() is token
             self._token = None
 
     async def _send(self):
@@ -169,14 +169,14 @@ class CheckThenRead:
 @pytest.mark.parametrize(
     ("factory", "options", "kind"),
     [
-        (LateRelease, {}, "exception"),
+        pytest.param(LateRelease, {}, "exception", marks=pytest.mark.long),
         (LateRelease, {"preemptions": 2}, "exception"),
         (LeaksOnTimeout, {}, "hang"),
         (LeaksOnCancellation, {}, "hang"),
         (CrashesOnTimeout, {}, "exception"),
         (CountsTimeouts, {"model": "counter", "max_stall": 60}, "not-linearizable"),
-        (LeasedByTimer, {}, "not-linearizable"),
-        (PunctualTimers, {}, "exception"),
+        pytest.param(LeasedByTimer, {}, "not-linearizable", marks=pytest.mark.long),
+        pytest.param(PunctualTimers, {}, "exception", marks=pytest.mark.long),
         (CheckThenRead, {}, "exception"),
     ],
 )
@@ -197,11 +197,11 @@ def test_a_failure_that_needs_a_stall_is_shrunk_and_replayed(factory, options, k
     ("factory", "options"),
     [
         (AtomicRelease, {}),
-        (LateRelease, {"max_stall": 29}),
+        pytest.param(LateRelease, {"max_stall": 29}, marks=pytest.mark.long),
         (Counter, {}),
         (Counter, {"model": "counter", "max_stall": 60}),
         (CountsTimeouts, {}),
-        (LeaksOnTimeout, {"model": "counter", "cancel": False}),
+        pytest.param(LeaksOnTimeout, {"model": "counter", "cancel": False}, marks=pytest.mark.long),
         (Watchdog, {}),
         (PollsUntilDeadline, {}),
         (OrderedTimers, {}),

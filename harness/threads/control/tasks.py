@@ -86,6 +86,7 @@ class TaskWorkers:
         self._active: list[_Task] = []
         self._previous: asyncio.Task[Any] | None = None
         self._has_timed_out = self._must_start = self._passes_time = False
+        self._has_just_stalled = False
         self._thread.assign(self._run_loop)
 
     def submit(self, worker: Worker, jobs: Sequence[Job]) -> None:
@@ -258,6 +259,7 @@ class TaskWorkers:
             if move.event == "wait":
                 self._scheduler.clock.advance(delay_s)
             self._apply(move)
+        self._has_just_stalled = False
         handle = deque.popleft(self._ready)
         task = _task_of(handle)
         state = self._state_of(task)
@@ -285,6 +287,7 @@ class TaskWorkers:
         """Return whether a call is suspended, and a stall would overtake no background work and no real reply."""
         return (
             self._scheduler.script is not None
+            and not self._has_just_stalled
             and self._scheduler.can_stall(self._thread)
             and any(each.job and not each.worker.is_main for each in self._active)
             and not self.has_background_work()
@@ -295,6 +298,7 @@ class TaskWorkers:
         suspended = next(each for each in self._active if each.job)
         self._scheduler.log.trace(suspended.worker.name("task"), "loop stalls")
         self._scheduler.pass_stall(duration_s)
+        self._has_just_stalled = True
 
     def _help_spinning_tasks(self) -> None:
         """Do what would happen if the loop were idle, because tasks that spin on `sleep(0)` keep it busy."""

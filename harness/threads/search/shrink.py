@@ -118,8 +118,13 @@ class _Shrinker:
         previous = self.best
         places = {choice.place for choice in previous.run.log.choices}
         is_same_program = plan.operations == previous.plan.operations
+        made = zip(previous.run.log.choices, previous.plan.switches, strict=True)
+        events = {(choice.kind, switch.event) for choice, switch in made}
+        stalls_loop = any(event == "stall" for _, event in events)
 
         def is_allowed(choice: Choice, move: Move) -> bool:
+            if stalls_loop and (choice.kind, move.event) not in events:
+                return False  # the choices of tasks have no places that would narrow the search
             if move.event == "cancel":
                 return previous.has_cancellation and not is_same_program
             return choice.place is None or choice.place in (self._places if is_same_program else places)
