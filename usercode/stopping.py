@@ -28,12 +28,16 @@ from typing import Final, Literal, Self
 from ..histories.errors import UpheldError, UsageError
 from ..platforms import shell
 from .ownership import display_path
-from .time_limits import RETRY_S, TimeUp, time_limit
+from .time_limits import RETRY_S, Stop, TimeUp, time_limit
 
 STOP_REASONS: Final = {"time-limit": "the time limit was reached", "interrupt": "the test was interrupted"}
 NOTHING_TO_SHRINK: Final = "the saved plan does not fail with the current code, so there is nothing to shrink"
 
 _CURRENT: Final[ContextVar[RunControl | None]] = ContextVar("control", default=None)
+
+
+class PreparationStopped(Stop):
+    """Ends a build at the time limit. It passes through the loading of the user's code, and becomes `NotStarted`."""
 
 
 class NotStarted(UpheldError):
@@ -70,8 +74,9 @@ class RunControl:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         _CURRENT.set(self._outer)
-        if isinstance(error, NotStarted):
-            self.stopped_by = self.stopped_by or "time-limit"
+        if isinstance(error, PreparationStopped):
+            self.stopped_by = "time-limit"
+            raise NotStarted(str(error)) from None
         if self.stopped_by == "interrupt" and kind is not KeyboardInterrupt:
             if self.store_error:
                 self.notify(self.store_error)

@@ -23,7 +23,7 @@ from tempfile import mkdtemp
 from typing import Final
 
 from ....histories.errors import UsageError
-from ....usercode.stopping import NotStarted, RunControl
+from ....usercode.stopping import PreparationStopped, RunControl
 from ...platform_support import Feature, require_platform, warn_if_untested
 from ..time_control import UncontrolledTime
 from .overlay import (
@@ -205,7 +205,7 @@ def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] |
     """Run the `go` command in the package's folder, and return its output.
 
     Raises:
-        NotStarted: The test reached its time limit.
+        PreparationStopped: The test reached its time limit.
     """
     scratch = mkdtemp(prefix="upheld-go-")  # Go does not remove its work folder if it is killed.
     try:
@@ -221,7 +221,7 @@ def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] |
             timeout=RunControl.preparation_limit_s(),
         )
     except subprocess.TimeoutExpired:
-        raise NotStarted(
+        raise PreparationStopped(
             f"the time limit was reached while building {package.folder}; raise it, or run again to continue the build"
         ) from None
     except OSError as error:
