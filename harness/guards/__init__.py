@@ -20,6 +20,7 @@ from types import FrameType, ModuleType
 from typing import Any, Final
 
 from ...histories.errors import NondeterministicRun
+from ...impl.node import Clock
 from ...usercode.clocks import patch_methods, rebind
 from ..plan import Plan, label_system
 from ..randomness import stream
@@ -28,11 +29,16 @@ from .references import contents_of, find_references
 from .sites import CallSite, call_of
 
 Guard = Callable[..., Any]
+WrapClock = Callable[[Clock], Clock]
 
 
 @contextmanager
 def determinism_guards(
-    plan: Plan, factories: Iterable[Any] = (), rngs: dict[str, Random] | None = None
+    plan: Plan,
+    factories: Iterable[Any] = (),
+    rngs: dict[str, Random] | None = None,
+    *,
+    wrap_clock: WrapClock = lambda clock: clock,
 ) -> Iterator[None]:
     """Guard a run of `plan` on the current thread.
 
@@ -40,11 +46,12 @@ def determinism_guards(
         plan: The plan, whose fields `fences` and `all_clocks` select the mode.
         factories: The node and client factories. Guarded functions that their modules imported by name are patched too.
         rngs: The generators of the virtual mode by address, for a run that is guarded one step at a time.
+        wrap_clock: Returns the clock that the virtual mode reads, given that of the caller.
 
     Raises:
         NondeterministicRun: A node or client made a forbidden call, even if it caught the exception.
     """
-    scope = _Scope(plan, {} if rngs is None else rngs)
+    scope = _Scope(plan, {} if rngs is None else rngs, wrap_clock)
     with _activate(scope, modules_of(factories), all_clocks=plan.all_clocks):
         yield
     if scope.caught is not None:
@@ -58,10 +65,11 @@ class _Scope:
         caught: The error for the first forbidden call, if any.
     """
 
-    def __init__(self, plan: Plan, rngs: dict[str, Random]) -> None:
+    def __init__(self, plan: Plan, rngs: dict[str, Random], wrap_clock: WrapClock) -> None:
         self.caught: NondeterministicRun | None = None
         self._plan = plan
         self._rngs = rngs
+        self._wrap_clock = wrap_clock
 
     def intercept(self, target: Guarded, original: Guard, call: CallSite) -> Guard:
         """Return the function to call instead of `original`.
@@ -72,7 +80,7 @@ class _Scope:
         if target.module == "datetime" and not self._plan.all_clocks:
             return original
         if self._plan.fences == "virtual" and target.substitute is not None:
-            return target.substitute(Caller(call.clock, self._rng_of(call.address)), original)
+            return target.substitute(Caller(self._wrap_clock(call.clock), self._rng_of(call.address)), original)
         caught = NondeterministicRun(
             label_system(self._plan.system, self._plan.variant),
             f"{target.display_name} is called at {call.site}; use {target.alternative} instead",

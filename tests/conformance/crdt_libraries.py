@@ -268,6 +268,22 @@ class NanosecondMap(MapAdapter):
         return {key: value for key, (_, value) in self.rows.items() if value is not None}
 
 
+class MillisecondRegister(RegisterAdapter):
+    """Breaks a tie by value, so a write may lose against an earlier one of the same millisecond."""
+
+    def create(self, replica):
+        self.latest = (0, 0, None)
+
+    def write(self, value):
+        self.latest = max(self.latest, (time_ns() // 10**6, self.replica, value))
+
+    def merge(self, other):
+        self.latest = max(self.latest, other.latest)
+
+    def value(self):
+        return self.latest[2]
+
+
 class CounterIndexedById(CounterAdapter):
     """Relies on consecutive ids."""
 
@@ -338,6 +354,11 @@ class MapInAnyOrder(SiblingMap):
 class RegisterWithTies(ClockRegister):
     def merge(self, other):
         self.latest = max(self.latest, other.latest, key=lambda latest: latest[0])
+
+
+class RegisterThatKeepsTheFirstOfATie(MillisecondRegister):
+    def merge(self, other):
+        self.latest = max(self.latest, other.latest, key=lambda latest: latest[:2])
 
 
 class MapWithoutTieBreaker(NanosecondMap):

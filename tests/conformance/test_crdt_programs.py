@@ -115,3 +115,12 @@ def test_only_values_must_be_equal_in_two_runs() -> None:
 def test_a_mistake_in_the_program_is_a_usage_error(name: str, hello: dict[str, Any], message: str) -> None:
     with pytest.raises(UsageError, match=message):
         counter(name, **hello)
+
+
+@pytest.mark.slow
+def test_a_program_reads_the_slowed_clock() -> None:
+    suite = suite_module(origin_of("register", f"{HERE}/crdt_libraries.py:RegisterThatKeepsTheFirstOfATie"))
+    plan = generate_plan(suite.SYSTEM, workload="rounds", seed=54)
+    assert plan.settings["clock_slowdown"] == 1000
+    (converges,) = (claim for claim in suite.CLAIMS if claim.id == "crdt-register.converges")
+    assert isinstance(converges.by.checker(run_plan(plan, suite.SYSTEM).evidence), Refuted)

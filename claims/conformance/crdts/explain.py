@@ -15,6 +15,7 @@ from ....histories.trace import Note, Trace
 from ..exceptions import CAUGHT
 from .profile import Profile
 from .program import error_details
+from .ties import describe_slowdown
 
 STEP: Final = re.compile(r"<n\d+#\d+>")
 """The placeholder `Snapshot.step`."""
@@ -53,7 +54,7 @@ class WithCalls:
             rest += error_details(self.profile.adapter)
         else:
             verdict = replace(verdict, coverage=verdict.coverage.with_entries(raised))
-        lines = (headline, *calls.lines(), *rest, *filter(None, [self.advice]))
+        lines = (headline, *calls.lines(), *rest, *describe_slowdown(evidence), *filter(None, [self.advice]))
         return replace(verdict, anomaly=Anomaly(anomaly.kind, lines, anomaly.operations, facts=anomaly.facts))
 
 

@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from functools import partial
 from types import SimpleNamespace
 from typing import Final
 
@@ -17,6 +18,7 @@ from ....harness.plan import Plan
 from ....platforms.ancestry import parent_pid
 from .library import LibraryError
 from .program import ProgramAdapter
+from .ties import SlowedClock, read_slowdown
 
 STDERR: Final = 2
 PACKAGE: Final = __name__.partition(".")[0]
@@ -47,7 +49,12 @@ class LibraryHost:
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # part of the interface
         """Span one run."""
-        guards = determinism_guards(replace(plan, fences="virtual"), [self._adapter, *self._importers])
+        slowed = partial(SlowedClock, slowdown=read_slowdown(plan.settings))
+        guards = determinism_guards(
+            replace(plan, fences="virtual"),
+            [self._adapter, *self._importers],
+            wrap_clock=slowed,
+        )
         program = self._adapter.running(plan.seed) if issubclass(self._adapter, ProgramAdapter) else nullcontext()
         with _without_stderr() if self._is_worker or LibraryError.has_panicked else nullcontext(), program, guards:
             yield

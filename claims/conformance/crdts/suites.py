@@ -25,6 +25,7 @@ from .preflight import try_adapter
 from .profile import Profile, profile_of
 from .program import adapter_for_program
 from .replica import replica_classes
+from .ties import UnlessSlowed
 from .workload import Rounds
 
 REFERENCES: Final = "upheld.impl.convergence.crdts.adapters"
@@ -35,6 +36,9 @@ SETTINGS: Final = {"recovery_ns": 2 * SECOND, "client_timeout_ns": 60 * SECOND}
 
 ID_GAPS: Final = (0, 0, 0, 0, 7, 9)
 """How many ids a run with `sparse_ids` skips after the first. Ids such as 1, 9, 10 or 1, 11 go wrong if treated as text."""
+
+TIE_DEPENDENT: Final = frozenset({"local_effect", "exactly_once", "semantics", "no_interleaving"})
+"""The claims that prescribe a value, which the winner of a tie can change. The others only compare values, if any."""
 
 TRANSACTIONS: Final = Feature(
     name="transactions",
@@ -80,7 +84,10 @@ def _claims(system: System, profile: Profile) -> Iterator[SuiteClaim]:
     features = (TRANSACTIONS,) if TRANSACTION in profile.methods else ()
 
     def claim(name: str, statement: str, checker: RunChecker, advice: str = "", **fields: Any) -> SuiteClaim:
-        explained, hints = WithCalls(checker, profile, advice), Causes(system, profile, checker)
+        hints = Causes(system, profile, checker)
+        if name in TIE_DEPENDENT:
+            checker = UnlessSlowed(checker)
+        explained = WithCalls(checker, profile, advice)
         trials = Trials(explained, system=system.name, workload="rounds", faults="storm", hints=hints)
         return SuiteClaim(id=f"crdt-{kind.name}.{name}", statement=statement, by=trials, features=features, **fields)
 

@@ -24,6 +24,7 @@ from ....specs.workloads.cell_calls import MANY
 from .kinds import AFTER, BEFORE, END, TRANSACTION
 from .profile import Profile
 from .replica import NEWEST_FIRST, OLDEST_FIRST
+from .ties import draw_slowdown
 
 
 def _block(first: int, last: int) -> str:
@@ -99,7 +100,8 @@ class Rounds:
         ]
 
     def adjust(self, plan: Plan, _kinds: Sequence[str], /) -> Plan:
-        """Give a plan with simultaneous edits constant delays, so that the replicas read the same time."""
+        """Slow the clock of some plans, and give simultaneous edits constant delays, so that they read the same time."""
+        plan = draw_slowdown(plan)
         times = {operation.at_ns for operation in plan.operations}
         return with_constant_delays(plan) if len(times) < len(plan.operations) else plan
 
