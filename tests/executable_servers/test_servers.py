@@ -89,7 +89,7 @@ def test_an_unsynced_write_is_lost_and_the_run_repeats(service):
 
 @pytest.mark.parametrize("store", STORES)
 def test_a_store_that_syncs_is_upheld(store):
-    assert run(f"stores.py:{store}", "--runs", STORE_RUNS, status=0)["faults"]["power-loss"]
+    assert run(f"stores.py:{store}", "--runs", STORE_RUNS, status=0)["faults_injected"]["power-loss"]
 
 
 def test_redis_that_syncs_is_upheld_with_rewrites():
