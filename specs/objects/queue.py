@@ -51,11 +51,11 @@ class Queue(BuiltinModel):
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = container_anomalies("enqueue", "dequeue", is_fifo=True)
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
-        if not isinstance(initial, Missing | tuple):
+        if not isinstance(initial, (Missing, tuple)):
             raise MalformedHistory(
                 f"the initial value of a {self.name} must be an array of elements, got {to_json(initial)}"
             )
-        self._initial = initial
+        self._initial: Elements | Missing = initial
 
     @property
     def acts_as(self) -> ActsAs | None:

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from ....impl.node import Rng
+from ...randomness import SeededRng
 from ..control.choices import Choice, Move, Script
 from ..durations import draw_duration
 from .strategies import TASK_CHOICES
@@ -19,7 +19,7 @@ AWAITS_PER_STALL: Final = 4
 """The mean number of chances to stall the event loop for each one that is taken."""
 
 
-def draw_stalls(script: Script, rng: Rng, hints: Sequence[float]) -> Script:
+def draw_stalls(script: Script, rng: SeededRng, hints: Sequence[float]) -> Script:
     """Return a script that stalls at some of its preemptions, or between the callbacks of tasks."""
     count = rng.choice(STALL_COUNTS)
 
@@ -36,7 +36,7 @@ def draw_stalls(script: Script, rng: Rng, hints: Sequence[float]) -> Script:
     return stall_loop(stalling, rng, (draw_duration(rng, hints) for _ in range(loop_count)))
 
 
-def stall_loop(script: Script, rng: Rng, stalls_s: Iterable[float]) -> Script:
+def stall_loop(script: Script, rng: SeededRng, stalls_s: Iterable[float]) -> Script:
     """Return a script that stalls the event loop for these durations, at random choices.
 
     Before some stalls, the calls in progress run alone. Otherwise the other tasks would usually have made all their
