@@ -50,6 +50,7 @@ class Coverage:
         switches: The number of thread switches inside the object.
         overlaps: The number of calls that began while the previous one was in progress.
         blocked, computing: The number of calls that were still blocked, or perhaps computing, at the end of their run.
+        timed_out: The number of runs in which a stall may have caused a timeout.
         threads: The most threads in one run.
         entered: The actions that reached a switch point.
         by_identity: The actions that returned objects without `__eq__`.
@@ -78,6 +79,7 @@ class Coverage:
     switches: int = 0
     overlaps: int = 0
     cancellations: int = 0
+    timed_out: int = 0
     blocked: int = 0
     computing: int = 0
     threads: int = 0
@@ -120,6 +122,7 @@ class Coverage:
         run = checked.run
         self.runs += 1
         self.finished += not run.stuck
+        self.timed_out += run.may_have_timed_out
         self.strategies[strategy] += 1
         self.switches += sum(choice.place is not None for choice in run.log.choices)
         self.overlaps += sum(later.invoked < earlier.completed for earlier, later in pairwise(run.calls))
@@ -139,7 +142,7 @@ class Coverage:
         self.note_errors(run)
         if self.unused:
             self.unused.add(run)
-        if self._subject and checked.verdict is None:
+        if self._subject and checked.verdict is None and not run.may_have_timed_out:
             self.testbed.evidence.add_run(observed_calls(run), self.testbed.evidence_rules)
         self.add_verdict(checked)
 
@@ -231,6 +234,11 @@ class Coverage:
             yield _entry(
                 "run", "invariant", "checked" if self.finished and not sys.flags.optimize else "unchecked", text
             )
+        if self.timed_out:
+            results = "the results of the affected calls" if self._subject else "their return values"
+            runs = f"{self.timed_out:,} of {counted(self.runs, 'run')}"
+            text = f"a stall may have caused a timeout in {runs}, so {results} were not compared"
+            yield _entry("run", "timeouts", "interpreted", text)
         yield from self.sequence_entries
         if (failure := self.comparison_failure or self.worker_failure) and not (self.failed or self.undecided):
             if self.trusts_workers or self.comparison_failure:

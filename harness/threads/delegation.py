@@ -40,6 +40,7 @@ COUNTS: Final = (
     "switches",
     "overlaps",
     "cancellations",
+    "timed_out",
     "blocked",
     "computing",
 )

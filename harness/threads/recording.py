@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from asyncio import CancelledError
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
@@ -103,6 +104,15 @@ class StressRun:
     @property
     def has_overlap(self) -> bool:
         return any(later.invoked < earlier.completed for earlier, later in pairwise(self.calls))
+
+    @property
+    def may_have_timed_out(self) -> bool:
+        """Whether a timer ended a wait of a task after a stall, or a stalled call ended as if one had."""
+        if self.noun != "task":
+            return False
+        stalled = (call for call in self.calls if any(map(call.overlaps, self.log.stalls)))
+        has_raised = any(isinstance(call.error, TimeoutError | CancelledError) for call in stalled)
+        return has_raised or self.log.has_timeout_after_stall
 
     @property
     def folded(self) -> Sequence[CallRecord]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-from asyncio import CancelledError
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -193,7 +192,7 @@ class Testbed:
         A call that waits until a deadline gives up as in no sequential run, so there the run must also fail if such
         calls do not see the stall. It does when a lease expires, because another call sees the later time.
         """
-        if _has_timeout_after_stall(run):
+        if run.may_have_timed_out:
             return self._compare_after_timeout(run)
         verdict = self.oracle.check(run)
         stalled = [call for call in run.calls if any(map(call.has_measured, run.log.stalls))]
@@ -263,15 +262,6 @@ class Testbed:
         if verdict is not None and verdict.checker == "stress":
             return dataclasses.replace(verdict, model=self.model, method=self.method)
         return verdict
-
-
-def _has_timeout_after_stall(run: StressRun) -> bool:
-    """Return whether a timer ended a wait of a task after a stall, or a stalled call ended as if one had."""
-    if run.noun != "task":
-        return False
-    stalled = (call for call in run.calls if any(map(call.overlaps, run.log.stalls)))
-    has_raised = any(isinstance(call.error, TimeoutError | CancelledError) for call in stalled)
-    return has_raised or run.log.has_timeout_after_stall
 
 
 def _may_still_end(run: StressRun, kind: str) -> bool:

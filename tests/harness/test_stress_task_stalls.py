@@ -107,6 +107,25 @@ class LeaksOnCancellation(Watchdog, LeaksOnTimeout):
     pass
 
 
+class OwnTimer(Counter):
+    async def _request(self):
+        task = asyncio.create_task(self._work())
+        await self._wait(task)
+        if task.cancel():
+            raise ConnectionError
+
+    async def _wait(self, task):
+        ended = asyncio.Event()
+        task.add_done_callback(lambda _: ended.set())
+        asyncio.get_running_loop().call_later(5, ended.set)
+        await ended.wait()
+
+
+class RacesSleep(OwnTimer):
+    async def _wait(self, task):
+        await asyncio.wait([task, asyncio.create_task(asyncio.sleep(5))], return_when=asyncio.FIRST_COMPLETED)
+
+
 class PollsUntilDeadline(Counter):
     async def add(self, amount: int):
         loop = asyncio.get_running_loop()
@@ -203,6 +222,8 @@ def test_a_failure_that_needs_a_stall_is_shrunk_and_replayed(factory, options, k
         (CountsTimeouts, {}),
         pytest.param(LeaksOnTimeout, {"model": "counter", "cancel": False}, marks=pytest.mark.long),
         (Watchdog, {}),
+        (OwnTimer, {"preemptions": 1}),
+        (RacesSleep, {"preemptions": 1}),
         (PollsUntilDeadline, {}),
         (OrderedTimers, {}),
     ],
@@ -210,6 +231,12 @@ def test_a_failure_that_needs_a_stall_is_shrunk_and_replayed(factory, options, k
 def test_an_object_that_tolerates_its_stalls_is_upheld(factory, options):
     verdict = stress(factory, threads=2, operations=1, runs=60, **options).verdict
     assert isinstance(verdict, Upheld), verdict
+
+
+def test_a_pass_counts_the_runs_whose_results_were_not_compared():
+    verdict = stress(CountsTimeouts, threads=2, operations=1, runs=60, preemptions=1).verdict
+    (entry,) = (each for each in verdict.coverage.entries if each.name == "timeouts")
+    assert "of 60 runs, so their return values were not compared" in entry.reason
 
 
 def test_other_schedules_of_a_plan_stall_only_if_it_does():

@@ -53,6 +53,7 @@ class ControlledLoop(asyncio.SelectorEventLoop):
         self._creator, self.selector = creator, _Selector(self._has_timeout)
         super().__init__(self.selector)
         self._clock_resolution = 1e-5  # larger than the rounding error of `time`
+        self._timer_owners: dict[int, asyncio.Task[Any] | None] = {}  # by identity, because timers compare by value
         self.set_debug(False)
 
     def time(self) -> float:
@@ -62,7 +63,13 @@ class ControlledLoop(asyncio.SelectorEventLoop):
 
     def call_at(self, when: float, callback: Any, *arguments: Any, context: Any = None) -> asyncio.TimerHandle:  # type: ignore[override]  # the stub is generic
         self._creator.clock.is_used = True
-        return super().call_at(when + self._hidden_s(), callback, *arguments, context=context)
+        timer = super().call_at(when + self._hidden_s(), callback, *arguments, context=context)
+        self._timer_owners[id(timer)] = asyncio.current_task(self)
+        return timer
+
+    def owner_of(self, timer: asyncio.TimerHandle) -> asyncio.Task[Any] | None:
+        """Return the task that set a timer, if any."""
+        return self._timer_owners.get(id(timer))
 
     def _hidden_s(self) -> float:
         """Return how far the running task's clock is behind that of the timers; see `Clock.hides_stalls`."""

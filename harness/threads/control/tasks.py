@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from .choices import Choice, Move
-from .loop import ControlledLoop
+from .loop import SLEEP_CALLBACK, ControlledLoop
 from .points import Place, format_place
 from .scheduler import Scheduler
 from .stuck import Stuck
@@ -33,6 +33,8 @@ CLEANUP_ITERATIONS_MAX: Final = 12
 
 TIMEOUT_CALLBACKS: Final = frozenset({"_on_timeout", "_release_waiter", "_timeout", "cancel"})
 """The names of the timer callbacks with which asyncio, async-timeout and AnyIO end a wait."""
+
+SLEEP_CODE: Final = asyncio.sleep.__code__
 
 
 class _ReadyQueue(deque[asyncio.Handle]):
@@ -87,6 +89,7 @@ class TaskWorkers:
         self._previous: asyncio.Task[Any] | None = None
         self._has_timed_out = self._must_start = self._passes_time = False
         self._has_just_stalled = False
+        self._timed_wait: asyncio.Future[Any] | None = None
         self._thread.assign(self._run_loop)
 
     def submit(self, worker: Worker, jobs: Sequence[Job]) -> None:
@@ -231,6 +234,9 @@ class TaskWorkers:
 
     def _after_callback(self) -> bool:
         """Record where the last task stopped, and pause if the workers have finished. Return whether it paused."""
+        if self._timed_wait is not None:
+            self._scheduler.log.has_timeout_after_stall |= self._timed_wait.done()
+            self._timed_wait = None
         task, self._previous = self._previous, None
         if task is not None and self._scheduler.log.steps is not None and (place := self._place(task)):
             self._scheduler.log.trace(self._thread.name, "awaits", place)
@@ -278,10 +284,21 @@ class TaskWorkers:
         return handle
 
     def _note_timer(self, timer: asyncio.TimerHandle) -> None:
+        """Record whether a timer that is about to run is a timeout.
+
+        One that is written by hand wakes the task that set it, or ends a task that is only a sleep. The expiry of a
+        lease does neither, because its holder continues unaware.
+        """
         name = getattr(_callback_of(timer), "__name__", "")
         self._has_timed_out |= name in TIMEOUT_CALLBACKS
-        if self._scheduler.log.stalls and name in TIMEOUT_CALLBACKS:
+        if not self._scheduler.log.stalls or timer.cancelled():
+            return
+        owner = self._loop.owner_of(timer)
+        awaited = getattr(owner, "_fut_waiter", None)
+        if name in TIMEOUT_CALLBACKS or _is_only_sleep(owner):
             self._scheduler.log.has_timeout_after_stall = True
+        elif name != SLEEP_CALLBACK and awaited is not None and not awaited.done():
+            self._timed_wait = awaited  # `_after_callback` sees whether the timer has ended it
 
     def _can_stall(self) -> bool:
         """Return whether a call is suspended, and a stall would overtake no background work and no real reply."""
@@ -365,6 +382,10 @@ class TaskWorkers:
 
 def _callback_of(handle: asyncio.Handle) -> object:
     return getattr(handle, "_callback", None)
+
+
+def _is_only_sleep(task: asyncio.Task[Any] | None) -> bool:
+    return task is not None and getattr(task.get_coro(), "cr_code", None) is SLEEP_CODE
 
 
 def _task_of(handle: asyncio.Handle) -> asyncio.Task[Any] | None:
