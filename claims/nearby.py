@@ -30,7 +30,7 @@ from ..harness.campaigns.reproduction import Reproduction
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.saved_plans import is_still_drawn
 from ..harness.experiment import EXPERIMENT
-from ..harness.plan import Expectation, Plan, SavedOptions, parse_plan, write_plan
+from ..harness.plan import CLOCK_SLOWDOWN, Expectation, Plan, SavedOptions, parse_plan, write_plan
 from ..harness.shrinking.failure import kept_crash_limits, recovery_ns
 from ..harness.simulator.run import Run
 from ..harness.swarm import ROUNDS
@@ -123,8 +123,9 @@ def group_of(plan: Plan, claim: str, registry: Registry) -> RunGroup:
 
 def _draw_original(group: RunGroup, plan: Plan) -> Plan | None:
     """Draw the plan before shrinking again. Return None if its workload or fault profile does not exist."""
+    draw = group.plan if CLOCK_SLOWDOWN in plan.settings else group.plan_without_slowdown
     try:
-        return group.plan(plan.original_seed, style=ROUNDS if plan.style == ROUNDS else None)
+        return draw(plan.original_seed, style=ROUNDS if plan.style == ROUNDS else None)
     except UsageError:
         return None
 

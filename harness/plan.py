@@ -57,6 +57,9 @@ T = TypeVar("T", bound=msgspec.Struct)
 LEADER: Final = "leader"
 """Placeholder in a fault for the most recent leader when the fault starts, or the first node if there is none."""
 
+CLOCK_SLOWDOWN: Final = "clock_slowdown"
+"""The setting by which a CRDT suite divides elapsed time. It is drawn for some seeds, and absent for the others."""
+
 LAST: Final = {"last": True}
 """Placeholder in an argument for the value that the client last observed, resolved at invocation.
 

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from upheld.checkers.verdict import Refuted, Upheld, Verdict, is_vacuous
 from upheld.claims.conformance.catalog import suite_named
+from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.modules import import_plugin
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.swarm import generate_plan
@@ -65,3 +66,10 @@ def test_only_rounded_readings_tie(clock: str) -> None:
 def test_an_invalid_slowdown_is_a_usage_error(slowdown: Any) -> None:
     with pytest.raises(UsageError, match=r"`clock_slowdown` is .*; use an integer from 1 to 1000"):
         verdicts("register", LIBRARIES.MillisecondRegister, clock_slowdown=slowdown)
+
+
+def test_a_failure_that_was_saved_before_its_seed_was_slowed_stays_valid() -> None:
+    system, _ = suite_named("crdt-register").build("library", LIBRARIES.MillisecondRegister)
+    group = RunGroup(system=system, properties=(), workload="rounds", variant="reference", profile="storm")
+    assert "clock_slowdown" in group.plan(SLOWED_SEED).settings
+    assert group.digest_drawn(SLOWED_SEED, "storm", None) == "a47367a980dd68ed"

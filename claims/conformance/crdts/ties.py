@@ -16,15 +16,12 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ....checkers.verdict import RunChecker, Verdict, conclude
-from ....harness.plan import Disk, Plan
+from ....harness.plan import CLOCK_SLOWDOWN, Disk, Plan
 from ....harness.randomness import SeededRng, stream
 from ....harness.simulator.clock import EPOCH_NS
 from ....histories.errors import UsageError
 from ....histories.evidence import Evidence
 from ....impl.node import MS, Clock
-
-SETTING: Final = "clock_slowdown"
-"""The setting by which elapsed time is divided. Only a plan with a slowed clock has it."""
 
 SLOWDOWN: Final = 1_000
 SLOWED_RATE: Final = 0.125
@@ -48,10 +45,12 @@ class SlowedClock:
 
 
 def draw_slowdown(plan: Plan) -> Plan:
-    """Return the plan with a slowed clock for some seeds, and unchanged for the others."""
-    if SeededRng(stream(plan.seed, "setting", SETTING)).random() >= SLOWED_RATE:
+    """Return the plan with a slowed clock for some seeds, unless it already has the setting."""
+    if CLOCK_SLOWDOWN in plan.settings:
         return plan
-    return replace(plan, settings={**plan.settings, SETTING: SLOWDOWN}, disks={"*": Disk(sync_ns=SYNC_NS)})
+    if SeededRng(stream(plan.seed, "setting", CLOCK_SLOWDOWN)).random() >= SLOWED_RATE:
+        return plan
+    return replace(plan, settings={**plan.settings, CLOCK_SLOWDOWN: SLOWDOWN}, disks={"*": Disk(sync_ns=SYNC_NS)})
 
 
 def read_slowdown(settings: Mapping[str, Any]) -> int:
@@ -60,9 +59,9 @@ def read_slowdown(settings: Mapping[str, Any]) -> int:
     Raises:
         UsageError: The factor is invalid.
     """
-    slowdown = settings.get(SETTING, 1)
+    slowdown = settings.get(CLOCK_SLOWDOWN, 1)
     if not isinstance(slowdown, int) or not 1 <= slowdown <= SLOWDOWN:
-        raise UsageError(f"the plan's setting `{SETTING}` is {slowdown!r}; use an integer from 1 to {SLOWDOWN}")
+        raise UsageError(f"the plan's setting `{CLOCK_SLOWDOWN}` is {slowdown!r}; use an integer from 1 to {SLOWDOWN}")
     return slowdown
 
 
