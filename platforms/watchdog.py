@@ -12,9 +12,11 @@ almost none.
 
 from __future__ import annotations
 
+import os
 import sys
 from contextlib import suppress
 from io import FileIO
+from math import inf
 from threading import get_native_id
 from time import monotonic
 from typing import Final
@@ -39,7 +41,8 @@ class HangTimer:
         self._pids = set(pids)
         self._thread = get_native_id()
         self._sampled_s = self._finished_s = monotonic()
-        self._delay_s = _read_run_delay_s(self._thread)
+        # Most waits end before a sample. Only a thread that times its own work takes the first one late.
+        self._delay_s = _read_run_delay_s(self._thread) if os.getpid() in pids else inf
         self._cpu_s: dict[int, float] = {}
         self._idle_s: float | None = None
 

@@ -16,8 +16,6 @@ from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any, ClassVar
 
-import psutil
-
 from ...histories.errors import UsageError
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.placeholders import with_absolute_paths
@@ -68,8 +66,7 @@ class ServerProcess(MachineProcess):
                 raise
 
     def watch(self) -> str | None:
-        children = [each.pid for each in psutil.Process(self._program.pid).children()]
-        if wait_for_reply([self.pid, self._program.pid, *children], self.has_reply) is None:
+        if wait_for_reply([self.pid, self._program.pid], self.has_reply) is None:
             return None
         # The server reports this signal to the machine, which then replies with a refusal.
         self._signal_server(signal.SIGQUIT)

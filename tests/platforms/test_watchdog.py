@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import count
 from types import SimpleNamespace
 
 import psutil
 import pytest
 
+from upheld.harness.campaigns.executors.contract import Job
 from upheld.harness.campaigns.executors.worker import Worker
 from upheld.platforms import watchdog
 from upheld.platforms.watchdog import HangTimer
@@ -64,15 +66,35 @@ def test_the_part_of_100_seconds_that_counts(machine, monkeypatch, has_states, c
     assert timer.elapsed_s() == pytest.approx(expected_s, abs=0.6)
 
 
-def test_each_run_of_a_job_has_its_own_time(machine):
-    starts = iter([1, 1, 2, 2])
+def busy_worker(starts, timeout_factor=1):
     monitor = SimpleNamespace(read_plan_start_ns=lambda: next(starts))
-    worker = Worker(SimpleNamespace(pid=PARENT), None, None, None, 0, [], seeds=[0], monitor=monitor)
+    worker = Worker(SimpleNamespace(pid=PARENT), None, None, None, 0, [], monitor=monitor)
+    worker.assign(Job("job", int, (0,), timeout_factor))
+    return worker
+
+
+def test_each_run_of_a_job_has_its_own_time(machine):
+    worker = busy_worker(iter([1, 1, 2, 2]))
     waits = []
     for _ in range(4):
         machine.now += 100
         waits.append(worker.waited_s())
-    assert waits == [0, 100, 0, 100]
+    assert waits == pytest.approx([100 / 30, 100, 300 / 30, 100])
+
+
+@pytest.mark.parametrize("timeout_factor", [1, 6, 30])
+def test_an_endless_series_of_runs_reaches_the_limit_after_30_timeouts(machine, timeout_factor):
+    worker = busy_worker(count(1), timeout_factor)
+    machine.now += 30 * 120
+    assert worker.waited_s() == pytest.approx(timeout_factor * 120)
+    assert worker.run_waited_s() == 0
+
+
+def test_a_short_wait_for_another_process_reads_no_file(machine, monkeypatch):
+    monkeypatch.delattr(watchdog, "_read_run_delay_s")
+    timer = HangTimer(PARENT)
+    machine.now += 0.01
+    assert timer.elapsed_s() == 0
 
 
 def spin():

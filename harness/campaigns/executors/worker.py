@@ -49,6 +49,9 @@ WINDOWS_EXCEPTION_MIN: Final = 0x8000_0000
 ENDING_S: Final = 10.0
 """Time to wait for a disconnected worker to exit. A thread leaked by the system under test can keep it alive."""
 
+SEED_TIMEOUTS_MAX: Final = 30
+"""The time for which one seed may keep starting new runs, as a multiple of the timeout of one run."""
+
 EMPTY_JOB: Final = Job("", int, ())
 
 LOADING: Final = "loading"
@@ -91,6 +94,7 @@ class Worker:
     is_sampled: bool = False
     _timer: HangTimer = field(default_factory=HangTimer)
     _plan_start_ns: int = 0
+    _progress_s: float = 0.0
     _is_disconnected: bool = False
 
     @classmethod
@@ -110,7 +114,7 @@ class Worker:
         """Send a block to the worker. If it cannot be pickled, the worker stays idle."""
         message = pickle.dumps(block.work), tuple(block.seeds)
         self.block = block
-        self._timer = HangTimer(self.process.pid)
+        self._restart_timer()
         self.seeds.extend(block.seeds)
         if self.has_started:
             self._send(message)
@@ -126,7 +130,7 @@ class Worker:
         try:
             while self.seeds and self.connection.poll():
                 reply = self.connection.recv()
-                self._timer = HangTimer(self.process.pid)
+                self._restart_timer()
                 self.is_sampled = False
                 if isinstance(reply, WorkerReply):
                     yield self.seeds.popleft(), reply
@@ -147,19 +151,32 @@ class Worker:
         return self.seeds[index - finished] if index >= finished else None
 
     def waited_s(self) -> float:
-        """Return the time since the worker's last progress, which is a message or the start of a simulated run."""
+        """Return the time that counts toward the job's timeout.
+
+        That is the time since the worker's last message or the start of its last simulated run. A share of the seed's
+        whole time is a lower bound, so that an endless series of runs times out too.
+        """
         if not self.seeds:
             return 0.0
-        start_ns = self.monitor.read_plan_start_ns() if self.monitor else 0
-        if start_ns != self._plan_start_ns:
-            self._plan_start_ns = start_ns
-            self._timer = HangTimer(self.process.pid)
-        return self._timer.elapsed_s()
+        share = min(self.block.timeout_factor / SEED_TIMEOUTS_MAX, 1)
+        return max(self._since_progress_s(), share * self._timer.elapsed_s())
 
     def run_waited_s(self) -> float:
         """Return the time since the worker began its latest simulated run of this seed, or 0 if it has begun none."""
-        waited_s = self.waited_s()
+        waited_s = self._since_progress_s() if self.seeds else 0.0
         return waited_s if self._plan_start_ns else 0.0
+
+    def _since_progress_s(self) -> float:
+        elapsed_s = self._timer.elapsed_s()
+        start_ns = self.monitor.read_plan_start_ns() if self.monitor else 0
+        if start_ns != self._plan_start_ns:
+            self._plan_start_ns = start_ns
+            self._progress_s = elapsed_s
+        return elapsed_s - self._progress_s
+
+    def _restart_timer(self) -> None:
+        self._timer = HangTimer(self.process.pid)
+        self._progress_s = 0.0
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, or "" if there is none."""
