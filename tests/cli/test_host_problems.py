@@ -5,10 +5,13 @@ from __future__ import annotations
 import json
 import os
 import shutil
+from contextlib import ExitStack
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+
+from upheld.usercode.stopping import RunControl
 
 pytestmark = [pytest.mark.posix("its programs are shell scripts"), pytest.mark.slow]
 
@@ -58,3 +61,21 @@ def test_the_time_limit_ends_a_build(upheld, monkeypatch, tmp_path, command):
     result = upheld(*command.split(), "--bin", "main.go", "--max-time", "0.5", "--json")
     assert result.status == 3
     assert json.loads(result.out)["stopped_by"] == "time-limit"
+
+
+def test_the_time_limit_ends_the_compilers_too(upheld, monkeypatch, tmp_path):
+    Path("go").write_text("#!/bin/sh\n(sleep 60; echo survived) > held & wait")
+    Path("go").chmod(0o755)
+    Path("main.go").write_text("package main\nfunc main() {}\n")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    os.mkfifo("held")
+    with ExitStack() as stack:
+
+        def time_out_once_compiling():
+            pipes.append(stack.enter_context(Path("held").open("rb")))
+            return 0
+
+        pipes = []
+        monkeypatch.setattr(RunControl, "preparation_limit_s", time_out_once_compiling)
+        assert upheld("maelstrom", "-w", "echo", "--bin", "main.go").status == 3
+        assert pipes[0].read() == b""

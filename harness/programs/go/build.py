@@ -17,12 +17,14 @@ import shutil
 import struct
 import subprocess
 from collections.abc import Mapping
+from contextlib import ExitStack
 from functools import cache
 from pathlib import Path
 from tempfile import mkdtemp
 from typing import Final
 
 from ....histories.errors import UsageError
+from ....platforms.process_groups import process_group
 from ....usercode.stopping import PreparationStopped, RunControl
 from ...platform_support import Feature, require_platform, warn_if_untested
 from ..time_control import UncontrolledTime
@@ -208,18 +210,18 @@ def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] |
         PreparationStopped: The test reached its time limit.
     """
     scratch = mkdtemp(prefix="upheld-go-")  # Go does not remove its work folder if it is killed.
+    group = process_group(
+        ["go", *arguments],
+        folder=package.folder,
+        environment={**os.environ, "PWD": str(package.folder), "TMPDIR": scratch, **(environment or {})},
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    )
     try:
-        process = subprocess.run(  # noqa: S603  # the user's toolchain
-            ["go", *arguments],  # noqa: S607
-            cwd=package.folder,
-            env={**os.environ, "PWD": str(package.folder), "TMPDIR": scratch, **(environment or {})},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            encoding="utf-8",
-            errors="replace",
-            check=False,
-            timeout=RunControl.preparation_limit_s(),
-        )
+        with ExitStack() as pipes, group as process:
+            pipes.enter_context(process)  # closes them, and waits, only once the group has been killed
+            output, errors = process.communicate(timeout=RunControl.preparation_limit_s())
     except subprocess.TimeoutExpired:
         raise PreparationStopped(
             f"the time limit was reached while building {package.folder}; raise it, or run again to continue the build"
@@ -231,8 +233,8 @@ def run_go(package: GoPackage, *arguments: str, environment: Mapping[str, str] |
     finally:
         shutil.rmtree(scratch, ignore_errors=True)
     if process.returncode:
-        raise GoBuildError(package, process.stderr)
-    return process.stdout
+        raise GoBuildError(package, errors.decode(errors="replace"))
+    return output.decode(errors="replace")
 
 
 def _make_folder(parent: Path | None = None) -> Path:
