@@ -62,7 +62,8 @@ def account_for_times(history: History, accept: Collection[str]) -> History:
         entry = structs.replace(entry, treatment="accepted", reason="the times are taken as exact")
         return history.replace(header=structs.replace(header, resolution_ns=0), entries=[entry])
     if has_evidence:
-        return history.replace(notes=(*history.notes, reason), entries=[entry])
+        note = f"{reason}, so a violation of real-time order by less than that cannot be seen"
+        return history.replace(notes=(*history.notes, note), entries=[entry])
     reason += ", and no read then follows a write"
     entry = structs.replace(entry, treatment="unchecked", reason=reason, remedy="log more digits, or read later")
     return history.replace(entries=[entry])

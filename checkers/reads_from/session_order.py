@@ -14,7 +14,6 @@ from typing import Any
 from ...histories.event import Kind, Operation
 from ...histories.history import History
 from ...histories.values import identity
-from ...platforms import shell
 from ..graphs import topological_sort
 from ..verdict import Undecided, Upheld, Verdict, finding_fields
 
@@ -36,14 +35,11 @@ def confirm_session_order(history: History, verdict: Verdict, check: Callable[[H
     if isinstance(exact_verdict, Upheld):
         return exact_verdict
     reason = "the clock error is too large to determine whether a valid order also respects session order"
-    if history.header.resolution_ns:
+    if history.header.resolution_ns or not history.header.clock_error_ns:  # equal times also hide session order
         reason = (
             "the times are too coarse to determine whether a valid order also respects each client's order; "
             "log the start and the end of each operation with more digits"
         )
-    if history.header.resolution_ns and history.header.logger_time:
-        name = shell.quote(history.header.logger_time)
-        reason += f", or pass --columns end={name} --accept coarse-times to take the times as exact"
     return Undecided(
         reason,
         **finding_fields(verdict, evidence={}),

@@ -10,6 +10,7 @@ from long_files import few_at_once
 from upheld import Linearizable, Refuted, Undecided, Upheld, check_linearizability, read_history
 from upheld.checkers.assess import assess
 from upheld.checkers.following.follower import Follower
+from upheld.checkers.uncertain_times import account_for_times
 from upheld.histories.errors import MalformedHistory
 from upheld.histories.files import convert_history
 from upheld.histories.formats.registry import WRITERS
@@ -136,6 +137,84 @@ def test_a_read_may_be_logged_before_its_write_within_one_tick():
     assert isinstance(Linearizable().decide(history.as_timed()), Refuted)
     assert isinstance(Linearizable().decide(history.as_sequential()), Upheld)
     assert isinstance(check_linearizability(history), Upheld)
+
+
+def log_tasks(seed, layout):
+    """Return the log of four busy tasks on a correct register. Each operation takes effect at its start."""
+    rng = Random(seed)
+    clocks_ms = [EPOCH_NS // 10**6] * 4
+    value = "null"
+    lines = []
+    for number in range(80):
+        task = clocks_ms.index(min(clocks_ms))
+        action = "put" if task < 2 else "get"
+        value = number if action == "put" else value
+        took_ms = rng.randint(10, 400)
+        clocks_ms[task] += took_ms
+        end_ms = clocks_ms[task]
+        fields = layout.format(task=task, pair=task % 2, s=end_ms // 1000, ms=end_ms, took_ms=took_ms)
+        lines.append((end_ms, f"level=info {fields} op={action} key=x value={value}\n"))
+    return "".join(line for _, line in sorted(lines))
+
+
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize(
+    ("layout", "expected"),
+    [
+        pytest.param("time={s} pid=7 durationMs={took_ms}", Upheld, id="process ID"),
+        pytest.param("time={s} client={pair} durationMs={took_ms}", Upheld, id="shared client"),
+        pytest.param("time={ms} pid=7 duration=0.{took_ms:03}", Undecided, id="process ID and another unit"),
+    ],
+)
+def test_tasks_that_share_a_client_are_not_refuted(seed, layout, expected):
+    history = read(log_tasks(seed, layout))
+    assert isinstance(check_linearizability(history), Undecided)
+    assert isinstance(check_linearizability(history, accept=["client-order"]), expected)
+
+
+@pytest.mark.parametrize("layout", [SLOG, STARTED], ids=["end", "start"])
+@pytest.mark.parametrize(("duration", "expected"), [("301ms", Refuted), ("401ms", Undecided)])
+def test_a_client_loses_its_order_if_a_burst_does_not_fit_in_its_tick(layout, duration, expected):
+    burst = [("a", *call, duration, 20) for call in [("put", 1), ("put", 2), ("put", 3), ("get", 1)]]
+    rows = [("a", "put", 9, "1ms", 1), *burst, ("a", "get", 3, "1ms", 50)]
+    assert isinstance(check_linearizability(read(write_log(rows, layout))), expected)
+
+
+@pytest.mark.parametrize("name", ["pid", "process_id", "process.pid", "process"])
+def test_a_process_id_orders_operations_only_on_request(name):
+    layout = SLOG.replace("client=", f"{name}=").replace("level=", "levelname=")
+    text = write_log([*WRITES, ("a", "get", 1, "0.5ms", 4.5)], layout)
+    verdict = check_linearizability(read(text))
+    assert isinstance(verdict, Undecided)
+    assert f"--columns client={name} " in str(verdict.notes)
+    assert isinstance(check_linearizability(read(text, columns={"client": name})), Refuted)
+    assert isinstance(check_linearizability(read(stale_at(9, layout))), Refuted)
+
+
+@pytest.mark.parametrize(("value", "second", "expected"), [(1, 4.002, Undecided), (2, 4.1, Upheld)])
+def test_a_process_id_passes_if_the_times_order_its_operations(value, second, expected):
+    text = write_log([*WRITES, ("a", "get", value, "0.5ms", second)], SLOG.replace("client=", "pid="))
+    assert isinstance(check_linearizability(read(text)), expected)
+
+
+@pytest.mark.parametrize("name", ["duration", "duration_ms"])
+def test_the_verdict_states_an_assumed_unit(name):
+    verdict = check_linearizability(read(log_tasks(0, "time={ms} client={task} " + name + "={took_ms}")))
+    assert ("has no unit and is read in ms" in str(verdict.notes)) == (name == "duration")
+
+
+def test_a_pass_states_what_widening_hides():
+    assert "less than that cannot be seen" in str(check_linearizability(read(stale_at(4.002, STARTED))).notes)
+
+
+@pytest.mark.parametrize("accept", [[], ["coarse-times"]])
+def test_equal_times_are_not_called_a_clock_error(accept):
+    calls = [("a", "put", 1, "x"), ("a", "get", "null", "y"), ("b", "put", 1, "y"), ("b", "get", "null", "x")]
+    rows = [(client, action, value, "1ms", 5, key) for client, action, value, key in calls]
+    rows = [*((client, "get", "null", "1ms", 5, "z") for client in "ab"), *rows, ("a", "get", 1, "1ms", 9, "x")]
+    verdict = Linearizable().decide(account_for_times(read(write_log(rows, SLOG.replace("key=x", "key={5}"))), accept))
+    assert "the times are too coarse" in verdict.reason
+    assert "--accept" not in verdict.reason
 
 
 def test_rows_in_reverse_order_do_not_decide_a_tie():

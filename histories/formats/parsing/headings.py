@@ -120,6 +120,7 @@ class Headings:
         ignored: The names of the remaining columns.
         has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
         end_role: The role whose cell is empty if an operation has no end. A duration only replaces a missing column.
+        process_id: The name of the client's column, if it holds a process ID and the user did not choose it.
     """
 
     def __init__(self, names: Sequence[str], requested: Mapping[str, str]) -> None:
@@ -156,11 +157,22 @@ class Headings:
             if unit := _unit(self._words[self.indices[role]]):
                 self.units[role] = unit
         self.end_role = "end" if self.indices.keys() >= {"start", "end"} else "duration"
+        self.process_id = None if "process" in given else self._find_process_id()
         self.signals: dict[str, tuple[SignalRole, str]] = {}
         self.extras: dict[str, str] = {}
         self.ignored: list[str] = []
         self.candidates: dict[str, str] = {}
         self._assign_other_columns()
+
+    def _find_process_id(self) -> str | None:
+        if "process" not in self.indices:
+            return None
+        id_names = {"pid", "processid"}
+        if "levelname" in self._by_name or "asctime" in self._by_name:
+            id_names.add("process")  # as Python's `logging` calls it
+        name = self.names[self.indices["process"]].strip()
+        last_component = name.rpartition(".")[2]
+        return name if _normalize(name) in id_names or _normalize(last_component) in id_names else None
 
     def _places_of_key(self, name: str) -> list[int]:
         """Return the columns that the user named as the key. In `bucket+key`, `key` is the one that would be found."""

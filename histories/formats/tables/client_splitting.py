@@ -24,7 +24,7 @@ def split_overlapping_clients(
     Args:
         intervals: Pages with the process, start and end of each operation, sorted by these times.
         draft: Receives a note, and provides spill buffers.
-        margins_ns: For clients that are known to overlap, the gap below which two operations may have been concurrent.
+        margins_ns: For clients that may overlap, the gap below which two operations may have been concurrent.
 
     Returns:
         The pages with the new processes, and a buffer with each page's end times, last page first.
@@ -80,7 +80,10 @@ def _split_clients(
         result.put({**page, "process": process})
     assert first is not None, "an overlapping client has an operation"
     others = f"and {len(overlapping) - 1} other{'s' * (len(overlapping) > 2)} " if len(overlapping) > 1 else ""
-    draft.notes.append(f"client {first[1]} {others}ran overlapping operations: each such client is split into several")
+    ran = "may have run" if any(overlapping.values()) else "ran"
+    draft.notes.append(
+        f"client {first[1]} {others}{ran} overlapping operations: each such client is split into several"
+    )
     return result
 
 

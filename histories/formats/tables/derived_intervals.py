@@ -3,17 +3,21 @@
 Rounding makes consecutive operations of a client seem to overlap. The derived bound of one is then cut at the recorded
 time of the other, which loses no possible order once the intervals are widened by `Header.resolution_ns`.
 
+A client has no order of its own if its durations do not fit between its times, or if it is only a process ID.
+
 Cost: O(n log n) time, and a few integers of memory for each operation, also in a conversion.
 """
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 import numpy as np
 from msgspec import structs
 
+from ....platforms import shell
 from ...columnar.matching import Rows
+from ...coverage import CoverageEntry
 from ...event import Process
 from ...header import LOGGER_DELAY_MAX_NS
 from ..codec import PartialHistory
@@ -22,11 +26,20 @@ from .client_splitting import NEVER
 from .operation_sink import OperationSink
 from .time_columns import SECOND_NS, TimeColumns
 
+_CLIENT_ORDER: Final = CoverageEntry(
+    kind="line",
+    name="client-order",
+    treatment="unchecked",
+    reason="several threads or tasks may share this client, and the times are too coarse to order its operations",
+    remedy="log a client for each thread or task, or more digits",
+)
+
 
 class DerivedIntervals:
     """Collects operations like an `OperationSink`, and passes them to one once all of them are known."""
 
-    def __init__(self, times: TimeColumns, draft: PartialHistory) -> None:
+    def __init__(self, times: TimeColumns, draft: PartialHistory, process_id: str | None) -> None:
+        self._process_id = process_id
         self._times = times
         self._draft = draft
         self._resolution_ns = times.time_resolution_ns + times.duration_resolution_ns
@@ -45,6 +58,12 @@ class DerivedIntervals:
         draft = self._draft
         client, start, end, lines = np.concatenate(self._intervals, axis=1)
         concurrent = self._separate(client, start, end, lines)
+        if unit := self._times.assumed_unit:
+            name = self._times.duration_name
+            draft.notes.append(
+                f"{name} has no unit and is read in {unit}, like the times; "
+                f"if that is wrong, name it {name}_s, _ms, _us or _ns"
+            )
         sink = OperationSink(draft)
         first = 0
         for fields in self._batches:
@@ -77,8 +96,19 @@ class DerivedIntervals:
             return set()
         # The rows decide a tie only if the client's rows are in order of time.
         is_unsorted = np.isin(client[earlier], client[earlier[later < earlier]])
-        is_open_tie = is_unsorted & (recorded[earlier] == recorded[later])
-        concurrent = client[earlier[is_open_tie | (overlap > self._resolution_ns)]]
+        gap = recorded[later] - recorded[earlier]
+        overlapping = client[earlier[(is_unsorted & (gap == 0)) | (overlap > self._resolution_ns)]]
+        # A duration may have been rounded up, but it was never negative.
+        excess = np.maximum(overlap - times.duration_resolution_ns, -gap)
+        overrun = client[earlier[_accumulate_excess(client[earlier], excess) > times.time_resolution_ns]]
+        concurrent = np.union1d(overlapping, overrun)
+        if self._process_id is not None:
+            self._note_process_id(may_be_sequential=not len(concurrent))
+            concurrent = np.unique(client)
+        # If the times show neither an order nor an overlap, a pass may only be due to the order that was dropped.
+        is_hidden = np.isin(client[earlier], np.setdiff1d(concurrent, overlapping)) & (overlap >= -self._resolution_ns)
+        if is_hidden.any():
+            self._draft.tally.add(_CLIENT_ORDER, int(lines[later[is_hidden]].min()), count=int(is_hidden.sum()))
         is_sequential = ~np.isin(client[earlier], concurrent)
         earlier = earlier[is_sequential]
         later = later[is_sequential]
@@ -87,3 +117,23 @@ class DerivedIntervals:
         else:
             start[later] = np.maximum(start[later], np.where(end[earlier] == NEVER, start[later], end[earlier]))
         return set(concurrent.tolist())
+
+    def _note_process_id(self, *, may_be_sequential: bool) -> None:
+        note = f"{self._process_id} does not order operations, because threads and tasks share a process ID"
+        if may_be_sequential:
+            option = shell.quote(f"client={self._process_id}")
+            note += f"; pass --columns {option} if each process runs one operation at a time"
+        self._draft.notes.append(note)
+
+
+def _accumulate_excess(client: Rows, excess: Rows) -> Rows:
+    """Return for each row the largest sum of `excess` over consecutive rows of its client that end there.
+
+    Rounded times explain one tick of overlap in a whole series of operations, not one in each pair: thirty operations
+    of 50 ms with the same stamp in seconds were not sequential. The rows must be grouped by client.
+    """
+    totals = excess.copy()
+    for row in np.flatnonzero(client[1:] == client[:-1]):
+        if totals[row] > 0:
+            totals[row + 1] += totals[row]
+    return totals

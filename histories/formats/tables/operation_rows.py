@@ -59,7 +59,8 @@ def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
         return _failure_like_values(table, PartialHistory(draft.limits, lenient=True), draft.outcomes)
 
     times = table.time_columns
-    operations = OperationSink(draft) if times.duration is None else DerivedIntervals(times, draft)
+    process_id = table.headings.process_id
+    operations = OperationSink(draft) if times.duration is None else DerivedIntervals(times, draft, process_id)
     salvaged: list[dict[str, Any]] = []
     earliest: int | None = None
     size = 0
