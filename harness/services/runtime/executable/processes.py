@@ -76,6 +76,8 @@ def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: i
     child.blocked = Blocked(lambda: True, start_child)
     if flags & CLONE_PARENT_SETTID:
         PROCESS.pack("i", parent_address, number)
+    if form == THREAD:  # the new thread may spin until its creator has set it up
+        return number
     # This is also a switch, so either of the two may run first.
     raise Blocked(lambda: form != VFORK or process.status is not None, lambda: number)
 

@@ -1,7 +1,7 @@
 """Chooses the thread that runs, and lets time pass when none can.
 
 Computing takes no virtual time, so a handler would end before the next request arrives. Three kinds of stall let them
-overlap. A thread may stall briefly before any call. When data arrives, the whole server may wait a moment, and then
+overlap. A thread may stall briefly before a call. When data arrives, the whole server may wait a moment, and then
 handle all that came together. And one of the next few calls may stall its thread for much longer.
 """
 
@@ -27,6 +27,18 @@ CALL_STALLS_NS: Final = (0, 0, 200_000, 2_000_000)
 SERVER_STALLS_NS: Final = (1_000_000, 1_000_000, 8_000_000)
 HANDLER_STALLS_NS: Final = (500_000, 2_000_000, 8_000_000, 30_000_000)
 HANDLER_CALLS_MAX: Final = 16
+
+RUNTIME_CALLS: Final = frozenset(
+    {
+        *("brk", "madvise", "mmap", "mprotect", "mremap", "munmap"),
+        *("clone", "clone3", "futex", "getcpu", "getpid", "gettid", "rt_sigprocmask", "rt_sigreturn", "tgkill"),
+    }
+)
+"""The calls before which no thread stalls. Allocators and runtimes make them in sections for whose end other threads
+spin, and a thread that spins cannot be preempted."""
+
+RUNTIME_CALLS_MAX: Final = 10 * BUSY_STEPS
+"""After so many calls without a wait, time passes even before one of those."""
 
 BUSY_NS: Final = 1_000_000
 """The time that passes after `BUSY_STEPS` calls without a wait."""
@@ -86,6 +98,10 @@ class Scheduler:
     def maybe_stall(self, thread: Thread) -> bool:
         """Count the call that a thread is about to make, and return whether it stalls first."""
         self._calls += 1
+        if thread.call in RUNTIME_CALLS and self._calls <= RUNTIME_CALLS_MAX:
+            if self._calls == self._stalling_call:
+                self._stalling_call += 1
+            return False
         if self._calls > (SPIN_STEPS if thread.busy_rounds > SPIN_ROUNDS else BUSY_STEPS):
             thread.until_ns = _delay_busy(thread, BUSY_NS)
         elif len(TASKS.threads) == 1:
