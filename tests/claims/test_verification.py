@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from upheld.claims import verification
+from upheld.claims.applicability import applies_to
 from upheld.claims.registry import Registry, open_registry
 from upheld.claims.replay import replay
 from upheld.claims.results import ClaimResult
@@ -134,7 +134,7 @@ def test_the_result_does_not_depend_on_the_number_of_processes(counters: Registr
 def test_what_is_said_of_one_node_without_faults_judges_no_others(
     claim: str, asked: Options, *, expected: bool
 ) -> None:
-    assert verification._applies_to(open_registry().claim(claim), asked) is expected
+    assert applies_to(open_registry().claim(claim), asked.nodes, asked.faults) is expected
 
 
 def test_running_a_mutant_finds_the_lowest_seed_and_shrinks_it(counters: Registry, tmp_path: Path) -> None:
