@@ -19,7 +19,7 @@ from msgspec import structs
 from ..histories.acceptance import ACCEPT_ALL, is_accepted
 from ..histories.columnar.columns import ABSENT, CODES, NO_TIME
 from ..histories.columnar.real_time import event_times, session_successions
-from ..histories.coverage import IGNORED_SO_FAR, CoverageEntry
+from ..histories.coverage import CLIENT_ORDER, IGNORED_SO_FAR, CoverageEntry
 from ..histories.event import Kind
 from ..histories.header import LOGGER_DELAY_MAX_NS
 from ..histories.history import History
@@ -51,6 +51,10 @@ def account_for_times(history: History, accept: Collection[str]) -> History:
     if header.logger_time is not None:
         note = f"the logger's timestamp ({header.logger_time}) is read as the end of each operation"
         history = history.replace(notes=(*history.notes, note), entries=[logger_entry(history)])
+    if header.clock_step_line is not None:
+        history = history.replace(entries=[_clock_step_entry(history)])
+    if header.lost_client_order and all(entry.name != CLIENT_ORDER.name for entry in history.coverage):
+        history = history.replace(entries=[CLIENT_ORDER])  # a converted file has only the header
     if not header.resolution_ns or header.order == "lines":
         return history
     reason = f"intervals are widened by {header.resolution_ns / 10**6:g} ms, the resolution of the times and durations"
@@ -80,6 +84,18 @@ def logger_entry(history: History) -> CoverageEntry:
         remedy=f"log the start, or read the log with --columns end={name} if the stamp is the exact end",
         ambiguous_events=range(int(history.columns.index.max(initial=0)) + 1),
         code=IGNORED_SO_FAR,
+    )
+
+
+def _clock_step_entry(history: History) -> CoverageEntry:
+    line = history.header.clock_step_line
+    return CoverageEntry(
+        kind="line",
+        name="clock-step",
+        treatment="unchecked",
+        reason=f"a client's timestamps go back on line {line} of the log, so real-time order is unknown",
+        remedy="log in UTC with a steady clock; accept this only if the times are right and the lines were reordered",
+        ambiguous_events=logger_entry(history).ambiguous_events,
     )
 
 

@@ -137,6 +137,15 @@ class Coverage(msgspec.Struct, frozen=True):
         }
 
 
+CLIENT_ORDER: Final = CoverageEntry(
+    kind="line",
+    name="client-order",
+    treatment="unchecked",
+    reason="several threads or tasks may share this client, and the times are too coarse to order its operations",
+    remedy="log a client for each thread or task, or more digits",
+)
+"""The entry for `Header.lost_client_order`."""
+
 NO_COVERAGE: Final = Coverage()
 """The coverage of a verdict or history for which nothing was recorded."""
 

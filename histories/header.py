@@ -35,6 +35,8 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
         resolution_ns: With `time` order, the resolution of intervals that were derived from a time and a duration. An
             operation precedes that of another client only if more than this lies between them.
         logger_time: The name of the logger's timestamp, if it was read as the end of each operation.
+        clock_step_line: The line of the original log at which the logger's clock stepped back, or None.
+        lost_client_order: Whether a client was split in a way that could hide a violation.
         real_time: False if the order of events is only meaningful within a session.
         nil_read: `absent` if an ok read of null observes absence; `unknown` if it observes nothing.
         note: Free text, such as the history's origin or the reason for its verdict.
@@ -53,6 +55,8 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     clock_error_ns: int | None = None
     resolution_ns: int = 0
     logger_time: str | None = None
+    clock_step_line: int | None = None
+    lost_client_order: bool = False
     real_time: bool = True
     nil_read: NilRead = "absent"
     note: str | None = None

@@ -23,7 +23,7 @@ from ..history import History
 from ..tally import Tally
 from ..values import Map
 
-_MAY_DIFFER: Final = frozenset({"seed", "note", "extra", "resolution_ns", "logger_time"})
+_MAY_DIFFER: Final = frozenset({"seed", "note", "extra", "resolution_ns", "logger_time", "clock_step_line"})
 """The fields of the header on which the files need not agree."""
 
 

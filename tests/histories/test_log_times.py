@@ -296,10 +296,43 @@ def test_commas_inside_a_value_are_kept(layout, value):
     assert read(write_log([("a", "get", value, "5ms", 1)], LAYOUTS[layout]))[1].value == value
 
 
+TWO_CLIENTS = SLOG.replace("client=", "process=main worker=")
+OWN_STALE_READ = [*WRITES, ("b", "get", 1, "9.5ms", 4.002), ("a", "get", 1, "0.5ms", 4.002)]
+STEPPED = [("a", "put", 1, "1ms", 40.001), ("a", "put", 2, "1ms", 45.001), ("a", "get", 2, "1ms", 5.001)]
+
+
+def test_a_split_client_does_not_pass_if_another_column_may_be_the_client():
+    text = write_log(OWN_STALE_READ, TWO_CLIENTS)
+    assert "--columns client=worker" in check_linearizability(read(text)).reason
+    assert isinstance(check_linearizability(read(text, columns={"client": "worker"})), Refuted)
+    assert isinstance(check_linearizability(read(text, columns={"client": "process"})), Upheld)
+    assert isinstance(check_linearizability(read(text.replace("worker=", "pid="))), Upheld)
+    assert isinstance(check_linearizability(read(write_log([*WRITES, LATER_READ], TWO_CLIENTS))), Upheld)
+
+
+@pytest.mark.parametrize("layout", ["slog", "go log"])
+@pytest.mark.parametrize(("value", "as_timed"), [(2, Refuted), ("null", Upheld)])
+def test_a_clock_that_steps_back_decides_nothing(layout, value, as_timed):
+    rows = [*STEPPED[:2], ("a", "get", 2, "1ms", 50.001), ("a", "get", value, "1ms", 5.001)]
+    history = read(write_log(rows, LAYOUTS[layout]))
+    assert "go back on line 4" in check_linearizability(history).reason
+    assert isinstance(check_linearizability(history, accept=["clock-step"]), as_timed)
+
+
+@pytest.mark.parametrize("order", [(2, 0, 1), (2, 1, 0)], ids=["concatenated", "newest first"])
+@pytest.mark.parametrize(("value", "expected"), [(1, Refuted), (2, Upheld)])
+def test_reordered_lines_are_not_a_clock_step(order, value, expected):
+    rows = [*WRITES, ("b", "get", value, "0.2ms", 9.001)]
+    assert isinstance(check_linearizability(read(write_log(rows[index] for index in order))), expected)
+
+
 CASES = [
     pytest.param(stale_at(4.002, STARTED), Upheld, id="rounded"),
     pytest.param(stale_at(4.5), Undecided, id="late stamp"),
     pytest.param(stale_at(9), Refuted, id="stale"),
+    pytest.param(write_log(STEPPED), Undecided, id="clock step"),
+    pytest.param(write_log(OWN_STALE_READ, TWO_CLIENTS), Undecided, id="two client columns"),
+    pytest.param(stale_at(4.002, SLOG.replace("client={0}", "pid=7")), Undecided, id="process ID"),
 ]
 
 

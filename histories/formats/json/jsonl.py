@@ -48,6 +48,8 @@ _HEADER_TYPES: Final[Mapping[str, type]] = {
     "clock_error_ns": int,
     "resolution_ns": int,
     "logger_time": str,
+    "clock_step_line": int,
+    "lost_client_order": bool,
     "real_time": bool,
     "nil_read": str,
     "note": str,

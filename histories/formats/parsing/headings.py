@@ -121,6 +121,7 @@ class Headings:
         has_operation_rows: Whether each row is an operation with a start and an end, as opposed to an event.
         end_role: The role whose cell is empty if an operation has no end. A duration only replaces a missing column.
         process_id: The name of the client's column, if it holds a process ID and the user did not choose it.
+        other_clients: The unused columns that also have a common name for the client, if the user chose none.
     """
 
     def __init__(self, names: Sequence[str], requested: Mapping[str, str]) -> None:
@@ -157,20 +158,27 @@ class Headings:
             if unit := _unit(self._words[self.indices[role]]):
                 self.units[role] = unit
         self.end_role = "end" if self.indices.keys() >= {"start", "end"} else "duration"
-        self.process_id = None if "process" in given else self._find_process_id()
+        self.process_id = None if "process" in given else self._find_process_id(self.indices.get("process"))
+        self.other_clients = [] if "process" in given else self._find_other_clients()
         self.signals: dict[str, tuple[SignalRole, str]] = {}
         self.extras: dict[str, str] = {}
         self.ignored: list[str] = []
         self.candidates: dict[str, str] = {}
         self._assign_other_columns()
 
-    def _find_process_id(self) -> str | None:
-        if "process" not in self.indices:
+    def _find_other_clients(self) -> list[str]:
+        places: list[int] = []
+        while (place := self._find("process", [*self.indices.values(), *places])) is not None:
+            places.append(place)
+        return [self.names[place].strip() for place in places if self._find_process_id(place) is None]
+
+    def _find_process_id(self, place: int | None) -> str | None:
+        if place is None:
             return None
         id_names = {"pid", "processid"}
         if "levelname" in self._by_name or "asctime" in self._by_name:
             id_names.add("process")  # as Python's `logging` calls it
-        name = self.names[self.indices["process"]].strip()
+        name = self.names[place].strip()
         last_component = name.rpartition(".")[2]
         return name if _normalize(name) in id_names or _normalize(last_component) in id_names else None
 

@@ -27,7 +27,8 @@ def split_overlapping_clients(
         margins_ns: For clients that may overlap, the gap below which two operations may have been concurrent.
 
     Returns:
-        The pages with the new processes, and a buffer with each page's end times, last page first.
+        The pages with the new processes (`intervals` itself if no client was split), and a buffer with each page's end
+        times, last page first.
     """
     while True:
         end_times = draft.spill_buffer()

@@ -10,14 +10,14 @@ Cost: O(n log n) time, and a few integers of memory for each operation, also in 
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Any
 
 import numpy as np
 from msgspec import structs
 
 from ....platforms import shell
 from ...columnar.matching import Rows
-from ...coverage import CoverageEntry
+from ...coverage import CLIENT_ORDER
 from ...event import Process
 from ...header import LOGGER_DELAY_MAX_NS
 from ..codec import PartialHistory
@@ -25,14 +25,6 @@ from ..parsing.duration_cells import unknown_unit_error
 from .client_splitting import NEVER
 from .operation_sink import OperationSink
 from .time_columns import SECOND_NS, TimeColumns
-
-_CLIENT_ORDER: Final = CoverageEntry(
-    kind="line",
-    name="client-order",
-    treatment="unchecked",
-    reason="several threads or tasks may share this client, and the times are too coarse to order its operations",
-    remedy="log a client for each thread or task, or more digits",
-)
 
 
 class DerivedIntervals:
@@ -53,10 +45,12 @@ class DerivedIntervals:
         self._intervals.append(np.array([clients, fields.pop("start"), ends, fields["lines"]], dtype=np.int64))
         self._batches.put(fields)
 
-    def finish(self) -> None:
-        """Add the operations to the history, and the resolution to its header."""
+    def finish(self) -> bool:
+        """Add the operations to the history, and the resolution to its header. Return whether a client was split."""
         draft = self._draft
         client, start, end, lines = np.concatenate(self._intervals, axis=1)
+        if draft.header.logger_time:
+            draft.header = structs.replace(draft.header, clock_step_line=self._find_clock_step(client, end, lines))
         concurrent = self._separate(client, start, end, lines)
         if unit := self._times.assumed_unit:
             name = self._times.duration_name
@@ -72,12 +66,23 @@ class DerivedIntervals:
             first = rows.stop
             fields.clear()  # the sink has a copy
         margin_ns = self._resolution_ns + (LOGGER_DELAY_MAX_NS if draft.header.logger_time else 0)
-        sink.finish({name: margin_ns for name, code in self._clients.items() if code in concurrent})
+        is_split = sink.finish({name: margin_ns for name, code in self._clients.items() if code in concurrent})
         is_sequential = len(self._clients) <= 1 and not concurrent and not draft.is_part
         # A clock error of 0 declares the times exact, and one of a second or more includes their resolution.
         is_error_given = draft.clock_error_ns is not None and not 0 < draft.clock_error_ns < SECOND_NS
         if self._resolution_ns and not is_sequential and not is_error_given:
             draft.header = structs.replace(draft.header, order="time", resolution_ns=self._resolution_ns)
+        return is_split
+
+    def _find_clock_step(self, client: Rows, end: Rows, lines: Rows) -> int | None:
+        """Return the line at which a client's stamps go back furthest, or None if a late stamp explains it."""
+        order = np.lexsort((lines, client))
+        order = order[end[order] != NEVER]
+        steps = np.where(np.diff(client[order]) == 0, np.diff(end[order]), 0)
+        is_newest_first = (steps <= 0).all()
+        if is_newest_first or -steps.min() <= LOGGER_DELAY_MAX_NS + self._times.time_resolution_ns:
+            return None
+        return int(lines[order[steps.argmin() + 1]])
 
     def _separate(self, client: Rows, start: Rows, end: Rows, lines: Rows) -> set[int]:
         """Remove the overlaps that rounding explains, in place. Return the clients whose order remains unknown."""
@@ -108,7 +113,8 @@ class DerivedIntervals:
         # If the times show neither an order nor an overlap, a pass may only be due to the order that was dropped.
         is_hidden = np.isin(client[earlier], np.setdiff1d(concurrent, overlapping)) & (overlap >= -self._resolution_ns)
         if is_hidden.any():
-            self._draft.tally.add(_CLIENT_ORDER, int(lines[later[is_hidden]].min()), count=int(is_hidden.sum()))
+            self._draft.header = structs.replace(self._draft.header, lost_client_order=True)
+            self._draft.tally.add(CLIENT_ORDER, int(lines[later[is_hidden]].min()), count=int(is_hidden.sum()))
         is_sequential = ~np.isin(client[earlier], concurrent)
         earlier = earlier[is_sequential]
         later = later[is_sequential]

@@ -7,7 +7,10 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import cache
 from typing import Any, Final
 
-from ...coverage import IGNORED_SO_FAR, CoverageEntry
+from msgspec import structs
+
+from ....platforms import shell
+from ...coverage import CLIENT_ORDER, IGNORED_SO_FAR, CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, Kind
 from ...field_names import UNLOGGED_VALUE, VALUE_AS_RESULT
@@ -73,7 +76,20 @@ def add_operations(table: ColumnTable, draft: PartialHistory) -> None:
         size += len(rows.lines)
     for fields in salvaged:
         operations.add(**{**fields, "start": [earliest or 0] * len(fields["start"])})
-    operations.finish()
+    is_split = operations.finish()
+    if is_split and table.headings.other_clients:
+        _ask_for_client(table, draft)
+
+
+def _ask_for_client(table: ColumnTable, draft: PartialHistory) -> None:
+    """Record that a pass may be due to the choice of the client's column."""
+    headings = table.headings
+    guessed = headings.names[headings.indices["process"]].strip()
+    options = " or ".join(f"--columns {shell.quote(f'client={name}')}" for name in headings.other_clients)
+    reason = f"{guessed} was taken as the client and had to be split, but another column may name the client"
+    draft.tally.discard(CLIENT_ORDER.kind, {CLIENT_ORDER.name})
+    draft.tally.add(structs.replace(CLIENT_ORDER, reason=reason, remedy=f"if so, pass {options}"), count=0)
+    draft.header = structs.replace(draft.header, lost_client_order=True)
 
 
 def _select_rows(fields: dict[str, Any], rows: Sequence[int]) -> dict[str, Any]:

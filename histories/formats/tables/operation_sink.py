@@ -61,18 +61,21 @@ class OperationSink:
                 }
             )
 
-    def finish(self, margins_ns: Mapping[Process, int] | None = None) -> None:
-        """Sort the events and add them to the history. See `split_overlapping_clients` for `margins_ns`."""
+    def finish(self, margins_ns: Mapping[Process, int] | None = None) -> bool:
+        """Sort the events and add them to the history. Return whether a client was split.
+
+        See `split_overlapping_clients` for `margins_ns`.
+        """
         fields, intervals = self._draft.spill_buffer(), self._draft.spill_buffer()
         first_starts = []
         for page in self._sorter:
             first_starts.append(int(page["start"][0]))
             intervals.put({name: page.pop(name) for name in ("process", "start", "end", "row")})
             fields.put(page)
-        intervals, end_times = split_overlapping_clients(intervals, self._draft, margins_ns or {})
+        sequential, end_times = split_overlapping_clients(intervals, self._draft, margins_ns or {})
         bounds = [*((first, _KEY_MIN, _KEY_MIN) for first in first_starts[1:]), None][: len(first_starts)]
         has_ties, note_position = False, len(self._draft.notes)
-        for events in merge_pages(_events(fields, intervals, end_times, bounds), ("time", "tiebreak", "row")):
+        for events in merge_pages(_events(fields, sequential, end_times, bounds), ("time", "tiebreak", "row")):
             has_ties = has_ties or _has_end_start_tie(events)
             self._add(events)
         if has_ties:
@@ -80,6 +83,7 @@ class OperationSink:
             self._draft.notes.insert(
                 note_position, "some operations end exactly when others start; they are treated as concurrent"
             )
+        return sequential is not intervals
 
     def _add(self, events: Batch) -> None:
         names: tuple[str, ...] = ("process", "kind", "action", "key", "value", "time", "session", "node", "error")
