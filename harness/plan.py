@@ -151,6 +151,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         cause: What the crash of a service's node is. `kill`: the process is killed, and its machine closes its
             connections and refuses new ones. `halt`: the machine is dead, so peers hear nothing. `power-loss`: it also
             loses what was not synced. Empty means `power-loss` with the setting `power_loss`, and otherwise `halt`.
+        oldest: If positive, a replay repeats only this many messages of each link and kind, the oldest.
     """
 
     fault: str
@@ -169,6 +170,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     count: int = 0
     joins: str = ""
     cause: CrashCause = ""
+    oldest: int = 0
 
 
 class Delay(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -5,7 +5,7 @@ Half of the plans have the random faults of any style. A quarter follow `raft_su
 suites, `raft_handovers` and then `raft_repairs` replace a quarter of the plans with random faults. `raft_reelections`
 replaces a quarter of the scenarios, and in the suites also of the successions.
 
-The suite `raft` thus divides its runs as follows, apart from rounds:
+The suite `raft` thus divides its runs as follows, apart from rounds and the style `replayed-messages`:
 
 - 3/8 have random faults, in any style. With `membership`, most runs also add or remove nodes.
 - 3/16 are successions: a random sequence of leaders. Each fails at a random stage of its term, and may rejoin with a
@@ -38,6 +38,7 @@ from msgspec.structs import replace
 from ...checkers.runs.delays import Delays
 from ...checkers.runs.final_phase import ATTEMPTS_MIN, PROBE_PREFIX
 from ...checkers.runs.timeline import Timeline
+from ...harness.faults.after_restart import AFTER_RESTART
 from ...harness.faults.membership import needs_operator
 from ...harness.plan import Delay, Disk, Fault, Link, Occurrence, Phases, Plan, PlannedOperation
 from ...harness.probes import plan_probes
@@ -123,7 +124,9 @@ class RaftWorkload:
         may_restart_all = may_crash_all and "crash" in kinds
         can_script = may_restart_all and SCENARIO_FAULTS.issubset(kinds) and plan.nodes >= 3
         may_change = "join" in kinds and "leave" in kinds
-        if plan.style == ROUNDS:
+        # No scenario delivers old messages after a restart, so none may replace the style that does.
+        may_replay = "duplication" in kinds and AFTER_RESTART in self.budget.faults and not self.is_reference
+        if plan.style == ROUNDS or (plan.style == "replayed-messages" and may_replay):
             return self._rescale(plan, rng)
         turn = plan.seed % 8 if can_script else None
         is_reelection = plan.seed % 16 == 8 or (plan.seed % 16 == 6 and not self.is_reference)

@@ -52,7 +52,7 @@ KINDS: Final = (
             "`mode` stale, a message between nodes is lost and an old answer arrives instead"
         ),
         inverse="copies that are in flight still arrive",
-        reads=("nodes", "rate", "amount_ns", "mode"),
+        reads=("nodes", "rate", "amount_ns", "mode", "oldest"),
         draw=lambda generator: _draw_link_fault(
             generator, "duplication", rate=generator.rng.rate("0.01", "0.5"), most_ms=1_000
         ),

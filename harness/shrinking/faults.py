@@ -96,7 +96,7 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
     if fault.after_ns:  # not 0, which would start the fault in the middle of a handler
         yield {"after_ns": 1}
     if fault.mode != "drop":
-        yield {"mode": "drop", "amount_ns": 0}
+        yield {"mode": "drop", "amount_ns": 0, "oldest": 0}
     yield from _narrow_targets(fault, nodes)
     yield from _round_numbers(fault)
 
@@ -133,6 +133,8 @@ def _round_numbers(fault: Fault) -> Iterator[dict[str, Any]]:
         yield {"rate": round(fault.rate, 1) or fault.rate}
     if fault.count > 1:
         yield from ({"count": count} for count in (1, fault.count // 2, fault.count - 1))
+    if fault.oldest > 1:
+        yield from ({"oldest": count} for count in (1, fault.oldest - 1))
     if fault.amount_ns:
         rounded = (round(fault.amount_ns / unit_ns) * unit_ns for unit_ns in UNITS_NS)
         yield from ({"amount_ns": amount_ns} for amount_ns in rounded if amount_ns)

@@ -176,6 +176,8 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} cannot select `messages`; only a partition can: {fault}")
     if fault.mode in {"replay", "stale"} and fault.fault != "duplication":
         raise UsageError(f"a {fault.fault} cannot have the mode {fault.mode}; only a duplication can: {fault}")
+    if fault.oldest and (fault.oldest < 0 or fault.mode != "replay"):
+        raise UsageError(f"`oldest` must be positive, and needs a duplication with the mode replay: {fault}")
     problem = FAULTS[fault.fault].problem(fault)
     if problem:
         raise UsageError(f"a {fault.fault} {problem}: {fault}")

@@ -8,12 +8,13 @@ unless the fault `delivery-after-restart` is active.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Container, Iterator
 
 from ...impl.node import Message
 from ..plan import Fault
 from ..randomness import SeededRng, stream
+from .messages import message_kind
 from .network import Network
 from .routes import Endpoint, InFlight, Route, Rule, Stage
 from .rules import ALWAYS
@@ -48,7 +49,13 @@ class MessageArchive(Rule):
         Equal messages from one sender, such as heartbeats, count as one.
         """
         now, rng = self._kernel.now, self._rng
+        counts = Counter[tuple[Route, str]]()
         for sent_ns, flight in self._distinct_messages(receiver, since_ns=now - fault.amount_ns):
+            if fault.oldest:
+                group = flight.route, message_kind(flight.message)
+                counts[group] += 1
+                if counts[group] > fault.oldest:
+                    continue
             if rng.random() < fault.rate:
                 arrival = now + rng.choice(flight.route.delays)
                 flight.delays.append(arrival - sent_ns)

@@ -106,7 +106,7 @@ ROUNDS_POSITIONS: Final = (4, 1, 7)
 ROUNDS_SEED_MIN: Final = 2 * len(ROTATION)
 """The first seeds get no rounds, because the other styles find shallow bugs sooner."""
 
-REORDERING_STYLES: Final = frozenset({"late-messages", "replayed-messages", ROUNDS})
+REORDERING_STYLES: Final = frozenset({"late-messages", "replayed-messages", ROUNDS, *STORE_STYLES})
 
 UNITS: Final = (10, 20)
 """The shortest and the longest fault phase, in timeouts."""
@@ -167,7 +167,7 @@ def draw_plan(
             return None
         draft = Draft(plan, system, kinds, outline, calibration, rng, beyond_budget=beyond_budget)
         if implementation.is_read and style in STORE_STYLES:
-            STORE_STYLES[style](draft, implementation.is_read)
+            STORE_STYLES[style](draft)
         elif not (turn_taker and style == TURNS):
             STYLES[style](draft)
         if SERVICE_PARTITION in kinds and style != ROUNDS and (style in STORE_STYLES or rng.happens(3, 4)):

@@ -33,6 +33,9 @@ class Draft:
         crashable: The nodes that may crash at any time, even all at once.
         has_ordered_links: Whether no message may overtake another.
         has_fifo_links: Whether some link of this plan keeps the order of its messages.
+        may_replay: Whether the nodes may get each other's old messages again.
+        has_sparse_messages: Whether a node gets less than one message from its peers per timeout, but some.
+        is_read: The variant's `is_read`.
         has_user_workload: Whether the user's code planned the operations.
         has_independent_requests: The result of `has_independent_requests` for the workload.
         faults, operations: Those of the finished plan.
@@ -59,6 +62,10 @@ class Draft:
         self.nodes = (*plan.node_ids, *(fault.joins for fault in plan.faults if fault.joins))
         self.has_ordered_links = variant.ordered_links
         self.has_fifo_links = any(link.fifo for link in plan.links.values())
+        self.may_replay = "duplication" in kinds and not self.has_fifo_links and len(self.nodes) > 1
+        messages = sum(calibration.kinds_among_nodes().values())
+        self.has_sparse_messages = 0 < messages < outline.units * calibration.node_runs
+        self.is_read = variant.is_read
         self.has_user_workload = is_from_user(variant.workloads[plan.workload])
         self.has_independent_requests = has_independent_requests(variant.workloads[plan.workload])
         self.crashable = [node for node in self.nodes if "crash" in kinds and node not in variant.never_crash]

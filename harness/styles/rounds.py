@@ -214,6 +214,8 @@ class _RoundWriter:
 
     def _replay(self, node: str, after_ns: int) -> None:
         since_ns = self._now_ns - self._rng.choice(self._starts_ns[-KEPT_ROUNDS_MAX:]) + ROUND_HOPS * self._hop_ns
+        if self._draft.has_sparse_messages:  # the last rounds rarely have a message for this node
+            since_ns = self._now_ns + after_ns
         self._faults.append(replace(replay_to(node, self._rng, since_ns=since_ns), at_ns=self._now_ns + after_ns))
 
     def _connect(self, group: Sequence[str], length_ns: int) -> None:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from itertools import permutations
 from math import isqrt
 from typing import Final
@@ -11,17 +10,16 @@ from typing import Final
 from msgspec.structs import replace
 
 from ..faults.links import replay_to
-from ..plan import Fault, Occurrence, PlannedOperation
+from ..plan import Fault, Occurrence
+from .after_restart import add_restart_with_old_messages
 from .draft import Draft
+from .readers import add_readers
 
 WEIGHT_SCALE: Final = 1 << 40
 """The fixed-point scale of weights. Integer weights make the choices identical on every machine."""
 
 EVENT_GROUPS: Final = (("note",), ("note",), ("send", "message"), ("store", "erase", "timer"))
 """The events that `rare_events` chooses from. A group with many kinds does not crowd out the others."""
-
-READERS: Final = 6
-"""The number of clients that read from a node with slow input. Each may have to wait for a reply."""
 
 
 def dense(draft: Draft) -> None:
@@ -57,7 +55,8 @@ def between_syncs(draft: Draft) -> None:
     rng, resyncs = draft.rng, draft.calibration.events("resync")
     _add_outages(draft, gap=0 if resyncs else 10)
     events = [_draw_rare(draft, resyncs) for _ in range(3) if resyncs]
-    if not resyncs or rng.happens(1, 8):  # for the handlers that the calibration did not reach
+    are_all_rare = not any(map(draft.calibration.usual, events))  # then most runs would have no restart
+    if not resyncs or rng.happens(1, 8) or are_all_rare:  # also for the handlers that the calibration did not reach
         events.append("resync")
     if "torn" in draft.kinds and rng.happens(1, 4):
         draft.faults.append(Fault(fault="torn", at_ns=0))
@@ -92,23 +91,32 @@ def slow_input(draft: Draft) -> None:
     """Delay the input of a node, cut the node off, and keep reading from it while old messages still arrive.
 
     The nodes take turns, so one of them is the leader even if that is not known. There are no other faults, because
-    the rest of the cluster has to move on quickly.
+    the rest of the cluster has to move on quickly. If messages are sparse, only one node has a turn, and a long one.
     """
     if "partition" not in draft.kinds or draft.plan.nodes == 1:
         dense(draft)
         return
     at_ns, nodes = draft.begin_ns + draft.duration_ns(1.5, 3), draft.rng.shuffled(draft.plan.node_ids)
+    if draft.has_sparse_messages:
+        half_ns = (draft.heal_ns - draft.begin_ns) // 2
+        _add_slow_turn(draft, nodes[0], draft.begin_ns, draft.begin_ns + half_ns, half_ns)
+        return
     for node in nodes:
         late_ns = draft.duration_ns(0.5, 5)
         cut_ns = at_ns + draft.duration_ns(0.2, 1.5)
-        end_ns = min(draft.heal_ns, cut_ns + max(late_ns, 2 * draft.unit_ns) + draft.unit_ns // 2)
-        if cut_ns < draft.heal_ns:
-            inward = tuple(f"{other}>{node}" for other in draft.plan.node_ids if other != node)
-            slow = Fault(fault="partition", at_ns=at_ns, undo_after_ns=cut_ns - at_ns, cut=inward)
-            cut = Fault(fault="partition", at_ns=cut_ns, undo_after_ns=end_ns - cut_ns, sides=((node,),))
-            draft.faults += [replace(slow, mode="slow", amount_ns=late_ns), cut]
-            add_readers(draft, node, range(at_ns, end_ns, 1 + draft.unit_ns // 4), _final_reads(draft))
-        at_ns = end_ns
+        at_ns = _add_slow_turn(draft, node, at_ns, cut_ns, late_ns)
+
+
+def _add_slow_turn(draft: Draft, node: str, at_ns: int, cut_ns: int, late_ns: int) -> int:
+    """Delay a node's input by `late_ns` until `cut_ns`, and then cut it off. Return the end of the partition."""
+    end_ns = min(draft.heal_ns, cut_ns + max(late_ns, 2 * draft.unit_ns) + draft.unit_ns // 2)
+    if cut_ns < draft.heal_ns:
+        inward = tuple(f"{other}>{node}" for other in draft.plan.node_ids if other != node)
+        slow = Fault(fault="partition", at_ns=at_ns, undo_after_ns=cut_ns - at_ns, cut=inward)
+        cut = Fault(fault="partition", at_ns=cut_ns, undo_after_ns=end_ns - cut_ns, sides=((node,),))
+        draft.faults += [replace(slow, mode="slow", amount_ns=late_ns), cut]
+        add_readers(draft, node, range(at_ns, end_ns, 1 + draft.unit_ns // 4))
+    return end_ns
 
 
 def late_messages(draft: Draft) -> None:
@@ -129,8 +137,11 @@ def late_messages(draft: Draft) -> None:
 
 
 def replayed_messages(draft: Draft) -> None:
-    """Deliver a node's old messages again while it is cut off and waits in vain, or right after it sends a rare one."""
-    if not {"partition", "duplication"}.issubset(draft.kinds) or draft.has_fifo_links or draft.plan.nodes == 1:
+    """Deliver a node's old messages again while it is cut off and waits in vain, or right after it sends a rare one.
+
+    When it is cut off, the other nodes often restart and get their old messages too.
+    """
+    if "partition" not in draft.kinds or not draft.may_replay:
         late_messages(draft)
         return
     rng, node = draft.rng, draft.rng.choice(draft.plan.node_ids)
@@ -141,7 +152,8 @@ def replayed_messages(draft: Draft) -> None:
         times_ns = range(at_ns + draft.unit_ns, end_ns, 1 + draft.unit_ns // 2)
         draft.faults.append(Fault(fault="partition", at_ns=at_ns, undo_after_ns=end_ns - at_ns, sides=((node,),)))
         draft.faults += [replace(replay, at_ns=time_ns) for time_ns in times_ns]
-        add_readers(draft, node, times_ns, _final_reads(draft))
+        add_readers(draft, node, times_ns)
+        add_restart_with_old_messages(draft, at_ns, spared=node, has_readers=True)
         at_ns = end_ns + draft.duration_ns(1, 3)
     if sent := draft.calibration.kinds_among_nodes():
         occurrences = _draw_occurrences(draft, f"send:{_draw_rare(draft, sent)}", 2)
@@ -172,35 +184,3 @@ def _draw_occurrences(draft: Draft, event: str, count: int) -> Iterator[Occurren
     for node in draft.nodes:
         for k in sorted({draft.rng.between(1, 2 * usual + 3) for _ in range(count)}):
             yield Occurrence(node, event, k)
-
-
-# --- clients
-
-
-def add_readers(draft: Draft, node: str, times_ns: range, reads: Sequence[PlannedOperation]) -> None:
-    """Add clients that repeat these final reads at the node, unless clients never contact it.
-
-    A user's final read may be valid only after recovery or only at some nodes, so the fault phase must have one like it.
-    """
-    operations = draft.plan.operations
-    if draft.has_user_workload:
-        actions = {each.action for each in operations if each.node == node and each.at_ns < draft.heal_ns}
-        reads = [each for each in reads if each.action in actions]
-    if not reads or not any(each.node in {node, ""} for each in operations):
-        return
-    first = 1 + max(each.client for each in draft.operations)
-    draft.operations += [
-        replace(draft.rng.choice(reads), client=first + number % READERS, at_ns=at_ns, node=node, timeout_ns=0)
-        for number, at_ns in enumerate(times_ns)
-    ]
-
-
-def _final_reads(draft: Draft) -> list[PlannedOperation]:
-    """Return the final operations that any client may repeat: they have no argument, and the plan repeats them too."""
-    plan = draft.plan
-    if any(each.undoes for each in plan.operations):
-        return []
-    final = [each for each in plan.operations if each.at_ns >= plan.phases.final_ns and each.argument is None]
-    final = [each for each in final if not each.probe]
-    counts = Counter((each.action, repr(each.key)) for each in final)
-    return [each for each in final if counts[each.action, repr(each.key)] > 1]

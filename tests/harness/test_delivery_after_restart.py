@@ -134,7 +134,7 @@ def test_deliveries_after_restart_only_add_faults_to_the_plan_of_a_seed() -> Non
         old, new = (
             draw_plan(each, workload="adding", seed=seed, calibration=Calibration()) for each in (WITHOUT, COUNTERS)
         )
-        if new.style != "rounds":
+        if new.style not in {"rounds", "replayed-messages"}:  # these draw restarts for the deliveries
             assert replace(new, faults=tuple(fault for fault in new.faults if fault in old.faults)) == old
             added |= {(fault.fault, fault.mode) for fault in new.faults if fault not in old.faults}
     assert added == {("delivery-after-restart", "drop"), ("duplication", "replay"), ("partition", "slow")}

@@ -39,6 +39,8 @@ def totals_during_the_cut(plan: Plan, system: System = COUNTERS) -> list[int]:
         pytest.param([REPLAY], [0, 1, 2, 3], id="equal messages count as one"),
         pytest.param([REPLAY, replace(REPLAY, at_ns=400 * MS)], [0, 0, 1, 1, 2, 2, 3, 3], id="twice"),
         pytest.param([replace(REPLAY, amount_ns=160 * MS)], [2, 3], id="only recent messages"),
+        pytest.param([replace(REPLAY, oldest=2)], [0, 1], id="only the oldest"),
+        pytest.param([replace(REPLAY, count=2)], [0, 1, 2, 3], id="a count has no effect"),
         pytest.param([replace(REPLAY, rate=0)], [], id="none selected"),
         pytest.param([replace(REPLAY, nodes=("n1",))], [], id="another node"),
         pytest.param([replace(REPLAY, at_ns=None, on=Occurrence("n2", "send:gossip", 20))], [0, 1, 2, 3], id="event"),
@@ -80,6 +82,12 @@ def test_the_record_of_steps_has_each_copy_of_a_message() -> None:
     assert len(repeated) == 4
     for message in repeated:
         assert (message.to, message.fate, message.gone) == ("n2", "delivered", message.deliveries[-1])
+
+
+@pytest.mark.parametrize("fault", [replace(CUT, oldest=1), replace(REPLAY, oldest=-1)])
+def test_oldest_must_be_a_positive_limit_of_a_replay(fault: Fault) -> None:
+    with pytest.raises(UsageError, match="`oldest` must be positive"):
+        run_plan(plan_of(fault), COUNTERS)
 
 
 def test_only_a_duplication_can_replay() -> None:
