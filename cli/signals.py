@@ -5,13 +5,14 @@ from __future__ import annotations
 import signal
 import threading
 from _thread import interrupt_main, start_new_thread
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from time import monotonic
 from types import FrameType
 from typing import Final
 
+from ..usercode.interrupts import intercepting_signals
 from ..usercode.stopping import RunControl
 from ..usercode.time_limits import retrying_if_discarded
 
@@ -66,22 +67,5 @@ def interrupt_on_signals() -> Iterator[StopSignal]:
 @contextmanager
 def deferring_interrupts(control: RunControl) -> Iterator[None]:
     """Let `control` defer the interrupts that Ctrl-C and `SIGNALS` raise, while a result is saved and printed."""
-    numbers = (signal.SIGINT, *SIGNALS) if threading.current_thread() is threading.main_thread() else ()
-    handlers: dict[int, Callable[..., object]] = {
-        number: handler for number in numbers if callable(handler := signal.getsignal(number))
-    }
-
-    def handle(number: int, frame: FrameType | None) -> None:
-        try:
-            handlers[number](number, frame)
-        except KeyboardInterrupt:
-            if not control.defer_interrupt():
-                raise
-
-    for number in handlers:
-        signal.signal(number, handle)
-    try:
+    with intercepting_signals((signal.SIGINT, *SIGNALS), lambda _: control.defer_interrupt()):
         yield
-    finally:
-        for number, previous in handlers.items():
-            signal.signal(number, previous)

@@ -4,7 +4,7 @@
 - `blame` finds the user's line in a traceback, and `ownership` decides which files are the user's.
 - `signatures` reads the signature of a function, and `handlers` finds the exceptions that it expects.
 - `predicates` detects a result of an invariant that is true by mistake, such as a generator.
-- `time_limits` interrupts code at a time limit.
+- `time_limits` interrupts code at a time limit, and `interrupts` defers that and Ctrl-C until a block ends.
 - `stopping.RunControl` keeps the result of a test after Ctrl-C, at the time limit, or if a run cannot be saved.
 - `clocks` has the replacements for Python's clocks.
 - `line_recording` records the lines that a run executes, and `functions` lists those that it could execute.

@@ -21,6 +21,7 @@ import pytest
 from upheld.harness.campaigns import executors as engines
 from upheld.harness.campaigns.executors import Executor, Inline, Job, Local, SeedResult
 from upheld.histories.errors import NondeterministicRun, UsageError
+from upheld.platforms.process_groups import process_group
 from upheld.usercode.ownership import display_path
 
 HERE = Path(__file__).parent
@@ -43,6 +44,23 @@ def started(engine: Executor) -> Iterator[Executor]:
         yield engine
     finally:
         engine.cancel()
+
+
+@contextmanager
+def running(program: str) -> Iterator[subprocess.Popen[bytes]]:
+    """Run a Python program. At the end of the block, close its pipes and kill its process group."""
+    with process_group(
+        [sys.executable, "-c", program],
+        folder=Path.cwd(),
+        environment=environment(),
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    ) as process:
+        assert process.stdout is not None
+        assert process.stderr is not None
+        with process.stdout, process.stderr:
+            yield process
 
 
 def line_of(text: str) -> str:
@@ -338,13 +356,12 @@ def test_workers_go_when_their_parent_is_killed(works: ModuleType, tmp_path: obj
         "engine = Local(2); engine.submit(Job('k', functools.partial(engine_works.tells_pid, 0.1), range(1000)))\n"
         "for done in engine.completed(): print(done.result, flush=True)\n"
     )
-    parent = subprocess.Popen([sys.executable, "-c", program], stdout=subprocess.PIPE, env=environment())
-    assert parent.stdout is not None
-    worker = int(parent.stdout.readline())
-    parent.kill()
-    parent.wait()
-    parent.stdout.close()
-    assert eventually_gone(worker)
+    with running(program) as parent:
+        assert parent.stdout is not None
+        worker = int(parent.stdout.readline())
+        parent.kill()
+        parent.wait()
+        assert eventually_gone(worker)
 
 
 @processes
@@ -355,25 +372,50 @@ def test_control_c_ends_it_and_its_workers_without_a_word(name: str) -> None:
         f"engine = create_executor({name!r}, jobs=1); engine.submit(Job('k', functools.partial(engine_works.tells_pid, 0.1), range(1000)))\n"
         "try:\n"
         "    for done in engine.completed(): print(done.result, flush=True)\n"
-        "except KeyboardInterrupt: print('interrupted')\n"
+        "except KeyboardInterrupt: print('interrupted', flush=True)\n"
         "finally: engine.cancel()\n"
     )
-    parent = subprocess.Popen(
-        [sys.executable, "-c", program],
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        env=environment(),
-        start_new_session=True,
-        text=True,
-    )
-    assert parent.stdout is not None
-    worker = int(parent.stdout.readline())
-    os.killpg(parent.pid, signal.SIGINT)
-    told, complaint = parent.communicate(timeout=60)  # closing a dask cluster may take 30 s
-    assert complaint == ""
-    assert told.splitlines()[-1] == "interrupted"
+    with running(program) as parent:
+        assert parent.stdout is not None
+        worker = int(parent.stdout.readline())
+        os.killpg(parent.pid, signal.SIGINT)
+        told, complaint = parent.communicate(timeout=60)  # closing a dask cluster may take 30 s
+        assert complaint == b""
+        assert told.splitlines()[-1] == b"interrupted"
+        assert parent.returncode == 0
+        assert eventually_gone(worker)
+
+
+INTERRUPTED_WITH_A_LOCK = """
+import signal, sys, threading
+import engine_works
+from upheld.harness.campaigns.executors import Job, create_executor
+
+def interrupt(frame, event, _):
+    if event == "c_return" and frame.f_code is threading.Condition.__enter__.__code__:
+        sys.setprofile(None)
+        signal.raise_signal(signal.SIGINT)
+
+engine = create_executor("dask", jobs=1)
+engine.submit(Job("k", engine_works.square, range(10**9)))
+try:
+    for _ in engine.completed():
+        sys.setprofile(interrupt)
+except KeyboardInterrupt:
+    print("interrupted", flush=True)
+finally:
+    engine.cancel()
+"""
+
+
+@needs_dask
+@pytest.mark.slow
+def test_control_c_while_the_client_holds_a_lock_does_not_deadlock() -> None:
+    with running(INTERRUPTED_WITH_A_LOCK) as parent:
+        output, errors = parent.communicate(timeout=120)
+    assert errors == b""
+    assert output.splitlines() == [b"interrupted"]
     assert parent.returncode == 0
-    assert eventually_gone(worker)
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,9 @@ Each task is a block of seeds, which runs in a child of the Dask worker (see `re
 whose worker dies.
 
 All waits are bounded: while waiting, the executor checks every second that the cluster still has workers.
+
+Every call of the client is `uninterrupted`. It waits for Dask's event loop on a `threading.Event`, whose lock stays held
+if Ctrl-C or a time limit raises just after it is acquired. The loop then blocks forever, and the cluster cannot close.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ from functools import partial
 from typing import Any, Final
 
 from ....histories.errors import UsageError
+from ....usercode.interrupts import uninterrupted
 from .backlog import Backlog
 from .contract import Job, Limits, NoWorkers, SeedResult
 from .remote import HOST, Session, loads, pack
@@ -46,6 +50,9 @@ RESULT_TIMEOUT_S: Final = 30.0
 
 NO_WORKER_TIMEOUT_S: Final = 60.0
 """Time to wait for a worker to join a cluster that has none."""
+
+SCHEDULER_TIMEOUT_S: Final = 60.0
+"""Timeout for a reply from a scheduler that is still connected."""
 
 CLOSE_TIMEOUT_S: Final = 30
 """Timeout for shutting down a local cluster."""
@@ -90,6 +97,7 @@ class Dask:
                 if future in self._in_flight:  # a job may be cancelled while its results are read
                     yield from self._collect(self._in_flight.pop(future), future)
 
+    @uninterrupted()
     def cancel(self, key: str | None = None) -> None:
         """Drop the outstanding results of a job, or stop everything. Only the latter interrupts a running seed."""
         self._backlog.discard(key)
@@ -104,19 +112,22 @@ class Dask:
     def _dispatch(self) -> bool:
         """Give each worker a block, and return whether any block is in flight."""
         if self._client is None and len(self._backlog):
-            self._client = self._connect()
+            with uninterrupted():
+                self._client = self._connect()
         workers = max(1, self._count_workers()) if len(self._backlog) else 0
         while len(self._in_flight) < workers and (block := self._backlog.next_block(workers)):
             job, self._session = pack(block, self._session)
             task = partial(run_block, job, self._session)  # Dask would take a dataclass argument apart
-            self._in_flight[self._client.submit(task, pure=False)] = block
+            with uninterrupted():
+                self._in_flight[self._client.submit(task, pure=False)] = block
         return bool(self._in_flight)
 
     def _poll(self) -> list[Any]:
         """Wait up to `POLL_INTERVAL_S`, and return the futures that are no longer pending."""
         with self._client.as_current():
             try:
-                distributed.wait(list(self._in_flight), timeout=POLL_INTERVAL_S, return_when="FIRST_COMPLETED")
+                with uninterrupted():
+                    distributed.wait(list(self._in_flight), timeout=POLL_INTERVAL_S, return_when="FIRST_COMPLETED")
             except TimeoutError:
                 self._count_workers()
             except distributed.CancelledError:  # the scheduler was unreachable, at least briefly
@@ -130,7 +141,8 @@ class Dask:
             NoWorkers: The cluster has had no workers for too long, or its scheduler is unreachable.
         """
         try:
-            count = len(self._client.nthreads())
+            with uninterrupted():
+                count = len(self._client.nthreads(callback_timeout=SCHEDULER_TIMEOUT_S))
         except (OSError, AttributeError) as error:  # a client that has given up has no scheduler
             raise NoWorkers("the scheduler of the cluster is gone") from error
         now = time.monotonic()
@@ -144,7 +156,8 @@ class Dask:
         match future.status:
             case "finished":
                 try:
-                    results = future.result(timeout=RESULT_TIMEOUT_S)
+                    with uninterrupted():
+                        results = future.result(timeout=RESULT_TIMEOUT_S)
                 except (TimeoutError, distributed.KilledWorker, distributed.CancelledError):
                     self._in_flight[future] = block  # the worker has died since; the future's next status decides
                     return
@@ -156,7 +169,8 @@ class Dask:
                     else:
                         yield loads(each.result).to_result(block.key, each.seed, self._backlog)
             case "error":
-                error = future.exception()
+                with uninterrupted():
+                    error = future.exception()
                 if isinstance(error, distributed.KilledWorker):
                     raise NoWorkers(f"the cluster lost every worker that ran seed {block.seeds[0]}") from error
                 raise UsageError(
