@@ -10,6 +10,7 @@ from pathlib import Path
 from textwrap import wrap
 from typing import Any, Final, NamedTuple
 
+from ..harness.steps.blocked import BLOCKED_HEADING
 from ..histories.steps import Change, Effect, KeyStep, Raised, Selection, Step, StepRecord, Suspect
 from ..histories.text import counted
 from ..usercode.ownership import display_path
@@ -64,6 +65,8 @@ def render_key_steps(report_input: ReportInput, run: str, *, has_details: bool =
     notes.append(f"next: `upheld show {run} --step {first}` (state and source), or --all")
     used = _height([*head.unbroken(), *notes]) + len(ending) + 2
     rows = [Row(""), *_key_step_rows(record, selection, DETAILS_LINES - used), *ending]
+    if _lists_waits(verdict):  # only now, so that a long list takes no rows from the steps
+        head = render_verdict(verdict["claim"], verdict, about)
     outcomes = [each["verdict"] for each in report_input.claim_verdicts]
     totals = unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}")
     return Passage(head, StepRows(rows, is_shortened=True), totals, Indented(notes, "dim", by=0))
@@ -105,8 +108,15 @@ def _brief_rows(record: StepRecord, key: KeyStep) -> tuple[Row, Row]:
     return heading_row(record, record.step(key.step), is_compact=True), _ranked_details(record, key)[0].row
 
 
+def _lists_waits(verdict: Mapping[str, Any]) -> bool:
+    """Return whether a verdict lists blocked goroutines. It is then shown whole, because any of them may hold a lock."""
+    return BLOCKED_HEADING in verdict["anomaly"]["story"]
+
+
 def _fit_verdict(verdict: Mapping[str, Any], about: str, height: int) -> Prose:
     """Render a verdict in about this many rows. It keeps the first line, and the last event of the list that follows."""
+    if _lists_waits(verdict):
+        return render_verdict(verdict["claim"], {**verdict, "coverage": None}, about)
     lines = "\n".join([*verdict["anomaly"]["story"], *(f"note: {note}" for note in verdict["notes"])]).split("\n")
     last = len([*takewhile(lambda line: line.startswith(" "), lines[1:])])
     for count in range(min(len(lines), max(height, 2)), min(last, 1), -1):

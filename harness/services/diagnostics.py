@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
 
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
+from ..programs.go.deadlocks import select_suspects
 from .localhost import describe_misdialed
 
 ATTEMPTED: Final = "attempted"
@@ -40,6 +42,9 @@ NO_ANSWER: Final = re.compile(
     re.IGNORECASE,
 )
 """Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
+
+GO_STATE: Final = re.compile(r" \[([^][]+)\]$")
+"""Matches the state of a goroutine, which ends each `WAITING` fact of a Go server."""
 
 LINES_MAX: Final = 3
 
@@ -102,5 +107,15 @@ def describe_waiting(operation: Operation, evidence: Evidence) -> list[str]:
     return [
         f"{machine} waits at {place}" + (f" ({count} times)" if count > 1 else "")
         for machine in dict.fromkeys((client, operation.node or client, *evidence.trace.nodes))
-        for place, count in Counter(places.get(machine, ())).most_common(LINES_MAX)
+        for place, count in _count_places(places.get(machine, ()))
     ]
+
+
+def _count_places(places: Sequence[str]) -> list[tuple[str, int]]:
+    """Return the most common places of one machine, or all if a goroutine waits for a lock: any might hold it."""
+    counts = Counter(places)
+    suspects = select_suspects({place: state[1] for place in counts if (state := GO_STATE.search(place))})
+    if not suspects:
+        return counts.most_common(LINES_MAX)
+    others = [place for place in counts if place not in suspects]
+    return [(place, counts[place]) for place in (*suspects, *others)]

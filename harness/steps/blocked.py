@@ -5,13 +5,14 @@ The list is evidence for a failure that a checker has found, and never a failure
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, TypeAlias
 
 from ...checkers.runs.notes import milliseconds
 from ...checkers.verdict import Refuted
 from ...histories.errors import UpheldError
 from ...histories.text import counted
 from ..programs.bridge.inspection import Wait, Waits
+from ..programs.go.deadlocks import LOCK_STATE, select_suspects
 from ..programs.go.tracebacks import Goroutine, Stack, select_users
 from ..simulator.program_nodes import find_goroutine_connection
 from ..simulator.run import Run, run_plan
@@ -20,13 +21,18 @@ from .selection import is_liveness
 
 EVENTS_PER_PERIOD: Final = 10_000
 """The samples of a run are one step further apart for each this many events, which bounds their cost."""
-PLACES_MAX: Final = 5
 FRAMES_MAX: Final = 3
+
+BLOCKED_HEADING: Final = "Goroutines that are blocked at the end, the longest waits for a lock first:"
+"""Saved runs contain this line, and `show` finds the list by it."""
+
+Place: TypeAlias = tuple[str, Stack]
+"""What a goroutine waits for, and its innermost calls in the user's code."""
 
 LOCK: Final = "a lock"
 REPLY: Final = "a reply"
 AWAITED: Final = {
-    "Mutex.": LOCK,
+    LOCK_STATE: LOCK,
     "chan send": "room in a channel",
     "chan receive": "a channel",
     "select": "a select",
@@ -53,21 +59,32 @@ def describe_blocked(run: Run, system: System, verdict: Refuted) -> list[str]:
 
 def format_waits(waits: list[Wait]) -> list[str]:
     """Return a heading and a line for each place in the user's code, or no lines if nothing waits there."""
-    places: dict[tuple[str, Stack], list[Wait]] = {}
+    places = _group_by_place(waits)
+    if not places:
+        return []
+    node = next(iter(places.values()))[0].node
+    # Another node may have been idle at the same place for longer, so the suspects use only this node's waits.
+    own = _group_by_place([wait for wait in waits if wait.node == node])
+    suspects = select_suspects({place: group[0].goroutine.state for place, group in own.items()})
+    lines = [_format_place(place, own[place][0], len(places[place])) for place in suspects]
+    lines += [_format_place(place, group[0], len(group)) for place, group in places.items() if place not in suspects]
+    return [BLOCKED_HEADING, *lines]
+
+
+def _group_by_place(waits: list[Wait]) -> dict[Place, list[Wait]]:
+    places: dict[Place, list[Wait]] = {}
     for wait in sorted(waits, key=_rank):
         awaited, frames = _find_awaited(wait.goroutine), select_users(wait.goroutine.stack)
         if awaited and frames:
             places.setdefault((awaited, frames[:FRAMES_MAX]), []).append(wait)
-    if not places:
-        return []
-    lines = ["Goroutines that are blocked at the end, the longest waits for a lock first:"]
-    for (awaited, frames), (first, *others) in list(places.items())[:PLACES_MAX]:
-        calls = " < ".join(f"{each.name} {each.file.rpartition('/')[2]}:{each.line}" for each in frames)
-        more = f" (and {counted(len(others), 'other')})" if others else ""
-        lines.append(f"  {first.node} waits for {awaited} since {milliseconds(first.since_ns)}: {calls}{more}")
-    if len(places) > PLACES_MAX:
-        lines.append(f"  ... and {counted(len(places) - PLACES_MAX, 'more place')}")
-    return lines
+    return places
+
+
+def _format_place(place: Place, first: Wait, count: int) -> str:
+    awaited, frames = place
+    calls = " < ".join(f"{each.name} {each.file.rpartition('/')[2]}:{each.line}" for each in frames)
+    more = f" (and {counted(count - 1, 'other')})" if count > 1 else ""
+    return f"  {first.node} waits for {awaited} since {milliseconds(first.since_ns)}: {calls}{more}"
 
 
 def _find_awaited(goroutine: Goroutine) -> str:

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
+from upheld.harness.steps.blocked import BLOCKED_HEADING
 from upheld.harness.steps.suspects import SuspectSearch
 from upheld.histories.steps import (
     Branch,
@@ -162,6 +163,15 @@ def test_run_without_a_verdict_opens_at_its_exception(upheld) -> None:
     assert (stopped.status, f"typo.py({FAULTY_LINE})handle()" in stopped.err) == (2, True)
     upheld("report", "latest", "-o", "report.html")
     assert summary.splitlines()[0] in Path("report.html").read_text(encoding="utf-8")
+
+
+def test_all_blocked_goroutines_are_shown(upheld, copy_step) -> None:
+    run = load_run(Path(json.loads(upheld("show", "latest", "--json").out)["path"]).parent)
+    run.verdicts[0]["anomaly"]["story"] = ["It fails.", BLOCKED_HEADING, *(f"  a.go:{each}" for each in range(50))]
+    for has_details in (False, True):
+        text = "\n".join(render_key_steps(run, "latest", has_details=has_details).unbroken())
+        assert text.count("a.go:") == 50
+        assert "▶ " in text
 
 
 def test_shortened_verdict_keeps_its_last_event(upheld, copy_step) -> None:

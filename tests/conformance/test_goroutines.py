@@ -21,6 +21,7 @@ from upheld.harness.programs.bridge.inspection import Wait, Waits
 from upheld.harness.programs.bridge.pool import forget_programs
 from upheld.harness.programs.go.overlay import PORTS, POSITION_INDEPENDENT
 from upheld.harness.programs.go.tracebacks import Frame, Goroutine, find_traceback, parse_goroutines
+from upheld.harness.services.diagnostics import WAITING, describe_waiting
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.steps.blocked import format_waits
 from upheld.harness.steps.simulated import NO_GO_LINES, record_steps
@@ -133,10 +134,11 @@ def test_wait_begins_at_the_first_sample_at_its_place():
     assert [wait.since_ns for wait in waits.final] == [2]
 
 
-def test_longest_waits_for_a_lock_are_listed_first():
-    def wait(state, line, since_ms, file="kv/a.go"):
-        return Wait("n1", Goroutine(1, state, (Frame("kv.f", file, line),)), since_ms * MS)
+def wait(state, line, since_ms, file="kv/a.go", node="n1"):
+    return Wait(node, Goroutine(1, state, (Frame("kv.f", file, line),)), since_ms * MS)
 
+
+def test_longest_waits_for_a_lock_are_listed_first():
     waits = [
         wait("chan receive", 1, 0),
         wait("sync.Mutex.Lock", 2, 30),
@@ -147,9 +149,43 @@ def test_longest_waits_for_a_lock_are_listed_first():
     ]
     assert format_waits(waits)[1:] == [
         "  n1 waits for a lock since 10 ms: f a.go:3",
-        "  n1 waits for a lock since 20 ms: f a.go:2 (and 1 other)",
         "  n1 waits for a channel since 0 ms: f a.go:1",
+        "  n1 waits for a lock since 20 ms: f a.go:2 (and 1 other)",
     ]
+
+
+def test_channel_waits_of_the_locked_node_follow_its_longest_wait():
+    waits = [
+        *(wait("sync.Mutex.Lock", line, line) for line in range(20, 26)),
+        wait("chan send", 1, 0, node="n2"),
+        wait("chan receive", 2, 0, node="n2"),
+        wait("chan receive", 3, 6),
+        wait("chan receive", 2, 5),
+        wait("chan send", 4, 19),
+    ]
+    assert format_waits(waits)[1:] == [
+        "  n1 waits for a lock since 20 ms: f a.go:20",
+        "  n1 waits for room in a channel since 19 ms: f a.go:4",
+        "  n1 waits for a channel since 5 ms: f a.go:2 (and 1 other)",
+        *(f"  n1 waits for a lock since {line} ms: f a.go:{line}" for line in range(21, 26)),
+        "  n2 waits for room in a channel since 0 ms: f a.go:1",
+        "  n1 waits for a channel since 6 ms: f a.go:3",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [
+        pytest.param("sync.Mutex.Lock", "15234", id="all places behind a lock"),
+        pytest.param("IO wait", "123", id="the most common places without a lock"),
+    ],
+)
+def test_places_of_a_go_server(state, expected):
+    crowd = [f"a.go:{line} [{state}]" for line in range(1, 5)] * 2
+    note = SimpleNamespace(kind=WAITING, time=1, node="n1", facts=(*crowd, "a.go:5 [chan send]"))
+    evidence = SimpleNamespace(diagnostics=[note], trace=SimpleNamespace(nodes=["n1"]))
+    lines = describe_waiting(SimpleNamespace(session=0, node="n1", completed_ns=1), evidence)
+    assert re.findall(r"a\.go:(\d)", "\n".join(lines)) == list(expected)
 
 
 @pytest.mark.long
