@@ -85,3 +85,7 @@ class ListWithTransactions(Transactions, List):
 
 class TextWithTransactions(Transactions, Text):
     repeats = True
+
+
+class TextWithFreshIds(TextWithTransactions):
+    fresh_ids = True
