@@ -319,6 +319,13 @@ def test_a_clock_that_steps_back_decides_nothing(layout, value, as_timed):
     assert isinstance(check_linearizability(history, accept=["clock-step"]), as_timed)
 
 
+@pytest.mark.parametrize("value", [1, "null"], ids=["correct", "lost write"])
+def test_a_clock_step_between_the_two_lines_of_each_client_decides_nothing(value):
+    before = [("a", "put", 1, "1ms", 40.001), ("b", "get", 1, "1ms", 45.001)]
+    after = [("a", "get", value, "1ms", 5.001), ("b", "get", value, "1ms", 15.001)]
+    assert "go back on line 3" in check_linearizability(read(write_log(before + after))).reason
+
+
 @pytest.mark.parametrize("order", [(2, 0, 1), (2, 1, 0)], ids=["concatenated", "newest first"])
 @pytest.mark.parametrize(("value", "expected"), [(1, Refuted), (2, Upheld)])
 def test_reordered_lines_are_not_a_clock_step(order, value, expected):

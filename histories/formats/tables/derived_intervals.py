@@ -79,8 +79,11 @@ class DerivedIntervals:
         order = np.lexsort((lines, client))
         order = order[end[order] != NEVER]
         steps = np.where(np.diff(client[order]) == 0, np.diff(end[order]), 0)
-        is_newest_first = (steps <= 0).all()
-        if is_newest_first or -steps.min() <= LOGGER_DELAY_MAX_NS + self._times.time_resolution_ns:
+        tolerance_ns = LOGGER_DELAY_MAX_NS + self._times.time_resolution_ns
+        # A client with one line on each side of a step also looks reversed, so the whole log must agree.
+        by_line = order[np.argsort(lines[order])]
+        is_newest_first = (steps <= 0).all() and (np.diff(end[by_line]) <= tolerance_ns).all()
+        if is_newest_first or -steps.min() <= tolerance_ns:
             return None
         return int(lines[order[steps.argmin() + 1]])
 
