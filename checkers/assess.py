@@ -192,8 +192,16 @@ def dependency_graph(history: History, model: Model[Any] | str | None = None) ->
 
     Operations on registers and maps have `wr` edges, and the transitive reductions of `session` and `realtime` order. An
     append has a `ww` edge from the write that it extends, if the reads show one. The node of a read has `reads_from`,
-    which is `write` if it has an edge, and otherwise `initial`, `ambiguous`, `unknown`, `conflicting`, `aborted`,
-    `future` or `thin-air`. The attributes `omitted_failed` and `omitted_pending` of the graph count the operations
+    which is `write` if it has an edge. Otherwise it describes the value that was found:
+
+    - `initial`: it is the initial value.
+    - `ambiguous`: it matches several writes, or a write and the initial value.
+    - `unknown`: it was not returned, as in a `cas` that returns false.
+    - `conflicting`: it differs between two reads that show this append.
+    - `aborted`, `future`, `thin-air`: it was written only by a failed operation, only after the read, or never.
+
+    A failed operation has no node, and a pending one has a node only if a read is traced to it.
+    The attributes `omitted_failed` and `omitted_pending` of the graph count the operations
     without a node, and `unchecked` names the input that was set aside although it could matter.
 
     The cycle of a refutation is a networkx graph too:
