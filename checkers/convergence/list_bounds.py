@@ -1,5 +1,15 @@
 """Bounds on what the deletes of one replicated list have removed, in one reading of its edits.
 
+Too many elements are missing if the deletes cannot account for all of them. A delete cannot account for an element that
+was inserted after the delete ended.
+
+Too few are missing if a single replica deleted more. The deletes of different replicas do not add up, because they may have
+removed the same elements. If deletes that reached past the end of the list could explain the count, it does not refute the
+history. A list with a `move` has no such bound, because a move may undo a concurrent delete.
+
+A delete's elements are known if its argument or result lists them, if only one replica had made edits so far, or if two reads
+of its replica differ by as many elements as the replica deleted between them.
+
 Cost: O(n log n) for n elements inserted and read.
 
 See docs/reference/check-consistency.md.
