@@ -15,8 +15,8 @@ The fault phase of a short run lasts 10 to 20 times the system's timeout. The st
 - If the fault budget has `permanent_crashes`, the largest tolerated minority usually stays down.
 - If the faults do not include `crash`, the style `late-messages` takes the place of `between-syncs`.
 - With `ordered_links`, the styles `late-messages` and `replayed-messages` have the faults of `dense`.
-- `slow-input` and `replayed-messages` add clients that send the reads of the final phase during the fault phase too. If
-  the workload never sends an action to some node during the fault phase, these clients do not either.
+- `slow-input`, `replayed-messages` and `long-isolation` add clients that send the reads of the final phase during the
+  fault phase too. If a user's workload never sends an action to some node during that phase, these clients do not either.
 
 In a store, the `STORE_STYLES` take some turns of the other short styles, from the second rotation on.
 `long-isolation` gets one seed in eleven, and `last-restart` two.

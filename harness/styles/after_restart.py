@@ -33,6 +33,8 @@ def add_restart_with_old_messages(draft: Draft, at_ns: int, *, spared: str, has_
 
     Reads before and after the restart make a node reuse request ids that it does not persist. The old answers arrive
     while the new requests wait.
+
+    `spared` restarts too if it is "leader", which is not resolved yet, or if no other node may crash.
     """
     rng, step_ns = draft.rng, 1 + draft.unit_ns // STEPS_PER_UNIT
     length_ns = (READS + 3) * step_ns

@@ -14,7 +14,7 @@ Messages flow for up to eight hops in a round. Each step occurs only if the plan
 - `pause`: the actor's timers expire first, because the other nodes are paused for two or three timeouts.
 - `crash`: a node restarts.
 - `delivery-after-restart`: a message reaches a node that has restarted since it was sent.
-- `duplication`: a node gets its recent messages again.
+- `duplication`: a node gets its recent messages again, or all of them if the nodes send few.
 - `duplication` and `loss`: a message or its answer is lost, and an old answer to that kind of message arrives instead.
 
 The last three steps never occur with ordered links. The last is a `duplication` with the mode `stale`. For each kind of
