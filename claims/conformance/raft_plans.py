@@ -124,11 +124,9 @@ class RaftWorkload:
         may_restart_all = may_crash_all and "crash" in kinds
         can_script = may_restart_all and SCENARIO_FAULTS.issubset(kinds) and plan.nodes >= 3
         may_change = "join" in kinds and "leave" in kinds
-        # No scenario delivers old messages after a restart, so none may replace the style that does.
-        may_replay = "duplication" in kinds and AFTER_RESTART in self.budget.faults and not self.is_reference
-        if plan.style == ROUNDS or (plan.style == "replayed-messages" and may_replay):
-            return self._rescale(plan, rng)
         turn = plan.seed % 8 if can_script else None
+        if plan.style == ROUNDS or (self._replays_after_restarts(plan, kinds) and not (may_change and turn == 4)):
+            return self._rescale(plan, rng)
         is_reelection = plan.seed % 16 == 8 or (plan.seed % 16 == 6 and not self.is_reference)
         if is_reelection and "partition" in kinds and plan.nodes >= 3:
             allowed = [kind for kind in kinds if may_crash_all or kind not in {"crash", "pause"}]
@@ -156,6 +154,11 @@ class RaftWorkload:
         if "partition" in kinds and rng.happens(1, 2):
             plan = _with_lagging_node(plan, rng)
         return plan
+
+    def _replays_after_restarts(self, plan: Plan, kinds: Sequence[str]) -> bool:
+        """Return whether a suite's plan gives old messages to restarted nodes. Only a membership scenario replaces it."""
+        is_possible = {"duplication", "partition", "crash"}.issubset(kinds) and AFTER_RESTART in self.budget.faults
+        return is_possible and plan.style == "replayed-messages" and not self.is_reference
 
     def _choose_ending(self, plan: Plan) -> list[Callable[[Script], None]]:
         """Return the writer of a last repair if the nodes take snapshots often enough, or else no writer."""
