@@ -156,7 +156,7 @@ class ServiceChecker:
         verdict = check_recovery(self.service, groups.values(), nodes, evidence) if can_refute else None
         if verdict is not None:
             return verdict
-        waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence))
+        waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence, is_brief=True))
         would_refute = not self.service.must_recover and (groups or self._can_require_writes())
         advice = f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}" if would_refute else RECOVERY_ADVICE
         reason = f"after all faults had ended, {problem}{waiting}. {advice}"

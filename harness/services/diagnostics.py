@@ -99,7 +99,7 @@ def describe_reimported(evidence: Evidence) -> str:
     return f"imported again at each start of a machine, which slows runs down: {', '.join(reasons)}" if reasons else ""
 
 
-def describe_waiting(operation: Operation, evidence: Evidence) -> list[str]:
+def describe_waiting(operation: Operation, evidence: Evidence, *, is_brief: bool = False) -> list[str]:
     """Return a line for each place where the client and the nodes waited when the operation timed out."""
     client = f"c{operation.session}"
     notes = (each for each in evidence.diagnostics if each.kind == WAITING and each.time == operation.completed_ns)
@@ -107,7 +107,7 @@ def describe_waiting(operation: Operation, evidence: Evidence) -> list[str]:
     return [
         f"{machine} waits at {place}" + (f" ({count} times)" if count > 1 else "")
         for machine in dict.fromkeys((client, operation.node or client, *evidence.trace.nodes))
-        for place, count in _count_places(places.get(machine, ()))
+        for place, count in _count_places(places.get(machine, ()))[: LINES_MAX if is_brief else None]
     ]
 
 
