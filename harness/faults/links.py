@@ -48,8 +48,9 @@ KINDS: Final = (
         name="duplication",
         does=(
             "with probability `rate` a message to or from the nodes arrives again, up to `amount_ns` later; with the "
-            "`mode` replay, that share of what nodes sent to them in the last `amount_ns` arrives again now; with the "
-            "`mode` stale, a message between nodes is lost and an old answer arrives instead"
+            "`mode` replay, that share of what nodes sent to them in the last `amount_ns` arrives again now, at most "
+            "the `oldest` N of each link and kind if that is set; with the `mode` stale, a message between nodes is "
+            "lost and an old answer arrives instead"
         ),
         inverse="copies that are in flight still arrive",
         reads=("nodes", "rate", "amount_ns", "mode", "oldest"),
