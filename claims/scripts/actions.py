@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.randomness import SeededRng, stream
@@ -138,30 +138,45 @@ def _planned_actions(workload: Workload, stage: Stage) -> frozenset[str]:
 
 
 def find_unplanned_repeat(workload: Workload, plan: Plan) -> str:
-    """Return, as JSON, a value that a plan writes twice to a key although the workload keeps it unique, or ""."""
+    """Return how a plan gives a key a value again although the workload does not, as in "1 twice", or ""."""
     repeats = _repeated_values(plan.operations)
     # The checker of a service tests its own preconditions.
     if not repeats or isinstance(workload, Planner) or not plans_calls(workload, plan):
         return ""
     planned = _repeated_fields(workload, stage_of(plan))
-    return next((to_json(value) for field, value in repeats.items() if field not in planned), "")
+    for field, value in repeats.items():
+        if field in planned:
+            continue
+        if value is not None:
+            return f"{to_json(value)} twice"
+        if field.action not in unplanned_actions(workload, plan):  # another action may simply take no argument
+            return "null, which also stands for a missing value"
+    return ""
+
+
+class _Field(NamedTuple):
+    """A position in the argument of an action. A workload that writes null there may still keep other values unique."""
+
+    action: str
+    position: int
+    is_null: bool
 
 
 @memoize
-def _repeated_fields(workload: Workload, stage: Stage) -> set[Hashable]:
+def _repeated_fields(workload: Workload, stage: Stage) -> set[_Field]:
     return {field for run in _sample_runs(workload, stage) for field in _repeated_values(run)}
 
 
-def _repeated_values(operations: Iterable[PlannedOperation]) -> dict[Hashable, Value]:
-    """Return a value that a key receives twice, by action and position in the argument. A name may repeat, and a price not."""
+def _repeated_values(operations: Iterable[PlannedOperation]) -> dict[_Field, Value]:
+    """Return a value that a key receives twice, by field: a name may repeat, and a price not. Each key begins with null."""
     seen: set[Hashable] = set()
-    repeats: dict[Hashable, Value] = {}
+    repeats: dict[_Field, Value] = {}
     for operation in operations:
         for key, written in writes_of(operation):
             for position, value in enumerate(written if isinstance(written, tuple) else [written]):
                 write = identity((key, position, value))
-                if value is not None and write in seen:
-                    repeats[operation.action, position] = value
+                if value is None or write in seen:
+                    repeats[_Field(operation.action, position, is_null=value is None)] = value
                 seen.add(write)
     return repeats
 

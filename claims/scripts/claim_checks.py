@@ -56,10 +56,10 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     if isinstance(verdict, Refuted):
         # The checkers of consistency models test their own preconditions. Others may rely on their workload.
         is_about_model = bool(verdict.consistency) or verdict.checker == "linearizability"
-        if workload is not None and not is_about_model and (value := find_unplanned_repeat(workload, plan)):
+        if workload is not None and not is_about_model and (repeat := find_unplanned_repeat(workload, plan)):
             reason = (
                 f"its checker rejects the run, but may assume unique values: unlike the workload {claim.by.workload}, "
-                f"the script writes {value} twice; write distinct values, or check a consistency model"
+                f"the script writes {repeat}; write distinct values, or check a consistency model"
             )
             return Undecided(reason, checker=claim.id)
         return verdict

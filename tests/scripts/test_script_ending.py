@@ -112,6 +112,16 @@ def test_a_repeated_value_does_not_refute_a_claim_that_assumes_unique_ones() -> 
     assert "writes 1 twice" in str(cluster.check())
 
 
+def test_writing_the_initial_value_does_not_refute_a_claim_that_assumes_unique_ones() -> None:
+    cluster = SimulatedCluster("quorum")
+    cluster.call("put", "x", 1)
+    cluster.call("put", "x", None)
+    cluster.call("get", "x")
+    result = cluster.check()
+    assert result.verdict == "undecided"
+    assert "writes null" in str(result)
+
+
 def test_a_repeated_value_does_not_hide_the_violation_of_a_consistency_model() -> None:
     cluster = SimulatedCluster(Island, suite="linearizable-store")
     cluster.call("put", "x", 1, at="n1")
