@@ -32,6 +32,7 @@ from .actions import Action, actions_of, bind_call, freeze_all
 from .arguments import empty_plan, locate_system, to_ns, to_timeout_ns
 from .calls import StartedCall
 from .checking import ClusterCheckResult, check_script
+from .consistency import require_unambiguous
 from .ending import ending_of
 from .faults import InjectedFault, build_fault
 from .saving import save_and_describe, save_script
@@ -472,6 +473,8 @@ class SimulatedCluster:
                 'check takes names, as in check("linearizable", model="kv"); '
                 "for a model or checker of your own, pass it cluster.history"
             )
+        for name in names:
+            require_unambiguous(name)
         driver = self._step()
         driver.finish_operations()  # a result that is still under way could refute the run
         check = ScriptCheck(driver.now, names or ("",), model)

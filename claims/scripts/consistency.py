@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Any
+from typing import Any, Final
 
 from msgspec.structs import replace
 
@@ -29,6 +29,12 @@ from .services import planner_of
 from .sessions import why_no_session_at_risk
 from .updates import CALL_EFFECTS, calls_of, why_no_update
 
+AMBIGUOUS_NAMES: Final = {
+    "convergence": ("eventual", "causal.convergence"),
+    "strong": ("linearizable", "eventual.strong"),
+}
+"""Last parts of ids whose usual meaning is another model. A store that never replicates is `causal.convergence`."""
+
 
 def consistency_named(name: str) -> str:
     """Return the consistency model or family with this id or last part, such as `read-your-writes`, or ""."""
@@ -37,6 +43,12 @@ def consistency_named(name: str) -> str:
     except UsageError:
         return next((each for each in MODELS if each.endswith(f".{name}")), "")
     return members[0] if len(members) == 1 else name
+
+
+def require_unambiguous(name: str) -> None:
+    """Raise `UsageError` for one of `AMBIGUOUS_NAMES`. A saved script is not checked, so it keeps its meaning."""
+    if name in AMBIGUOUS_NAMES:
+        raise UsageError(f"{name!r} is ambiguous; write {' or '.join(AMBIGUOUS_NAMES[name])}")
 
 
 def check_consistency(name: str, model: str, evidence: Evidence, system: System) -> Verdict:

@@ -11,6 +11,7 @@ from script_tally import SYSTEM, Counting, Idle, Tally
 from upheld import Fault, SimulatedCluster, Variant
 from upheld.claims.scripts.ending import ending_of
 from upheld.harness.plan import PlannedOperation, write_plan
+from upheld.histories.errors import UsageError
 from upheld.histories.evidence import Evidence
 
 STORES = pytest.mark.parametrize(("node", "expected"), [(Gossip, "upheld"), (Island, "refuted")])
@@ -249,3 +250,12 @@ def test_each_writer_makes_the_final_reads(node, expected, writer) -> None:
     cluster.crash("n1")
     cluster.finish()
     assert cluster.check("causal").verdict == expected
+
+
+@pytest.mark.parametrize(("name", "meant"), [("convergence", "eventual"), ("strong", "eventual.strong")])
+def test_an_ambiguous_short_name_is_rejected(name, meant) -> None:
+    cluster = write_in_partition(Island)
+    cluster.finish()
+    with pytest.raises(UsageError, match=f"ambiguous.*{meant}"):
+        cluster.check(name)
+    assert cluster.check("causal.convergence")
