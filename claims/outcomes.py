@@ -238,7 +238,10 @@ def _evidence(account: RunAccount) -> dict[str, Any]:
     if failing and failing[0].shrunk:
         evidence["replays"] = failing[0].shrunk.replays
     if failing and totals is not campaign.corpus:
-        evidence["failed_in_run"] = max(1, min(each.number for each in failing))
+        first = min(failing, key=lambda each: each.number)
+        evidence["failed_in_run"] = max(1, first.number)
+        if first.run.source == "probe":
+            evidence["found_in"] = first.found_in
     if totals.findings:
         evidence["findings"] = dict(sorted(totals.findings.items())[:5])
     if tally.reasons:

@@ -269,7 +269,8 @@ def _head(row: ClaimResult, result: SystemResult) -> Headed:
     failed_runs = sum(failure.runs for failure in row.failures)
     occurrence = f"failed in {failed_runs:,} of {counted(runs, 'run')}" if failed_runs > 1 else ""
     if not occurrence and "failed_in_run" in row.evidence:
-        occurrence = f"failed in run {row.evidence['failed_in_run']:,}"
+        run = row.evidence.get("found_in") or f"run {row.evidence['failed_in_run']:,}"
+        occurrence = f"failed in {run}"
     heading = Text.assemble(refuted_word([row]), "  ", (row.id, "bold"))
     return Headed(heading, ", ".join(filter(None, (f"about {_subject(result)}", occurrence))))
 

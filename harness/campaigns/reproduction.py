@@ -31,6 +31,7 @@ from ..shrinking.failure import (
     Preconditions,
     allowed_sizes,
     anomaly_time_ns,
+    cited_site,
     keeps_majority,
     kept_crash_limits,
     reads_all,
@@ -68,6 +69,7 @@ class Reproduction:
         preconditions: The conditions that a smaller plan must preserve.
         compared: The claims whose first violation identifies a distinct failure.
         failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
+        site: The exception that the anomaly of a smaller plan must report, or "".
         found: The record to save with a distinct failure, or None.
         limits_work: Whether shrinking ends at `WORK_MAX`. It never does for a built-in system, whose minimal plans are stored.
         on_run: Receives the run of each plan, also if it does not fail.
@@ -79,6 +81,7 @@ class Reproduction:
     preconditions: Preconditions = NO_PRECONDITIONS
     compared: tuple[str, ...] = ()
     failure_id: str = ""
+    site: str = ""
     found: Discovery | None = None
     limits_work: bool = True
     on_run: Callable[[Run], None] | None = None
@@ -91,6 +94,9 @@ class Reproduction:
         verdict = self.group.check_without_baseline(self.prop, run)
         if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
             return None
+        site = cited_site(verdict) if plan.python else ""
+        if self.site and site != self.site:
+            return None
         if isinstance(self.group.check_baseline(self.prop, plan), Refuted):
             return None
         if self.preconditions.heals_links and self.overrides_outlast_heal(plan):
@@ -101,7 +107,7 @@ class Reproduction:
             return None
         retrace = partial(self.group.run, plan, trace="full")
         counterexample = frozenset(each.invocation for each in verdict.anomaly.operations)
-        return Failure(run, anomaly_time_ns(verdict, run), retrace, self.preconditions, counterexample)
+        return Failure(run, anomaly_time_ns(verdict, run), retrace, self.preconditions, counterexample, site)
 
     def identify(self, run: Run) -> str:
         """Return the id of a run's failure among the compared claims, or "" if none is refuted."""
@@ -192,5 +198,5 @@ class Reproduction:
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=needs_heal and not self.overrides_outlast_heal(plan),
         )
-        reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run))
+        reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run), site=failure.site)
         return replace(failure, preconditions=preconditions), reproduce

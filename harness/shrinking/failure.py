@@ -104,6 +104,7 @@ class Failure:
         retrace: Repeats the run with a full trace, or None if that is not possible.
         preconditions: The preconditions that a smaller plan must keep.
         counterexample: The invocation indices of the anomaly's operations.
+        site: The result of `cited_site`, which a smaller plan must keep.
     """
 
     run: Run
@@ -111,6 +112,7 @@ class Failure:
     retrace: Callable[[], Run] | None = None
     preconditions: Preconditions = NO_PRECONDITIONS
     counterexample: frozenset[int] = frozenset()
+    site: str = ""
 
     @property
     def plan(self) -> Plan:
@@ -122,6 +124,13 @@ def anomaly_time_ns(verdict: Refuted, run: Run) -> int:
     times = [note.time for note in verdict.anomaly.facts]
     times += [at for op in verdict.anomaly.operations for at in (op.invoked_ns, op.completed_ns) if at is not None]
     return max(times, default=run.ended_ns)
+
+
+def cited_site(verdict: Refuted) -> str:
+    """Return the type and location of the exception that a service's anomaly reports, or "" if there is none."""
+    anomaly = verdict.anomaly
+    kind = "crash" if anomaly.kind == "keeps-crashing" else "raised"
+    return next((str(note.facts[0]) for note in anomaly.facts if note.kind == kind and note.facts), "")
 
 
 Proposals: TypeAlias = Generator[Plan, bool, None]

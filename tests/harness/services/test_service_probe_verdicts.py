@@ -32,6 +32,12 @@ def test_a_probe_that_changes_replicas_refutes_no_session_guarantee():
     assert not check_probes(group, group.claims, 0).failing
 
 
+def test_an_assertion_in_such_a_probe_refutes_only_the_claim_about_exceptions():
+    group = first_group("pulling_store.py:ASSERTING@available-store")
+    ((_, result),) = check_probes(group, group.claims, 0).failing
+    assert {each.kind for each in result.judged.values() if each.word == "refuted"} == {"exception"}
+
+
 def test_a_seed_with_the_opening_checks_each_probe_once():
     group = first_group("probed_stores.py:STALE")
     assert len(check_probes(group, group.claims, OPENING_EVERY - 1).failing) == 1

@@ -11,6 +11,7 @@ from upheld.claims.groups import run_groups
 from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.probe_checks import check_probes, repeat_probe
+from upheld.harness.campaigns.reproduction import Reproduction
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
 from upheld.harness.services.plans.samples import with_unique_values
 from upheld.harness.simulator.run import Simulator
@@ -44,6 +45,7 @@ def test_a_violation_in_a_probe_is_shrunk_and_replays(upheld):
     result = upheld("run", f"{FILE}:STALE", "--jobs", "2")
     assert result.status == 1
     assert "refuted in a probe run" in " ".join(result.err.split())
+    assert "failed in a probe run" in " ".join(result.out.split())
     assert upheld("replay", "latest").status == 1
 
 
@@ -76,7 +78,9 @@ def test_a_probe_fails_only_if_the_preconditions_hold(name, options, failures):
 def test_a_failing_probe_that_does_not_repeat_prevents_a_pass():
     group = group_of("CORRECT")
     plan = group.plan(0, style="")
-    _, result = repeat_probe(group, group.claims, replace(plan, operations=plan.operations[:1], faults=()))
+    _, result = repeat_probe(
+        group, group.claims, replace(plan, operations=plan.operations[:1], faults=()), group.claims
+    )
     (summary,) = result.judged.values()
     assert summary.may_have_failed
     assert "not when it was repeated" in summary.reason
@@ -112,6 +116,26 @@ def test_a_refusal_ends_the_recovery_probe_but_keeps_the_deadline():
     assert isinstance(early, Undecided)
     assert early.until_ns < 15 * SECOND
     assert isinstance(group.decide(prop, run)[1], Upheld)
+
+
+@pytest.mark.parametrize(("name", "kind"), [("ASSERTING_READER", "assertion"), ("FAILING_READER", "keeps-crashing")])
+def test_shrinking_keeps_the_exception(name, kind):
+    group = group_of(name)
+    write = PlannedOperation(0, 100 * MS, "put", "x", 1, "n1")
+    plan = Plan(
+        system=group.system.name,
+        nodes=1,
+        python=group.measurer.interpreter(),
+        operations=(write,),
+        faults=(Fault(fault="crash", nodes=("n1",), at_ns=500 * MS),),
+        phases=Phases(SECOND, 2 * SECOND, 8 * SECOND, 9 * SECOND),
+    )
+    other = replace(plan, operations=(replace(write, key="y"),))
+    reproduce = Reproduction(group=group, prop=group.properties[0], kind=kind)
+    assert reproduce(other)
+    _, reproduce = reproduce.prepare_shrinking(reproduce(plan), plan)
+    assert reproduce(plan)
+    assert not reproduce(other)
 
 
 def test_a_required_recovery_is_measured_in_full():

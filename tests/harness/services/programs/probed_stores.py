@@ -30,6 +30,24 @@ def start(machine):
             server.sendto(file.read_bytes() if action == "get" and file.exists() else b"null", sender)
 
 
+def start_with_assertions(machine):
+    """Fail once, so that the node does not keep crashing."""
+    keys = sorted(each.name for each in Path().glob("key-*"))
+    for name in keys:
+        Path(name).unlink()
+    assert "key-x" not in keys
+    assert "key-y" not in keys
+    start(machine)
+
+
+def start_with_errors(machine):
+    if Path("key-x").exists():
+        raise OSError
+    if Path("key-y").exists():
+        raise EOFError
+    start(machine)
+
+
 def perform(_, call):
     with socket.socket(type=socket.SOCK_DGRAM) as client:
         client.sendto(json.dumps(call).encode(), (call.node, 53))
@@ -44,3 +62,5 @@ LATE = replace(CORRECT, settings={"start_s": 1.5})
 UNREPLICATED = replace(CORRECT, nodes=2, consistency="eventual")
 LOADING = replace(CORRECT, nodes=2, settings={"n2_restart_s": 15})
 PATIENT = replace(LOADING, must_recover=True)
+ASSERTING_READER = replace(CORRECT, start=start_with_assertions)
+FAILING_READER = replace(CORRECT, start=start_with_errors)

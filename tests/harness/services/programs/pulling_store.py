@@ -2,6 +2,7 @@
 
 import json
 import socket
+import threading
 import time
 
 from upheld import Service
@@ -40,7 +41,16 @@ def perform(_, call):
         return json.loads(client.recv(1000))
 
 
-STORE = Implementation(
-    Service(start, perform, nodes=2, faults="delay", time_scale=1),
-    features=["read-your-writes", "monotonic-reads", "monotonic-writes"],
+def start_with_assertion(machine):
+    def check():
+        assert not machine.peers
+
+    threading.Thread(target=check).start()
+    start(machine)
+
+
+FEATURES = ["read-your-writes", "monotonic-reads", "monotonic-writes"]
+STORE = Implementation(Service(start, perform, nodes=2, faults="delay", time_scale=1), features=FEATURES)
+ASSERTING = Implementation(
+    Service(start_with_assertion, perform, nodes=2, faults="delay", time_scale=1), features=FEATURES
 )
