@@ -4,6 +4,9 @@ The waiting thread samples the processes and their descendants. If they are all 
 sample counts. Otherwise only their CPU time does. An endless loop and a deadlock thus both reach any limit, but time in
 which a process waits for a CPU or a disk, or is stopped, does not count. The total never exceeds the wall time.
 
+A thread that times its own work hands out none while it samples, so its helpers look blocked even if they spent the
+interval waiting for a CPU. They are therefore assumed to have waited as long for each second of CPU time as it did.
+
 Only Linux reports the states of threads. Elsewhere, an interval counts in full if a CPU was idle or the processes used
 almost none.
 """
@@ -19,13 +22,20 @@ from io import FileIO
 from math import inf
 from threading import get_native_id
 from time import monotonic
-from typing import Final
+from typing import Final, NamedTuple
 
 SAMPLE_S: Final = 0.1
 """The shortest time between two samples."""
 
 BLOCKED_CPU_SHARE_MAX: Final = 0.01
 HAS_THREAD_STATES: Final = sys.platform == "linux"
+
+
+class _ThreadTimes(NamedTuple):
+    """How long a thread has run in all, and how long it has waited for a CPU."""
+
+    cpu_s: float
+    delay_s: float
 
 
 class HangTimer:
@@ -42,8 +52,9 @@ class HangTimer:
         self._thread = get_native_id()
         self._sampled_s = self._finished_s = monotonic()
         # Most waits end before a sample. Only a thread that times its own work takes the first one late.
-        self._delay_s = _read_run_delay_s(self._thread) if os.getpid() in pids else inf
-        self._cpu_s: dict[int, float] = {}
+        self._is_late = os.getpid() in pids
+        self._own = _read_thread_times(self._thread) if self._is_late else _ThreadTimes(0, inf)
+        self._cpu_s = {os.getpid(): sum(os.times()[:4])} if self._is_late else {}
         self._idle_s: float | None = None
 
     def elapsed_s(self) -> float:
@@ -55,17 +66,22 @@ class HangTimer:
 
     def _sample(self) -> None:
         now_s = monotonic()
-        delay_s = _read_run_delay_s(self._thread)
+        own = _read_thread_times(self._thread)
         interval_s = now_s - self._sampled_s
         used_s = min(self._take_cpu_s(), interval_s)
         self.busy_s += used_s
         is_blocked = self._are_all_blocked() if HAS_THREAD_STATES else self._had_enough_cpu(interval_s, used_s)
-        if is_blocked:
+        has_unmeasured_child = self._is_late and not self._pids.issubset(self._roots)
+        if is_blocked and not has_unmeasured_child:
             # A thread cannot sample its own state, but the kernel records how long it has waited for a CPU.
-            delayed_s = max(delay_s - self._delay_s, 0)
+            delayed_s = max(own.delay_s - self._own.delay_s, 0)
+            own_cpu_s = own.cpu_s - self._own.cpu_s
+            if 0 < own_cpu_s < used_s:
+                delayed_s *= used_s / own_cpu_s
             self.blocked_s += max(interval_s - used_s - delayed_s, 0)
         self._sampled_s = now_s
-        self._delay_s = delay_s
+        self._own = own
+        self._is_late = False
 
     def _take_cpu_s(self) -> float:
         """Return the CPU time since the previous sample, including that of children that have ended."""
@@ -114,10 +130,11 @@ class HangTimer:
         return idle_s - previous_s > interval_s / 2 or used_s < BLOCKED_CPU_SHARE_MAX * interval_s
 
 
-def _read_run_delay_s(thread: int) -> float:
-    """Return how long a thread of this process has waited for a CPU in all, or 0 if the system does not report it."""
+def _read_thread_times(thread: int) -> _ThreadTimes:
+    """Return the times of a thread of this process, or zeros if the system does not report them."""
     try:
         with FileIO(f"/proc/self/task/{thread}/schedstat") as file:
-            return int(file.read(128).split()[1]) / 1e9
+            cpu_ns, delay_ns, *_ = file.read(128).split()
     except OSError:
-        return 0.0
+        return _ThreadTimes(0, 0)
+    return _ThreadTimes(int(cpu_ns) / 1e9, int(delay_ns) / 1e9)

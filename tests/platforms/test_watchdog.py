@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from itertools import count
 from types import SimpleNamespace
 
@@ -20,8 +21,8 @@ PARENT, CHILD = -1, -2
 
 @pytest.fixture
 def machine(monkeypatch):
-    """A machine with two processes. `cpu`, `delay` and `idle` are shares of the time."""
-    state = SimpleNamespace(now=0, parent="sleeping", child="sleeping", cpu=0, delay=0, idle=0)
+    """A machine with two processes. `cpu`, `own_cpu`, `delay` and `idle` are shares of the time."""
+    state = SimpleNamespace(now=0, parent="sleeping", child="sleeping", cpu=0, own_cpu=0, delay=0, idle=0)
 
     def process(pid):
         return SimpleNamespace(
@@ -32,10 +33,13 @@ def machine(monkeypatch):
             cpu_times=lambda: (state.now * state.cpu if pid == CHILD else 0, 0, 0, 0),
         )
 
+    def own_times():
+        return SimpleNamespace(cpu_s=state.now * state.own_cpu, delay_s=state.now * state.delay)
+
     monkeypatch.setattr(psutil, "Process", process)
     monkeypatch.setattr(psutil, "cpu_times", lambda: SimpleNamespace(idle=state.now * state.idle))
     monkeypatch.setattr(watchdog, "monotonic", lambda: state.now)
-    monkeypatch.setattr(watchdog, "_read_run_delay_s", lambda _: state.now * state.delay)
+    monkeypatch.setattr(watchdog, "_read_thread_times", lambda _: own_times())
     monkeypatch.setattr(watchdog, "HAS_THREAD_STATES", True)
     return state
 
@@ -66,6 +70,28 @@ def test_the_part_of_100_seconds_that_counts(machine, monkeypatch, has_states, c
     assert timer.elapsed_s() == pytest.approx(expected_s, abs=0.6)
 
 
+@pytest.mark.parametrize(
+    ("conditions", "has_child", "expected_s"),
+    [
+        pytest.param({"cpu": 0.1, "own_cpu": 0.01, "delay": 0.09}, False, 10, id="helper thread under load"),
+        pytest.param({"cpu": 0.1, "own_cpu": 0.01}, False, 100, id="polling thread"),
+        pytest.param({}, False, 100, id="deadlock"),
+        pytest.param({}, True, 0, id="child whose earlier CPU time is unknown"),
+    ],
+)
+def test_the_first_sample_of_a_thread_that_times_its_own_work(machine, monkeypatch, conditions, has_child, expected_s):
+    vars(machine).update(conditions)
+    other = psutil.Process(CHILD)
+    own = SimpleNamespace(**{**vars(other), "children": lambda **_: [other] if has_child else []})
+    monkeypatch.setattr(psutil, "Process", lambda pid: own if pid == os.getpid() else other)
+    monkeypatch.setattr(os, "times", other.cpu_times)
+    timer = HangTimer(os.getpid())
+    machine.now += 100
+    assert timer.elapsed_s() == pytest.approx(expected_s)
+    machine.now += 100
+    assert timer.elapsed_s() == pytest.approx(2 * expected_s or 100)
+
+
 def busy_worker(starts, timeout_factor=1):
     monitor = SimpleNamespace(read_plan_start_ns=lambda: next(starts))
     worker = Worker(SimpleNamespace(pid=PARENT), None, None, None, 0, [], monitor=monitor)
@@ -91,7 +117,7 @@ def test_an_endless_series_of_runs_reaches_the_limit_after_30_timeouts(machine, 
 
 
 def test_a_short_wait_for_another_process_reads_no_file(machine, monkeypatch):
-    monkeypatch.delattr(watchdog, "_read_run_delay_s")
+    monkeypatch.delattr(watchdog, "_read_thread_times")
     timer = HangTimer(PARENT)
     machine.now += 0.01
     assert timer.elapsed_s() == 0
