@@ -296,6 +296,23 @@ def test_commas_inside_a_value_are_kept(layout, value):
     assert read(write_log([("a", "get", value, "5ms", 1)], LAYOUTS[layout]))[1].value == value
 
 
+@pytest.mark.parametrize("brackets", ["()", "[]", "{}"])
+@pytest.mark.parametrize(("cell", "value"), [("<nil>", None), ("7", 7), ("[1, 2]", (1, 2))])
+def test_a_bracket_around_the_pairs_is_no_part_of_the_last_value(brackets, cell, value):
+    opening, closing = brackets
+    history = read(f"2026-03-01 10:00:01 done {opening}client=a, op=get, key=x, took=5ms, value={cell}{closing}\n")
+    assert (history[1].process, history[1].value) == ("a", value)
+
+
+def test_a_bracket_that_closes_earlier_leaves_the_last_value_whole():
+    assert read("2026-03-01 10:00:01 [rid=7] client=a op=get key=x took=5ms value=[1]\n")[1].value == (1,)
+
+
+@pytest.mark.parametrize(("cell", "expected"), [("5 s", 5 * 10**9), ("5 s, ok", 5 * 10**9), ("5 s=1", 5 * 10**6)])
+def test_a_space_may_precede_the_unit_of_a_duration(cell, expected):
+    assert read(f"ts=1772359209001 level=info client=a op=put key=x value=1 duration={cell}\n")[1].time == expected
+
+
 TWO_CLIENTS = SLOG.replace("client=", "process=main worker=")
 OWN_STALE_READ = [*WRITES, ("b", "get", 1, "9.5ms", 4.002), ("a", "get", 1, "0.5ms", 4.002)]
 STEPPED = [("a", "put", 1, "1ms", 40.001), ("a", "put", 2, "1ms", 45.001), ("a", "get", 2, "1ms", 5.001)]

@@ -21,7 +21,8 @@ from ..line_based.fields import damaged_line_error, decode_lines
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..log_lines import RowTemplate, find_template, repr_to_json, try_decode
 from ..parsing.cells import format_cell
-from .log_layout import Layout, Names, data_names, identifying_names, may_be_row
+from ..parsing.duration_cells import has_unit
+from .log_layout import Layout, Names, Requested, data_names, identifying_names, may_be_row, names_by_role
 from .log_rows import Record, collect_rows
 from .logger_times import has_only_duration, learn_layout
 from .record_table import RecordTable
@@ -36,6 +37,9 @@ _ENCLOSED: Final = re.compile(rf"""(=(?:"(?:[^"\\]++|\\.)*+"|'(?:[^'\\=]++|\\.)*
 _SPACE_SEPARATOR: Final = re.compile(rf"\s{_NAME}")
 _SPACED_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?:\s++(?={_NAME})|\s*+$)")
 _BARE_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?={_NAME}|\s*+$)")
+_BRACKETED_FIELDS: Final = re.compile(rf"([^=]*)[(\[{{]({_NAME}.*)[)\]}}]\s*")
+_BRACKET: Final = re.compile(r"[()\[\]{}]")
+_NEXT_WORD: Final = re.compile(r" \w+(?![\w=.-])")
 _PLAIN_FIELDS: Final = re.compile(r"""(?:[^= ]*+=(?:"[^"]*+"|'[^'=]*+'|[^ \t"'(\[{]*+)(?: |\Z))++""")
 """Fields with no text between them and no brackets, which need no further check of their syntax."""
 _OPENING: Final = re.compile(r"""=["'\[{<]""")
@@ -59,7 +63,7 @@ def recognize(head: bytes) -> bool:
 
 def find_layout(head: bytes, columns: Mapping[str, str]) -> Layout:
     """Return the layout of the logfmt records in `head`."""
-    lines = map(_without_commas, head.decode(errors="replace").split("\n"))
+    lines = map(_without_punctuation, head.decode(errors="replace").split("\n"))
     return learn_layout([(_pairs(line), line) for line in lines], columns)
 
 
@@ -85,7 +89,7 @@ def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
     requested = tuple(draft.columns.items())
     for first, lines in source.batches():
         for number, text in enumerate(decode_lines(lines, first).split("\n"), first):
-            line = _without_commas(text) if "," in text else text
+            line = _without_punctuation(text)
             pairs = _pairs(line)
             names = tuple(pairs)
             if number == source.number and not source.complete and _may_be_cut(line, pairs, shapes):
@@ -95,6 +99,8 @@ def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
                 is_plain = line.count("=") == len(names) and _PLAIN_FIELDS.fullmatch(line, line.find("="))
                 if not is_plain and not _check_syntax(line, number, pairs, row_names, draft):
                     continue
+                if not is_plain:
+                    _restore_unit(line, pairs, requested)
                 row_names = names
                 shapes.add(_shape(pairs))
             if line.strip():
@@ -116,6 +122,15 @@ def _check_syntax(line: str, number: int, pairs: Mapping[str, str], previous: Na
     if any(field[1] in data and _SPLIT_VALUE.match(line, field.end(1)) for field in fields):
         draft.doubt_update(_SPLIT_VALUES, number)
     return True
+
+
+def _restore_unit(line: str, pairs: dict[str, str], requested: Requested) -> None:
+    """Add the unit to a duration that a space separates from it, as in `took=5 ms`."""
+    name = names_by_role(tuple(pairs), requested).get("duration")
+    for field in _PAIR.finditer(line):
+        word = _NEXT_WORD.match(line, field.end()) if field[1] == name else None
+        if word and has_unit(field[2] + word[0]):
+            pairs[field[1]] = field[2] + word[0]
 
 
 def _may_be_cut(line: str, pairs: Mapping[str, str], shapes: set[tuple[str, ...]]) -> bool:
@@ -156,6 +171,14 @@ def _check_last_line(records: RecordTable, draft: PartialHistory) -> None:
         draft.skip_or_raise(
             MalformedHistory("the last line is truncated", line=records.lines.pop(), hint=TRUNCATION_HINT)
         )
+
+
+def _without_punctuation(line: str) -> str:
+    """Return the line without the brackets around all of its pairs, and without the commas between them."""
+    match = _BRACKETED_FIELDS.fullmatch(line) if line.rstrip().endswith((")", "]", "}")) else None
+    if match and not _BRACKET.search(_ENCLOSED.sub("=", match[2])):
+        line = f"{match[1]} {match[2]}"
+    return _without_commas(line) if "," in line else line
 
 
 def _without_commas(line: str) -> str:
