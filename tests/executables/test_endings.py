@@ -82,6 +82,10 @@ def test_an_overflow_of_the_main_stack_refutes(run):
     assert "SIGSEGV at failing+" in find_violation(run(at_start="overflow").evidence).explanation[1]
 
 
+def test_a_fault_at_an_invalid_instruction_pointer_refutes(run):
+    assert "SIGSEGV at failing: in thread" in find_violation(run("wild-handler").evidence).explanation[1]
+
+
 @pytest.mark.parametrize("action", ["assert", "child assert", "reported-assert"])
 def test_a_failed_assertion_refutes(run, action):
     anomaly = find_violation(run(action).evidence)

@@ -59,6 +59,7 @@ static long perform(const char *line) {
     ON("beyond-file") return *(char *)mmap(0, 1, PROT_READ, MAP_SHARED, open("empty", O_RDWR | O_CREAT, 0600), 0);
     ON("overflow") for (signal(SIGSEGV, report_and_raise);;) *(volatile char *)alloca(1000) = 0;
     ON("reported") return signal(SIGSEGV, report_and_raise), perform("null");
+    ON("wild-handler") return signal(SIGUSR1, (void *)0x4141414141414141), raise(SIGUSR1);
     ON("alternate") return sigaltstack(&(stack_t){malloc(1 << 16), 0, 1 << 16}, 0), perform(rest);
     ON("caught") return catch_faults(rest), perform("null");
     ON("repaired") return catch_faults(""), *(volatile char *)page, perform(rest);

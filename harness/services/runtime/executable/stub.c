@@ -30,6 +30,7 @@ enum {
     READINGS_MAX = 2000,  // after so many without another call, other threads may run
     HAS_RESTORER = 0x4000000,
     SIGSET_BYTES = 8,
+    ADDRESS_BITS = 47,
 };
 
 struct request {
@@ -243,7 +244,9 @@ static void count_reading(greg_t *registers) {
 }
 
 static void on_protection_fault(greg_t *registers) {
-    if (skip_instruction(registers, "\x0f\xa2")) {
+    if ((unsigned long)registers[REG_RIP] >> ADDRESS_BITS) {  // no instruction can be read there
+        ask(FAULT, registers);
+    } else if (skip_instruction(registers, "\x0f\xa2")) {
         emulate_cpuid(registers);  // it takes no time, since only some processors trap it
     } else if (skip_instruction(registers, "\x0f\x31")) {
         emulate_rdtsc(registers);
