@@ -134,7 +134,7 @@ def test_the_mode_of_the_folder_ignores_the_real_umask(perform):
     assert lines == ["755", "755"]
 
 
-@pytest.mark.parametrize("step", ["sync_parts_of_a_file", "sync_parts_asynchronously"])
+@pytest.mark.parametrize("step", ["sync_parts_of_a_file", "sync_parts_asynchronously", "sync_an_append_with_an_offset"])
 def test_a_power_loss_keeps_the_pages_that_were_synced(perform, step):
     crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
     lines = perform(step, faults=(crash,), settings={"power_loss": True}, until_s=3)

@@ -431,6 +431,15 @@ void sync_parts_asynchronously(void) {
     pause();
 }
 
+void sync_an_append_with_an_offset(void) {
+    if (!access("data", F_OK)) return sync_parts_of_a_file();  // it prints what is left
+    int data = open("data", O_WRONLY | O_CREAT | O_APPEND | O_DSYNC, 0600);
+    buffer[PAGE] = 1;
+    CHECK(write(data, buffer, 3 * PAGE) == 3 * PAGE);
+    CHECK(pwrite(data, "\1", 1, 0) == 1);  // Linux ignores the offset
+    pause();
+}
+
 void print_folder_mode(void) {
     CHECK(!stat(".", &status));
     dprintf(1, "%o\n", status.st_mode & 0777);

@@ -54,6 +54,8 @@ class DiskFile(OpenFile):
         on_contents_changed("write", self.descriptor, is_synchronous=self._is_synchronous)
         if self._is_synchronous:
             end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
+            if PROCESS.is_executable and fcntl.fcntl(self.descriptor, fcntl.F_GETFL) & os.O_APPEND:
+                end = originals.fstat(self.descriptor).st_size  # Linux ignores the offset
             if is_synced := begin_fsync(self.descriptor, whole_pages(end - written, end)):
                 raise Blocked(is_synced, lambda: written)
         return written
