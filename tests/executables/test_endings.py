@@ -182,10 +182,11 @@ def test_a_real_signal_is_not_blamed_on_the_server(run, before_request, name):
         run("nothing")
 
 
-def test_a_real_lack_of_memory_is_not_blamed_on_the_server(run, before_request):
+@pytest.mark.parametrize("action", ["allocate", "allocate-or-exit"])
+def test_a_real_lack_of_memory_is_not_blamed_on_the_server(run, before_request, action):
     before_request(lambda server: server.rlimit(psutil.RLIMIT_AS, (1 << 29, 1 << 29)))
-    with pytest.raises(UsageError, match="SIGSEGV, after this computer had denied it memory"):
-        run("allocate")
+    with pytest.raises(UsageError, match=r"mmap exceeded a limit of this computer \(Cannot allocate memory"):
+        run(action)
 
 
 def test_the_real_limit_on_open_files_does_not_reach_the_server(run, monkeypatch):

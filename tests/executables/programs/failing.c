@@ -90,6 +90,7 @@ static long perform(const char *line) {
     ON("profile") setitimer(ITIMER_PROF, &(struct itimerval){.it_value = {1}}, 0);
     ON("call") return syscall(number);
     ON("allocate") return *(char *)mmap(0, 1L << 30, PROT_READ, MAP_PRIVATE | MAP_ANON, -1, 0);
+    ON("allocate-or-exit") if (!malloc(1L << 30)) exit(1);
     ON("huge-read") return syscall(SYS_read, 0, action, 1L << 60);
     ON("open-many") while (number--) open("/dev/null", O_RDONLY);
     ON("pid") return getpid();

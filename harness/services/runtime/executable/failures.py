@@ -41,14 +41,12 @@ class Failures:
 
     Attributes:
         program, image: The name of the executable, and its place in memory.
-        was_denied_memory: Whether the real computer has refused a map for which the simulated one has room.
     """
 
     image: Image
 
     def __init__(self) -> None:
         self.program = ""
-        self.was_denied_memory = False
         self._has_listed_assertion = False
 
     def on_output(self, data: bytes) -> None:
@@ -115,8 +113,6 @@ class Failures:
             return "at a vector instruction that this processor lacks; use a build for this processor"
         if number == SIGBUS and not os.statvfs(LINK.folder).f_bavail:
             return "and the real disk with its folder is full; free some space"
-        if number in RUNTIME_ERRORS | ABORTS and self.was_denied_memory:
-            return "after this computer had denied it memory; check the free memory and `ulimit -v`"
         return ""
 
     def _locate(self, instruction: int) -> str:

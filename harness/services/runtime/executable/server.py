@@ -14,12 +14,10 @@ from typing import Final, NoReturn
 from ..clocks import UPTIME_NS
 from ..errors import refusing
 from ..link import LINK
-from ..linux.descriptors import OUTPUT
+from ..linux.descriptors import HELD, OUTPUT
 from ..linux.dispatch import EXECUTABLE, decode, perform
-from ..linux.memory_maps import MAP_HUGETLB
 from ..linux.process import PROCESS, RETURN, Blocked, ServerEnded
 from ..linux.startup import start
-from ..linux.system import MEMORY_BYTES
 from ..linux.table import NAMES
 from ..linux.waits import CLOCK, Wait
 from ..scheduler import SCHEDULER
@@ -164,7 +162,3 @@ def _on_error(thread: Thread, error: int) -> None:
             send(thread, Signal(SIGPIPE, SI_USER, PROCESS.id))
     elif error in REAL_SHORTAGES:
         _refuse_shortage(thread, error)
-    elif error == ENOMEM and thread.call == "mmap":
-        address, size, _, flags, *_ = thread.arguments
-        if not address and 0 < size < MEMORY_BYTES and not flags & MAP_HUGETLB:
-            FAILURES.was_denied_memory = True

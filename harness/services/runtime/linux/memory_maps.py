@@ -17,6 +17,7 @@ from ..syncs import JOURNAL, begin_fsync
 from .dispatch import EXECUTABLE, system_call
 from .files import lookup_file, whole_pages
 from .process import PROCESS, Blocked
+from .system import MEMORY_BYTES
 
 HEAP_ADDRESS: Final = 0x1F00_0000_0000
 FIRST_ADDRESS: Final = 0x2000_0000_0000
@@ -135,7 +136,7 @@ def _create(address: int, size: int, protection: int, flags: int, lent: int, off
     if flags & (MAP_FIXED | MAP_FIXED_NOREPLACE):
         if address + size > END_ADDRESS:
             raise os_error(ENOMEM)
-        return PROCESS.execute("mmap", address, size, protection, flags, lent, offset)
+        return _create_at(address, size, protection, flags, lent, offset)
     placement = _LOW_PLACEMENT if flags & MAP_32BIT else _USUAL_PLACEMENT
 
     # If the address is taken, Linux would choose a random one. Doubling the step gets past a large map quickly.
@@ -146,10 +147,20 @@ def _create(address: int, size: int, protection: int, flags: int, lent: int, off
             address = placement.place(step)
             step *= 2
         try:
-            return PROCESS.execute("mmap", address, size, protection, flags | MAP_FIXED_NOREPLACE, lent, offset)
+            return _create_at(address, size, protection, flags | MAP_FIXED_NOREPLACE, lent, offset)
         except FileExistsError:
             address = 0
     raise os_error(ENOMEM)
+
+
+def _create_at(address: int, size: int, protection: int, flags: int, lent: int, offset: int) -> int:
+    """Raise `MemoryError` if the real computer refuses a map for which the simulated one has room."""
+    try:
+        return PROCESS.execute("mmap", address, size, protection, flags, lent, offset)
+    except OSError as error:
+        if error.errno == ENOMEM and size < MEMORY_BYTES:
+            raise MemoryError from None
+        raise
 
 
 def identify_shared(address: int) -> Hashable | None:
