@@ -174,6 +174,41 @@ void linux_interrupted_write_is_short(void) {
     CHECK(0 < sent && sent < sizeof buffer && signals == 1);
 }
 
+static void *read_near(void *unused) { return (void *)read(near, buffer, 9); }
+
+// Starts a thread that waits in `read`, and returns it.
+static pthread_t start_reader(void) {
+    pthread_t reader;
+    CHECK(!pthread_create(&reader, 0, read_near, 0));
+    usleep(200000);
+    return reader;
+}
+
+void linux_a_waiting_call_ignores_the_reuse_of_its_descriptor(void) {
+    int pair[2];
+    void *size;
+    pthread_t reader = start_reader();
+    CHECK(!shutdown(near, SHUT_RDWR) && !close(near));
+    CHECK(!socketpair(AF_UNIX, SOCK_STREAM, 0, pair) && pair[0] == near && write(pair[1], "new", 3) == 3);
+    CHECK(!pthread_join(reader, &size) && size == 0);
+    CHECK(read(near, buffer, 9) == 3);
+}
+
+void linux_a_waiting_call_keeps_its_file_open(void) {
+    void *size;
+    pthread_t reader = start_reader();
+    CHECK(!close(near) && send(far, "x", 1, MSG_NOSIGNAL) == 1);
+    CHECK(!pthread_join(reader, &size) && size == (void *)1);
+    CHECK(read(far, buffer, 1) == 0);
+
+    int pair[2];
+    CHECK(!socketpair(AF_UNIX, SOCK_STREAM, 0, pair));
+    near = pair[0];
+    IN_CHILD start_reader();  // its end must release the file too
+    CHECK(!close(near) && read(pair[1], buffer, 1) == 0);
+    join();
+}
+
 void linux_waitall(void) {
     struct iovec parts[] = {{buffer + 2, 2}, {buffer, 2}};
     CHECK(read(near, buffer, 0) == 0);

@@ -131,6 +131,7 @@ def _exit_process(code: int) -> NoReturn:
 
 def _remove_thread(thread: Thread) -> None:
     release_futexes(thread)
+    thread.release_file()
     TASKS.threads.remove(thread)
     thread.process.threads.remove(thread)
 

@@ -74,6 +74,8 @@ def block(thread: Thread, blocked: Blocked) -> None:
     thread.blocked = blocked.with_traceback(None)
     thread.is_ready = blocked.is_ready
     thread.until_ns = NEVER
+    if blocked.file:
+        thread.hold_file(blocked.file)
     if not isinstance(blocked, _Backoff):
         thread.busy_rounds = 0
     if isinstance(blocked, Wait):

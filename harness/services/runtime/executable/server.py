@@ -126,6 +126,7 @@ class _Server:
             end_if_killed(thread)
         if thread.blocked:
             result = _continue_call(thread, thread.blocked)
+            thread.release_file()
         else:
             result = perform(thread.call, thread.arguments, self._request_handlers.get(thread.call))
         if result < 0:
@@ -147,7 +148,12 @@ def _continue_call(thread: Thread, blocked: Blocked) -> int:
     if thread.saved_mask is not None:
         thread.mask = thread.saved_mask
         thread.saved_mask = None
-    return perform(thread.call, thread.arguments, blocked.resume)
+    if thread.held_file:
+        HELD[thread.arguments[0]] = thread.held_file
+    try:
+        return perform(thread.call, thread.arguments, blocked.resume)
+    finally:
+        HELD.clear()
 
 
 def _refuse_shortage(thread: Thread, error: int) -> NoReturn:

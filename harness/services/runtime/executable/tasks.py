@@ -9,6 +9,7 @@ from signal import SIG_DFL
 from typing import Final, NamedTuple
 
 from ..link import LINK
+from ..linux.descriptors import OpenFile
 from ..linux.process import PROCESS, Blocked
 from ..linux.resources import Resources
 from ..linux.system import USER_ID
@@ -89,6 +90,7 @@ class Thread:
         pointer: The address of its thread-local data.
         call, arguments: Its latest system call.
         blocked: What that call waits for, or None.
+        held_file: The file that this call keeps open because it has waited for it, or None.
         is_ready, until_ns: It can run once the function returns true, or from that time on.
         busy_rounds: How often it has had to let time pass since it last waited.
         mask: The signals that it blocks.
@@ -111,6 +113,7 @@ class Thread:
         self.call = ""
         self.arguments: tuple[int, ...] = ()
         self.blocked: Blocked | None = None
+        self.held_file: OpenFile | None = None
         self.is_ready: Callable[[], object] = never_ready
         self.until_ns = 0
         self.busy_rounds = 0
@@ -125,6 +128,16 @@ class Thread:
         self.robust_list = 0
         self.affinity = -1
         self.policy = 0
+
+    def hold_file(self, file: OpenFile) -> None:
+        if not self.held_file:  # a call may wait several times
+            self.held_file = file
+            file.references += 1
+
+    def release_file(self) -> None:
+        if self.held_file:
+            self.held_file.release()
+            self.held_file = None
 
 
 class Tasks:

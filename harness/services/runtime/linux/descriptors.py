@@ -53,6 +53,13 @@ class OpenFile:
     def release_locks(self) -> None:
         """Handle the closing of one of its descriptors by the running process."""
 
+    def release(self) -> None:
+        """Drop the reference of a descriptor or of a waiting call, and close the file if it was the last."""
+        self.references -= 1
+        self.release_locks()
+        if not self.references:
+            self.close()
+
     def close(self) -> None:
         os.close(self.descriptor)
 
@@ -85,8 +92,6 @@ class Pollable(OpenFile):
             return self.file.ready & events
 
         timeout_ns = self.timeout_ns(event)
-        if not timeout_ns and not done:
-            raise Blocked(is_ready, resume)
         until_ns = deadline_after(timeout_ns) if timeout_ns else NEVER
 
         def finish() -> int | None:
@@ -94,7 +99,11 @@ class Pollable(OpenFile):
                 return done or -expiry
             return resume() if resume else None
 
-        raise Wait(is_ready, finish, until_ns, on_signal=lambda: done or -EINTR)
+        blocked = Blocked(is_ready, resume)
+        if timeout_ns or done:
+            blocked = Wait(is_ready, finish, until_ns, on_signal=lambda: done or -EINTR)
+        blocked.file = self
+        raise blocked
 
     def read(self, size: int, offset: int | None = None) -> bytes:
         if offset is not None or self.file.access == os.O_WRONLY:
@@ -169,6 +178,9 @@ TABLE: Final[dict[int, OpenFile]] = {}
 CLOSE_ON_EXEC: Final[dict[int, bool]] = {}
 """This flag of each descriptor is only reported, since there is no `exec`."""
 
+HELD: Final[dict[int, OpenFile]] = {}
+"""The file for which the continuing call has waited. Another thread may have closed and reused its descriptor."""
+
 
 def open_output() -> int:
     return add(Pollable(allocate(OUTPUT)))
@@ -186,6 +198,8 @@ def add(file: OpenFile, lowest: int = 0, flags: int | None = None) -> int:
 
 
 def lookup(number: int) -> OpenFile:
+    if number in HELD:
+        return HELD[number]
     if number not in TABLE:
         raise os_error(EBADF)
     return TABLE[number]
@@ -195,10 +209,7 @@ def lookup(number: int) -> OpenFile:
 def close(number: int) -> None:
     file = lookup(number)
     del TABLE[number]
-    file.references -= 1
-    file.release_locks()
-    if not file.references:
-        file.close()
+    file.release()
 
 
 @system_call("close_range", only=EXECUTABLE)
