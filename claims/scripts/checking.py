@@ -43,7 +43,8 @@ from ..registry import Registry
 from .actions import plans_calls
 from .claim_checks import check_claim
 from .consistency import check_consistency, check_convergence, consistency_named
-from .ending import FINISH_FIRST, Ending, ending_of
+from .durability import DURABLE, check_durable
+from .ending import FINISH_FIRST, Ending, ServiceEnding, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
 from .services import RESTARTS, check_restarts, planner_of
@@ -244,6 +245,8 @@ def _check_claims(
 ) -> dict[str, Verdict]:
     """Return the verdicts on the claims with this name, or on the default claims for ""."""
     system = registry.system(plan.system)
+    if name == DURABLE and isinstance(ending := ending_of(plan, system), ServiceEnding):
+        return {DURABLE: check_durable(evidence, ending)}
     calls = calls_of(evidence)
     claims = select_claims(name, plan, registry)
     if name:
@@ -353,6 +356,7 @@ def script_claim(name: str, plan: Plan) -> Claim:
     """Return a claim that stands for a verdict of `recheck_script` which is not about one of the system's claims."""
     statements = {
         NO_EXCEPTIONS: "No node raises an exception.",
+        DURABLE: "No acknowledged update is lost.",
         RESTARTS: "No node keeps crashing.",
         SCRIPT: "The script passes.",
     }

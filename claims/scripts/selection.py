@@ -37,11 +37,6 @@ def select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
         return fitting
     if named:
         raise UsageError(f"{named[0].id} needs a cluster with {' and '.join(_unmet_needs(named[0], plan))}")
-    if name == "durable" and planner_of(system):
-        raise UsageError(
-            "a service has no claim 'durable'; call cluster.finish() and then check(), which applies its consistency "
-            'to the final reads, or check("eventual") if that consistency allows stale reads'
-        )
     raise UsageError(
         f"{name!r} is neither a consistency model, such as linearizable, sequential, causal or serializable (see "
         f"`upheld list consistency`), nor a claim that a script can check: {', '.join(claims) or 'there is none'}"

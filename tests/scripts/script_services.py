@@ -38,7 +38,8 @@ def start(machine):
                 raise ConnectionResetError
             if value > table.get(key, 0):
                 table[key] = value
-                file.write_text(json.dumps(table))  # it is never synced
+                if bug != "volatile":
+                    file.write_text(json.dumps(table))  # it is never synced
         if sender[1] != PORT:
             server.sendto(json.dumps(table).encode(), sender)
 
@@ -67,8 +68,24 @@ def start_queue(_):
         server.sendto(json.dumps(elements.pop(0) if element is None and elements else None).encode(), sender)
 
 
+def perform_on_one_key(_, call):
+    """Perform a call of a register or a set. Each element of the set is a key."""
+    if call.action == "add":
+        exchange(call.node, {call.argument: 1})
+        return None
+    if call.action == "write":
+        exchange(call.node, {"register": call.argument})
+        return None
+    table = exchange(call.node, {})
+    return table.get("register") or [int(each) for each in table]
+
+
 GOSSIP = Service(start, perform, nodes=2, initial=0, consistency="eventual", time_scale=0.5, faults="partition")
 SILENT = replace(GOSSIP, settings={"bug": "silent"})
+VOLATILE = replace(GOSSIP, settings={"bug": "volatile"}, faults="partition,crash")
+PERSISTENT = replace(VOLATILE, settings={})
+REGISTER = replace(VOLATILE, perform=perform_on_one_key, model="register", initial=None)
+SET = replace(REGISTER, model="set", actions="add,read")
 SINGLE = Service(start, perform, nodes=1, initial=0, time_scale=0.5, faults="power-loss", invariant=lambda _: True)
 FRAGILE = replace(SINGLE, settings={"bug": "crash loop"})
 PROTECTED = replace(SINGLE, nodes=2, targets="n2", never_crash="n2", settings={"bug": "silent"})

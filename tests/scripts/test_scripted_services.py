@@ -177,9 +177,10 @@ def test_wrong_steps_are_rejected() -> None:
                 step()
 
 
-def run_machine(name, examples):
+def run_machine(name, examples, names=()):
     class Store(ClusterMachine):
         system = f"{SERVICES}:{name}"
+        checks = names
 
         @rule(node=any_node)
         def put(self, node):
@@ -205,6 +206,62 @@ def test_settled_reads_refute_a_service_without_an_ending(replay) -> None:
         for node in cluster.nodes:
             cluster.call("get", "a", at=node)
         assert cluster.check().verdict == "refuted"
-        with pytest.raises(UsageError, match=r"finish\(\) and then check\(\)"):
-            cluster.check("durable")
+        assert cluster.check("durable").verdict == "undecided"  # n1 still has the value
         assert replay(cluster) == 1
+
+
+@pytest.mark.parametrize(("name", "verdict", "status"), [("PERSISTENT", "upheld", 0), ("VOLATILE", "refuted", 1)])
+def test_durable_finds_a_lost_overwrite(replay, name, verdict, status) -> None:
+    with cluster_of(name) as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        cluster.sleep(1)
+        cluster.partition("n1")
+        cluster.call("put", "x", 2, at="n1")
+        cluster.crash("n1")
+        unfinished = cluster.check("durable")
+        assert unfinished.verdict == "undecided"
+        assert "cluster.finish()" in str(unfinished)
+        cluster.finish()
+        assert cluster.check("durable").verdict == verdict
+        assert cluster.check("eventual")
+        assert replay(cluster) == status
+
+
+@pytest.mark.parametrize(("name", "action"), [("REGISTER", "write"), ("SET", "add")])
+def test_durable_knows_registers_and_sets(name, action) -> None:
+    with cluster_of(name) as cluster:
+        cluster.call(action, 1, at="n1")
+        cluster.finish()
+        assert cluster.check("durable")
+        cluster.partition("n1")
+        cluster.call(action, 2, at="n1")
+        cluster.crash("n1")
+        cluster.finish()
+        assert cluster.check("durable").verdict == "refuted"
+
+
+@pytest.mark.parametrize(
+    ("name", "puts", "reason"),
+    [
+        pytest.param("GOSSIP", [(2, "n1"), (1, "n1"), (2, "n2")], "write distinct values", id="repeated value"),
+        pytest.param("GOSSIP", [(0, "n1")], "write distinct values", id="initial value"),
+        pytest.param("GOSSIP", [(2, "n1"), (1, "n2")], "make both writes at one node", id="two nodes"),
+        pytest.param("SILENT", [(1, "n1")], "the final reads disagree", id="divergence"),
+        pytest.param("GOSSIP", [], "nothing was proven", id="no write"),
+        pytest.param("QUEUE", [], "only for keys and values", id="queue"),
+    ],
+)
+def test_durable_is_undecided_outside_its_preconditions(name, puts, reason) -> None:
+    with cluster_of(name) as cluster:
+        for value, node in puts:
+            cluster.call("put", "x", value, at=node)
+        cluster.finish()
+        result = cluster.check("durable")
+        assert result.verdict == "undecided"
+        assert reason in str(result)
+
+
+def test_a_machine_checks_durability() -> None:
+    run_machine("PERSISTENT", 5, "durable")
+    with pytest.raises(AssertionError, match=r"(?m)^refuted: durable"):
+        run_machine("VOLATILE", 100, "durable")

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from ....checkers.convergence.decision import decide
 from ....checkers.convergence.quiescence import AfterSettling
 from ....checkers.convergence.registers import NewestWins
+from ....checkers.reads_from.relation import WRITES
 from ....checkers.runs.deadline import Bound, nanoseconds
 from ....checkers.runs.timeline import Timeline
 from ....checkers.verdict import Refuted, RunChecker, Undecided, Upheld, Verdict, is_vacuous, most_severe
@@ -55,8 +56,9 @@ def check_overwrites(evidence: Evidence) -> Verdict:
     that its primary had already returned.
     """
     history = evidence.history
+    writes = [op for op in history.operations if op.action in WRITES]
     verdicts = [
-        NewestWins().check(history.without(op for op in history.operations if op.action == "put" and op.node != node))
+        NewestWins().check(history.without(op for op in writes if op.node != node))
         for node in evidence.trace.nodes
         if node not in Timeline(evidence).permanently_crashed
     ]
