@@ -66,7 +66,8 @@ def try_saved_plan(group: RunGroup, claims: Sequence[str], plan: Plan) -> RunRes
     """
     found = plan.expect.found
     if found is None or not is_still_drawn(group, plan):
-        return RunResult(lacking="the settings, features or fault budget have changed; delete it if it is outdated")
+        changed = "the settings, features, fault budget or release of upheld have changed"
+        return RunResult(lacking=f"{changed}; replay it, or delete it if it is outdated")
     run, refutations = group.run(plan), []
     if failed := group.fatal_result(run, run.digest, plan.original_seed):
         return failed
