@@ -20,6 +20,7 @@ from ...harness.services.diagnostics import (
     ASSERTION_VANISHED,
     HEARD_PEER,
     INVARIANT_CALLED,
+    OPENED_DATABASE,
     describe_reimported,
     describe_unreachable,
     describe_waiting,
@@ -306,6 +307,8 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     texts |= {describe_unreachable(evidence)} - {""}
     if len(evidence.trace.nodes) > 1 and all(note.kind != HEARD_PEER for note in evidence.diagnostics):
         texts.add("no node received data from another node")
+    if any(note.kind == OPENED_DATABASE and note.node in evidence.trace.nodes for note in evidence.diagnostics):
+        texts.add("approximated: no crash fell between SQLite's writes; to test that, set `as_executable=True`")
     yield from (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))
     for line in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}):
         name = f"an assertion failed at {line}, and C code or a context manager caught it"

@@ -33,6 +33,9 @@ CONNECTED: Final = "connected"
 ASSERTION_VANISHED: Final = "assertion-vanished"
 """The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
 
+OPENED_DATABASE: Final = "opened-database"
+"""A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
+
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 

@@ -55,6 +55,8 @@ def _on_connect(database: Any) -> None:
         if is_own(path) and path not in _databases:
             _databases.append(path)
             LINK.before_wait = _stamp_databases
+        if LINK.name and mode != "ro":
+            LINK.emit("opened_database")
     note_machine_dependence("opens a database")
     if LINK.name:
         replace_vfs()

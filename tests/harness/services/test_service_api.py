@@ -194,6 +194,13 @@ def test_sqlite_is_as_durable_as_its_manual_says(check, name, expect):
     check(f"{SQLITE}:{name}", runs=30, expect=expect)
 
 
+@pytest.mark.slow
+def test_a_pass_says_that_no_crash_fell_between_the_writes_of_sqlite(upheld):
+    result = upheld("run", f"{SQLITE}:EXTRA", "--runs", "2", "--engine", "inline")
+    assert result.status == 0
+    assert "no crash fell between SQLite's writes" in " ".join(result.out.split())
+
+
 @pytest.mark.long
 def test_the_first_screen_shows_errors_and_untried_faults(upheld):
     result = upheld("run", f"{FILE}:SUPERVISED", "--engine", "inline")
