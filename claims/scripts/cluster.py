@@ -438,10 +438,12 @@ class SimulatedCluster:
         driver.begin_phase("final")
         # A read that is cut off before the recovery bound would say nothing about the node.
         timeout_ns = max(ending.plan.client_timeout_ns, ending.quiet_ns)
-        readers = self._final_readers()
+        readers = list(self._final_readers().items())
+        if len(readers) == 1:  # the checkers of convergence need two final reads to compare
+            readers *= 2
         for read in ending.plan_reads(self.history):
             driver.advance(driver.now + read.at_ns)
-            for client, node in readers.items():
+            for client, node in readers:
                 self._read_with_retries(client, replace(read, node=node, timeout_ns=timeout_ns))
 
     def _final_readers(self) -> dict[Hashable, str]:

@@ -227,6 +227,13 @@ def test_durable_finds_a_lost_overwrite(replay, name, verdict, status) -> None:
         assert replay(cluster) == status
 
 
+def test_durable_is_decided_on_one_node_with_one_client() -> None:
+    with cluster_of("SINGLE") as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        cluster.finish()
+        assert cluster.check("durable", "eventual")
+
+
 @pytest.mark.parametrize(("name", "action"), [("REGISTER", "write"), ("SET", "add")])
 def test_durable_knows_registers_and_sets(name, action) -> None:
     with cluster_of(name) as cluster:
