@@ -106,7 +106,7 @@ def describe_waiting(operation: Operation, evidence: Evidence, *, is_brief: bool
     """Return a line for each place where the client and the nodes waited when the operation timed out."""
     client = f"c{operation.session}"
     notes = (each for each in evidence.diagnostics if each.kind == WAITING and each.time == operation.completed_ns)
-    places = {each.node: each.facts for each in notes}
+    places = {each.node: [str(place) for place in each.facts] for each in notes}
     return [
         f"{machine} waits at {place}" + (f" ({count} times)" if count > 1 else "")
         for machine in dict.fromkeys((client, operation.node or client, *evidence.trace.nodes))

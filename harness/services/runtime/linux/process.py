@@ -12,15 +12,12 @@ from collections.abc import Callable
 from enum import IntEnum, auto
 from errno import EFAULT
 from os import pread
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import Any, Final, Literal
 
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..originals import pwrite, read, socket, write
 from .table import NUMBERS
-
-if TYPE_CHECKING:
-    from .descriptors import OpenFile
 
 Resume = Callable[[], int | None]
 Runtime = Literal["go", "executable"]
@@ -59,7 +56,7 @@ class Blocked(Exception):
     It is also repeated if `resume` returns None. `file` is that of its first argument, if it waits for that file.
     """
 
-    file: OpenFile | None = None
+    file: Any = None  # an `OpenFile`, whose module imports this one
 
     def __init__(self, is_ready: Callable[[], object], resume: Resume | None = None) -> None:
         self.is_ready = is_ready
