@@ -53,6 +53,11 @@ def _decide(evidence: Evidence, ending: ServiceEnding) -> Verdict:
         return verdict.with_reason(*verdict.parts, f"; {USE_A_MODEL}")
     if not isinstance(verdict, Upheld) or not is_cell:
         return verdict
+    return _decide_overwrites(verdict, evidence, record, model)
+
+
+def _decide_overwrites(verdict: Upheld, evidence: Evidence, record: RegisterRecord, model: BuiltinModel) -> Verdict:
+    """Return the `verdict` on keys that have converged, unless an overwrite was lost or may have been."""
     if not isinstance(verdict.witness, FinalValues):
         return Undecided(f"a lost overwrite is found only among plain writes and reads of one value; {USE_A_MODEL}")
     for writes in group_by(record.writes, element_of).values():
