@@ -92,16 +92,17 @@ class Pollable(OpenFile):
             return self.file.ready & events
 
         timeout_ns = self.timeout_ns(event)
-        until_ns = deadline_after(timeout_ns) if timeout_ns else NEVER
-
-        def finish() -> int | None:
-            if until_ns <= CLOCK.now_ns and not is_ready():
-                return done or -expiry
-            return resume() if resume else None
-
-        blocked = Blocked(is_ready, resume)
         if timeout_ns or done:
-            blocked = Wait(is_ready, finish, until_ns, on_signal=lambda: done or -EINTR)
+            until_ns = deadline_after(timeout_ns) if timeout_ns else NEVER
+
+            def finish() -> int | None:
+                if until_ns <= CLOCK.now_ns and not is_ready():
+                    return done or -expiry
+                return resume() if resume else None
+
+            blocked: Blocked = Wait(is_ready, finish, until_ns, on_signal=lambda: done or -EINTR)
+        else:
+            blocked = Blocked(is_ready, resume)
         blocked.file = self
         raise blocked
 
