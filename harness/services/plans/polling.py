@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from ....histories.event import Kind, Process
 from ....histories.evidence import Evidence
 from ....histories.history import HistoryBuilder
+from ....histories.trace import Note
 from ...plan import Phases, Plan
 from ...simulator.kernel import Kernel
 from ...simulator.run import Run, Simulator, evidence_of
@@ -30,15 +31,22 @@ class _WatchedHistory(HistoryBuilder):
     def add(self, process: Process, kind: Kind, action: str, **fields: Any) -> int:
         index = super().add(process, kind, action, **fields)
         is_completion = isinstance(process, int) and kind is not Kind.INVOKE
-        if is_completion and self._is_done(evidence_of(self._kernel, self._kernel.plan)):
+        if is_completion and self._is_done_now():
             self._kernel.stop()
         return index
 
+    def stops_at(self, note: Note) -> bool:
+        """Return whether to stop at this note. Clients send nothing to a cluster that crashes before it is ready."""
+        return note.kind == "crash" and bool(self._kernel.why_not_ready) and self._is_done_now()
+
+    def _is_done_now(self) -> bool:
+        return self._is_done(evidence_of(self._kernel, self._kernel.plan))
+
 
 def run_until(plan: Plan, system: System, is_done: Callable[[Evidence], bool]) -> Run:
-    """Run a plan, and stop it at the first completion of an operation after which `is_done` holds."""
+    """Run a plan, and stop it once `is_done` holds after an operation, or after a crash during the start."""
     history = _WatchedHistory(is_done)
-    return Simulator(system, history=history, on_begin=history.attach).run(plan)
+    return Simulator(system, watch=history.stops_at, history=history, on_begin=history.attach).run(plan)
 
 
 def ending_at(plan: Plan, last_ns: int) -> Plan:

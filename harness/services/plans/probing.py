@@ -36,7 +36,10 @@ from .samples import with_unique_values
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
-"""If every node still crashes after this wait, none is waiting for another, and more restarts only delay the error."""
+"""If every node still crashes after this wait, none is waiting for another, and more restarts only delay the error.
+
+A longer `time_scale` extends it.
+"""
 STARTUP_POLLS_NS: Final = (50 * MS, 500 * MS, *(each * SECOND for each in (1, 2, 3, 4, 6, 8, 12, 20, 30, 40)))
 RECOVERY_POLLS_NS: Final = (
     *range(SECOND // 8, SECOND, SECOND // 8),
@@ -217,7 +220,8 @@ class Probe:
         return tried >= len(self.targets) * len(self.samples)
 
     def _stays_down(self, evidence: Evidence, waited_ns: int) -> bool:
-        return waited_ns >= ALL_DOWN_WAIT_NS and len(_down_nodes(evidence)) == self.plan.nodes and not self.scale_ns
+        patience_ns = max(ALL_DOWN_WAIT_NS, STARTUP_MARGIN * self.scale_ns)
+        return waited_ns >= patience_ns and len(_down_nodes(evidence)) == self.plan.nodes
 
     def _poll(
         self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
@@ -290,7 +294,10 @@ def _is_answered(operation: Operation) -> bool:
 
 
 def _now_ns(evidence: Evidence) -> int:
-    return evidence.history[-1].time or 0
+    """Return the time of the latest event or crash."""
+    crashes_ns = [note.time for note in evidence.trace.of_kind("crash")]
+    events_ns = [evidence.history[-1].time or 0] if evidence.history else []
+    return max(crashes_ns + events_ns, default=0)
 
 
 def _down_nodes(evidence: Evidence) -> list[str]:

@@ -140,3 +140,24 @@ def test_shrinking_keeps_the_exception(name, kind):
 
 def test_a_required_recovery_is_measured_in_full():
     assert timing_of(group_of("PATIENT")).scale_ns >= 15 * SECOND
+
+
+@pytest.mark.parametrize(
+    ("options", "waited_s"),
+    [("", 4), ("ready=print", 4), ("ready=print, time_scale=2", 4), ("time_scale=5", 12)],
+)
+def test_servers_that_exit_at_every_start_are_reported_early(upheld, tmp_path, monkeypatch, options, waited_s):
+    (tmp_path / "server.py").write_text("raise SystemExit(1)")
+    description = tmp_path / "exiting.py"
+    description.write_text(
+        "import socket\nfrom upheld import Service\n"
+        "def ask(call, server): socket.create_connection((server.host, server.port))\n"
+        f"SERVICE = Service.from_command('python server.py {{port}}', ask, nodes=1, {options})"
+    )
+    runs = []
+    run = Simulator.run
+    monkeypatch.setattr(Simulator, "run", lambda self, plan: runs.append(run(self, plan)) or runs[-1])
+    result = upheld("run", str(description), "--engine", "inline")
+    assert result.status == 2
+    assert f"even {waited_s} s after the start" in " ".join(result.err.split())
+    assert max(each.ended_ns for each in runs) < (waited_s + 1) * SECOND
