@@ -296,6 +296,11 @@ def test_commas_inside_a_value_are_kept(layout, value):
     assert read(write_log([("a", "get", value, "5ms", 1)], LAYOUTS[layout]))[1].value == value
 
 
+@pytest.mark.parametrize("null", ["<nil>", "null", "None"])
+def test_a_comma_after_null_separates_pairs(null):
+    assert read(write_log([("a", "get", f"{null},", "5ms", 1)]))[1].value is None
+
+
 @pytest.mark.parametrize("brackets", ["()", "[]", "{}"])
 @pytest.mark.parametrize(("cell", "value"), [("<nil>", None), ("7", 7), ("[1, 2]", (1, 2))])
 def test_a_bracket_around_the_pairs_is_no_part_of_the_last_value(brackets, cell, value):

@@ -37,6 +37,7 @@ _ENCLOSED: Final = re.compile(rf"""(=(?:"(?:[^"\\]++|\\.)*+"|'(?:[^'\\=]++|\\.)*
 _SPACE_SEPARATOR: Final = re.compile(rf"\s{_NAME}")
 _SPACED_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?:\s++(?={_NAME})|\s*+$)")
 _BARE_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?={_NAME}|\s*+$)")
+_COMMA_AFTER_NULL: Final = re.compile(r"=(?:<nil>|null|None),(?!\S)")
 _BRACKETED_FIELDS: Final = re.compile(rf"([^=]*)[(\[{{]({_NAME}.*)[)\]}}]\s*")
 _BRACKET: Final = re.compile(r"[()\[\]{}]")
 _NEXT_WORD: Final = re.compile(r" \w+(?![\w=.-])")
@@ -184,11 +185,12 @@ def _without_punctuation(line: str) -> str:
 def _without_commas(line: str) -> str:
     """Return the line with spaces in place of the commas that separate its pairs.
 
-    A single comma may belong to a value. So may several in a line with spaces, as in `op=get key=cpu,host=a,zone=b`.
+    A single comma may belong to a value other than null. So may several in a line with spaces, as in
+    `op=get key=cpu,host=a,zone=b`.
     """
     _, _, outline = _ENCLOSED.sub("=", line).partition("=")
     comma = _SPACED_COMMA if _SPACE_SEPARATOR.search(outline) else _BARE_COMMA
-    if len(comma.findall(outline)) <= 1:
+    if len(comma.findall(outline)) <= 1 and not _COMMA_AFTER_NULL.search(outline):
         return line
     return comma.sub(lambda match: match[1] or " ", line)
 
