@@ -224,7 +224,7 @@ def _filter_account(report_input: ReportInput, machines: list[str], view: View) 
     """Return the entries of a service's account in the view's time, for these machines or else the view's nodes."""
     account = report_input.account
     if machines and not account:
-        raise UsageError(f"--machine: {report_input.path} is not a run of a Python service; use --node or --process")
+        raise UsageError(f"--machine: {report_input.path} is not a run of a simulated service; use --node or --process")
     known = sorted({*report_input.trace.nodes, *(each.machine for each in account)} - {""})
     if unknown := [name for name in machines if name not in known]:
         raise UsageError(f"--machine: the run has no machine {unknown[0]!r}; use one of {', '.join(known)}")
