@@ -106,7 +106,10 @@ class Probe:
         """Run the service until it is ready, which the measurements need, and return this probe."""
         polls = [each for at_ns in STARTUP_POLLS_NS for each in self._round(at_ns)]
         self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_startup_over)
-        if not (first_programming_error(self.polled.errors) or self._works(self.polled.evidence)):
+        evidence = self.polled.evidence
+        if not evidence.history.operations and self._stays_down(evidence, _now_ns(evidence)):
+            return self  # no request can have caused the crashes, so a later one would not help
+        if not (first_programming_error(self.polled.errors) or self._works(evidence)):
             self.startup = self.start_repeatedly()
         return self
 
@@ -266,8 +269,9 @@ class Probe:
         problem = (
             f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
         )
+        waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
         lines = [
-            f"{problem} without faults, even {run.plan.phases.final_ns / SECOND:g} s after the start",
+            f"{problem} without faults, even {waited_s:g} s after the start",
             *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
             *(describe_waiting(failed[-1], run.evidence) if failed else ()),
             *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),

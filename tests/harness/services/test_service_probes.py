@@ -147,7 +147,7 @@ def test_a_required_recovery_is_measured_in_full():
     [("", 4), ("ready=print", 4), ("ready=print, time_scale=2", 4), ("time_scale=5", 12)],
 )
 def test_servers_that_exit_at_every_start_are_reported_early(upheld, tmp_path, monkeypatch, options, waited_s):
-    (tmp_path / "server.py").write_text("raise SystemExit(1)")
+    (tmp_path / "server.py").write_text("import time\ntime.sleep(0.003)\nraise SystemExit(1)")
     description = tmp_path / "exiting.py"
     description.write_text(
         "import socket\nfrom upheld import Service\n"
@@ -159,5 +159,6 @@ def test_servers_that_exit_at_every_start_are_reported_early(upheld, tmp_path, m
     monkeypatch.setattr(Simulator, "run", lambda self, plan: runs.append(run(self, plan)) or runs[-1])
     result = upheld("run", str(description), "--engine", "inline")
     assert result.status == 2
-    assert f"even {waited_s} s after the start" in " ".join(result.err.split())
-    assert max(each.ended_ns for each in runs) < (waited_s + 1) * SECOND
+    assert "never succeeded without faults" in result.err
+    assert "n1 raised SystemExit" in result.err
+    assert waited_s * SECOND <= max(each.ended_ns for each in runs) < (waited_s + 4) * SECOND
