@@ -38,7 +38,7 @@ STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
 """If every node still crashes after this wait, none is waiting for another, and more restarts only delay the error.
 
-A longer `time_scale` extends it.
+With `time_scale`, the user may expect a slow start, so all of `STARTUP_WAITS_NS` are tried.
 """
 STARTUP_POLLS_NS: Final = (50 * MS, 500 * MS, *(each * SECOND for each in (1, 2, 3, 4, 6, 8, 12, 20, 30, 40)))
 RECOVERY_POLLS_NS: Final = (
@@ -223,7 +223,7 @@ class Probe:
         return tried >= len(self.targets) * len(self.samples)
 
     def _stays_down(self, evidence: Evidence, waited_ns: int) -> bool:
-        patience_ns = max(ALL_DOWN_WAIT_NS, STARTUP_MARGIN * self.scale_ns)
+        patience_ns = max(STARTUP_WAITS_NS[-1], STARTUP_MARGIN * self.scale_ns) if self.scale_ns else ALL_DOWN_WAIT_NS
         return waited_ns >= patience_ns and len(_down_nodes(evidence)) == self.plan.nodes
 
     def _poll(
@@ -267,7 +267,7 @@ class Probe:
         failed = [each for each in run.evidence.history.operations if each.action in actions]
         errors = Counter(str(each.error) for each in failed)
         problem = (
-            f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
+            f"{', '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
         )
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
         lines = [
