@@ -384,6 +384,32 @@ def test_a_key_that_is_read_in_part_gives_no_refutation():
     assert_undecided(read(*lines), "unquoted-values", Refuted)
 
 
+@pytest.mark.parametrize(
+    ("field", "read_line", "otherwise"),
+    [
+        ("key=x", READ % 2, Refuted),
+        ("value=2", READ % 2, Refuted),
+        ("key=x", READ.replace("%d", "null"), Upheld),  # a lost write
+    ],
+)
+def test_data_with_and_without_a_final_comma_decides_nothing(field, read_line, otherwise):
+    writes = [line.replace(field, f"{field},") for line in WRITES]
+    other_key = (READ % 1).replace("=x", "=y").replace("=3", "=4")
+    assert_undecided(read(*writes, read_line, other_key), "unquoted-values", otherwise)
+
+
+@pytest.mark.parametrize(("key", "value"), [("x", "2,"), ("2", "2,"), ("x,", "2")])
+def test_a_final_comma_that_is_always_there_is_data(key, value):
+    lines = [
+        line.replace("=x", f"={key}") for line in (WRITES[2].replace("=2 ", f"={value} "), READ.replace("%d", value))
+    ]
+    assert isinstance(check_linearizability(read(*lines)), Upheld)
+
+
+def test_a_quoted_final_comma_is_data():
+    assert isinstance(check_linearizability(read(WRITES[2].replace("=2 ", '="2," '), READ % 2)), Refuted)
+
+
 @pytest.mark.parametrize("text", ["(from the cache)", 'note="got key=x twice"'])
 def test_text_after_another_field_is_ignored(text):
     assert isinstance(check_linearizability(read(*WRITES, f"{READ % 2} {text}")), Upheld)

@@ -22,6 +22,7 @@ from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..log_lines import RowTemplate, find_template, repr_to_json, try_decode
 from ..parsing.cells import format_cell
 from ..parsing.duration_cells import has_unit
+from .final_commas import FinalCommas
 from .log_layout import Layout, Names, Requested, data_names, identifying_names, may_be_row, names_by_role
 from .log_rows import Record, collect_rows
 from .logger_times import has_only_duration, learn_layout
@@ -74,7 +75,10 @@ def read(source: Source, draft: PartialHistory) -> None:
     Raises:
         MalformedHistory: A field is missing, or a value is invalid and reading is not lenient.
     """
-    records, log = collect_rows(_records(source, draft), draft, is_text=True), draft.log_lines
+    commas = FinalCommas(tuple(draft.columns.items()))
+    records, log = collect_rows(_records(source, draft, commas), draft, is_text=True), draft.log_lines
+    for number in commas.find_separators(records):
+        draft.doubt_update(_SPLIT_VALUES, number)
     templates = {find_template(_pairs(line), line) for line in log.examples if log.short_rows}
     beginnings = {RowTemplate(message, names[:size]) for message, names in templates for size in range(len(names))}
     log.partial_rows = {line for each in beginnings for line in log.short_rows.get(each, ())}
@@ -83,7 +87,7 @@ def read(source: Source, draft: PartialHistory) -> None:
     records.end()
 
 
-def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
+def _records(source: Source, draft: PartialHistory, commas: FinalCommas) -> Iterator[Record]:
     """Yield the record of each line, and report broken rows."""
     row_names: Names = ()
     shapes: set[tuple[str, ...]] = set()
@@ -102,6 +106,8 @@ def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
                     continue
                 if not is_plain:
                     _restore_unit(line, pairs, requested)
+                if "," in line:
+                    commas.add(number, dict(_PAIR.findall(line)))
                 row_names = names
                 shapes.add(_shape(pairs))
             if line.strip():
