@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// pause is long because the default handler logs whole seconds.
+const pause = 3100 * time.Millisecond
+
 var (
 	lock  sync.Mutex
 	store = map[string]any{}
@@ -35,6 +38,9 @@ func main() {
 	slog.Info("connected")
 	call(store, 0, "get", nil)
 	call(store, 0, "put", -1)
+	if os.Args[2] == "stale" {
+		time.Sleep(pause) // so that the times alone show that -1 is overwritten
+	}
 	var clients sync.WaitGroup
 	for client := 0; client < 4; client++ {
 		clients.Add(1)
@@ -48,7 +54,7 @@ func main() {
 	}
 	clients.Wait()
 	if os.Args[2] == "stale" {
-		time.Sleep(3100 * time.Millisecond) // the default handler logs whole seconds
+		time.Sleep(pause)
 		call(map[string]any{"x": -1}, 4, "get", nil)
 	}
 }
