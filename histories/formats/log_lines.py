@@ -116,6 +116,7 @@ class LogLines:
 
     Attributes:
         is_log: Whether the file shows that a logger wrote it, so that it may have other output.
+        has_final_commas: Whether an unquoted key or value ends in a comma, which may be a separator instead.
         damaged: The lines that a reader found damaged, by number. The text is empty if it proves nothing.
         updated_keys: By the name of a coverage entry, the keys that its lines may have updated. None means any key.
         error_rows: The lines of the rows that the logger marks as warnings or errors.
@@ -125,7 +126,7 @@ class LogLines:
     """
 
     def __init__(self) -> None:
-        self.is_log = False
+        self.is_log = self.has_final_commas = False
         self.damaged: dict[int, str] = {}
         self.updated_keys = defaultdict[str, set[str | None]](set)
         self.error_rows: set[int] = set()

@@ -1,19 +1,24 @@
-"""Keys that are probably one key in two spellings. Checked apart, they would hide the violations between them."""
+"""Keys or values that are probably one in two spellings. Checked apart, they would hide or invent violations."""
 
 from __future__ import annotations
 
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Final
 
 import numpy as np
 
-from ..columnar.columns import ABSENT, Columns, distinct_codes
+from ..columnar.columns import ABSENT, Codes, Columns, distinct_codes
 from ..coverage import CoverageEntry
+from ..errors import MalformedHistory
+from ..event import Missing
 from ..header import key_name
 from ..io.encodings import CODE_PAGE
-from ..values import to_json
+from ..values import Value, to_json
+from .log_lines import repr_to_json
+from .parsing.cells import parse_cell
 
 _DASH_BEFORE_DIGIT: Final = re.compile("[\u2010-\u2015\u2212](?=[0-9])")
 _CONSOLE_CODE_PAGES: Final = ("cp437", "cp850", "mac_roman")
@@ -58,3 +63,35 @@ def find_keys_of_two_types(columns: Columns, lines: Sequence[int]) -> Iterator[C
             remedy="record each key with the same type in all files, or convert the keys with --parse",
             ambiguous_events=tuple(columns.index[rows].tolist()),
         )
+
+
+def find_final_commas(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
+    """Yield one entry for all keys and values that appear both with and without a final comma."""
+    keys, values = (_find_comma_pairs(column, columns.values) for column in (columns.key, columns.value))
+    is_ambiguous = np.isin(columns.key, [*keys, *keys.values()]) | np.isin(columns.value, [*values, *values.values()])
+    if is_ambiguous.any():
+        column, code = (columns.key, min(keys)) if keys else (columns.value, min(values))
+        yield CoverageEntry(
+            kind="value",
+            name="final-commas",
+            treatment="unchecked",
+            reason=f"{to_json(columns.values[code])} also appears without its comma, which may be a separator",
+            line=lines[int(np.argmax(column == code))],
+            remedy="put it in double quotes, with the comma inside them only if it is data",
+            ambiguous_events=tuple(columns.index[is_ambiguous].tolist()),
+        )
+
+
+def _find_comma_pairs(column: Codes, table: Sequence[Value]) -> dict[int, int]:
+    """Map the code of each text with a final comma to that of the same value without it, if the column has both."""
+    used = {code: table[code] for code in distinct_codes(column[column != ABSENT])}
+    codes = {key_name(value): code for code, value in used.items()}
+    pairs = {}
+    for code, value in used.items():
+        if isinstance(value, str) and value.endswith(","):
+            cell = repr_to_json(value[:-1]) if value.startswith(("[", "{")) else value[:-1]
+            with suppress(MalformedHistory):  # without the comma, it would be no valid cell
+                other = parse_cell(cell)
+                if not isinstance(other, Missing) and key_name(other) in codes:
+                    pairs[code] = codes[key_name(other)]
+    return pairs

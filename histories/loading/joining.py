@@ -17,7 +17,7 @@ from ..errors import UsageError, input_error
 from ..event import Event
 from ..formats.codec import PartialHistory
 from ..formats.log_lines import mark_explainable
-from ..formats.lookalikes import find_keys_of_two_types, find_lookalike_keys
+from ..formats.lookalikes import find_final_commas, find_keys_of_two_types, find_lookalike_keys
 from ..header import EMPTY_HEADER, Header
 from ..history import History
 from ..tally import Tally
@@ -51,9 +51,11 @@ def join(parts: Sequence[Part]) -> History:
         offset += len(history)
     columns = History.of_events(_events(parts)).columns
     lines = [line for history in histories for line in history.lines]
+    has_final_commas = any(part.draft.log_lines.has_final_commas for part in parts)
     lookalikes = (
         *find_lookalike_keys(columns, lines, is_code_page=any(part.draft.is_code_page for part in parts)),
         *find_keys_of_two_types(columns, lines),
+        *(find_final_commas(columns, lines) if has_final_commas else ()),
     )
     entries = mark_explainable(tally.entries(), [part.draft.log_lines for part in parts], columns)
     return History(

@@ -296,7 +296,7 @@ def test_commas_inside_a_value_are_kept(layout, value):
     assert read(write_log([("a", "get", value, "5ms", 1)], LAYOUTS[layout]))[1].value == value
 
 
-@pytest.mark.parametrize("null", ["<nil>", "null", "None"])
+@pytest.mark.parametrize("null", ["<nil>", "null", "None", "nil", "NULL"])
 def test_a_comma_after_null_separates_pairs(null):
     assert read(write_log([("a", "get", f"{null},", "5ms", 1)]))[1].value is None
 

@@ -384,18 +384,51 @@ def test_a_key_that_is_read_in_part_gives_no_refutation():
     assert_undecided(read(*lines), "unquoted-values", Refuted)
 
 
-@pytest.mark.parametrize(
-    ("field", "read_line", "otherwise"),
-    [
-        ("key=x", READ % 2, Refuted),
-        ("value=2", READ % 2, Refuted),
-        ("key=x", READ.replace("%d", "null"), Upheld),  # a lost write
-    ],
-)
-def test_data_with_and_without_a_final_comma_decides_nothing(field, read_line, otherwise):
-    writes = [line.replace(field, f"{field},") for line in WRITES]
+@pytest.mark.parametrize("field", ["client=A", "op=put", "start=200"])
+@pytest.mark.parametrize(("result", "expected"), [("2", Upheld), ("1", Refuted), ("null", Refuted)])
+def test_a_comma_after_a_field_without_data_is_a_separator(field, result, expected):
+    history = read(*(line.replace(field, f"{field},") for line in WRITES), READ.replace("%d", result))
+    assert isinstance(check_linearizability(history), expected)
+    assert {event.process for event in history} == {"A", "B"}
+
+
+@pytest.mark.parametrize(("written", "result"), [("2,", "2"), ("2", "2,"), ("2.0,", "2")])
+@pytest.mark.parametrize("is_joined", [False, True])
+def test_values_with_and_without_a_final_comma_decide_nothing(tmp_path, written, result, is_joined):
+    lines = [WRITES[2].replace("=2 ", f"={written} "), READ.replace("%d", result)]
+    paths = [tmp_path / "writer.log", tmp_path / "reader.log"]
+    for path, line in zip(paths, lines, strict=True):
+        path.write_text(f"{line}\n")
+    assert_undecided(read_history(paths) if is_joined else read(*lines), "final-commas", Refuted)
+
+
+@pytest.mark.parametrize(("result", "otherwise"), [("2", Refuted), ("null", Upheld)])
+@pytest.mark.parametrize("key", ["x", "7", "['x']"])
+def test_a_key_with_and_without_a_final_comma_decides_nothing(key, result, otherwise):
+    writes = [line.replace("key=x", f"key={key},") for line in WRITES]
+    read_line = READ.replace("%d", result).replace("key=x", f"key={key}")
     other_key = (READ % 1).replace("=x", "=y").replace("=3", "=4")
-    assert_undecided(read(*writes, read_line, other_key), "unquoted-values", otherwise)
+    assert_undecided(read(*writes, read_line, other_key), "final-commas", otherwise)
+
+
+def test_a_final_comma_in_a_start_row_is_doubted():
+    start = "msg=began client=A op=put key=x value=2, start=200"
+    assert_undecided(read(start, WRITES[2].replace(" value=2", ""), READ % 2), "final-commas", Refuted)
+
+
+@pytest.mark.parametrize(("result", "expected"), [("1,2,", Upheld), ("2,", Refuted)])
+def test_appended_commas_are_data(result, expected):
+    appends = [line.replace("put", "append").replace(" start", ", result=OK start") for line in WRITES[::2]]
+    assert isinstance(check_linearizability(read(*appends, READ.replace("%d", result))), expected)
+
+
+def test_a_final_comma_on_another_key_leaves_a_refutation():
+    other_key = [WRITES[1].replace("=1 ", "=7, "), (READ % 7).replace("=x", "=y").replace("=3", "=4")]
+    assert isinstance(check_linearizability(read(*WRITES[::2], READ % 1, *other_key)), Refuted)
+
+
+def test_a_final_comma_on_a_skipped_line_changes_nothing():
+    assert isinstance(check_linearizability(read(*WRITES, "msg=slow op=get key=x, duration=5ms", READ % 2)), Upheld)
 
 
 @pytest.mark.parametrize(("key", "value"), [("x", "2,"), ("2", "2,"), ("x,", "2")])

@@ -36,6 +36,11 @@ def is_empty(cell: Any) -> bool:
     return cell is None or cell is MISSING or (type(cell) is str and not cell.strip())
 
 
+def is_null(cell: str) -> bool:
+    """Return whether a cell is empty or a spelling of null."""
+    return cell in _LITERALS and is_empty(_LITERALS[cell])
+
+
 def parse_cell(cell: str, depth_max: int = DEPTH_MAX) -> Value | Missing:
     """Parse a cell. Return MISSING if it is empty.
 

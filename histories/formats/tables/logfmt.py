@@ -20,9 +20,8 @@ from ..codec import PartialHistory
 from ..line_based.fields import damaged_line_error, decode_lines
 from ..line_based.truncation import TRUNCATION_HINT, find_truncated_cell
 from ..log_lines import RowTemplate, find_template, repr_to_json, try_decode
-from ..parsing.cells import format_cell
+from ..parsing.cells import format_cell, is_null
 from ..parsing.duration_cells import has_unit
-from .final_commas import FinalCommas
 from .log_layout import Layout, Names, Requested, data_names, identifying_names, may_be_row, names_by_role
 from .log_rows import Record, collect_rows
 from .logger_times import has_only_duration, learn_layout
@@ -38,7 +37,7 @@ _ENCLOSED: Final = re.compile(rf"""(=(?:"(?:[^"\\]++|\\.)*+"|'(?:[^'\\=]++|\\.)*
 _SPACE_SEPARATOR: Final = re.compile(rf"\s{_NAME}")
 _SPACED_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?:\s++(?={_NAME})|\s*+$)")
 _BARE_COMMA: Final = re.compile(rf"{_ENCLOSED.pattern}|,(?={_NAME}|\s*+$)")
-_COMMA_AFTER_NULL: Final = re.compile(r"=(?:<nil>|null|None),(?!\S)")
+_FINAL_COMMA: Final = re.compile(r",(?!\S)")
 _BRACKETED_FIELDS: Final = re.compile(rf"([^=]*)[(\[{{]({_NAME}.*)[)\]}}]\s*")
 _BRACKET: Final = re.compile(r"[()\[\]{}]")
 _NEXT_WORD: Final = re.compile(r" \w+(?![\w=.-])")
@@ -65,7 +64,8 @@ def recognize(head: bytes) -> bool:
 
 def find_layout(head: bytes, columns: Mapping[str, str]) -> Layout:
     """Return the layout of the logfmt records in `head`."""
-    lines = map(_without_punctuation, head.decode(errors="replace").split("\n"))
+    requested = tuple(columns.items())
+    lines = (_without_punctuation(line, requested) for line in head.decode(errors="replace").split("\n"))
     return learn_layout([(_pairs(line), line) for line in lines], columns)
 
 
@@ -75,10 +75,7 @@ def read(source: Source, draft: PartialHistory) -> None:
     Raises:
         MalformedHistory: A field is missing, or a value is invalid and reading is not lenient.
     """
-    commas = FinalCommas(tuple(draft.columns.items()))
-    records, log = collect_rows(_records(source, draft, commas), draft, is_text=True), draft.log_lines
-    for number in commas.find_separators(records):
-        draft.doubt_update(_SPLIT_VALUES, number)
+    records, log = collect_rows(_records(source, draft), draft, is_text=True), draft.log_lines
     templates = {find_template(_pairs(line), line) for line in log.examples if log.short_rows}
     beginnings = {RowTemplate(message, names[:size]) for message, names in templates for size in range(len(names))}
     log.partial_rows = {line for each in beginnings for line in log.short_rows.get(each, ())}
@@ -87,14 +84,14 @@ def read(source: Source, draft: PartialHistory) -> None:
     records.end()
 
 
-def _records(source: Source, draft: PartialHistory, commas: FinalCommas) -> Iterator[Record]:
+def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
     """Yield the record of each line, and report broken rows."""
     row_names: Names = ()
     shapes: set[tuple[str, ...]] = set()
     requested = tuple(draft.columns.items())
     for first, lines in source.batches():
         for number, text in enumerate(decode_lines(lines, first).split("\n"), first):
-            line = _without_punctuation(text)
+            line = _without_punctuation(text, requested)
             pairs = _pairs(line)
             names = tuple(pairs)
             if number == source.number and not source.complete and _may_be_cut(line, pairs, shapes):
@@ -106,8 +103,8 @@ def _records(source: Source, draft: PartialHistory, commas: FinalCommas) -> Iter
                     continue
                 if not is_plain:
                     _restore_unit(line, pairs, requested)
-                if "," in line:
-                    commas.add(number, dict(_PAIR.findall(line)))
+                if "," in line and _has_data_with_final_comma(line, requested):
+                    draft.log_lines.has_final_commas = True
                 row_names = names
                 shapes.add(_shape(pairs))
             if line.strip():
@@ -180,25 +177,35 @@ def _check_last_line(records: RecordTable, draft: PartialHistory) -> None:
         )
 
 
-def _without_punctuation(line: str) -> str:
+def _without_punctuation(line: str, requested: Requested) -> str:
     """Return the line without the brackets around all of its pairs, and without the commas between them."""
     match = _BRACKETED_FIELDS.fullmatch(line) if line.rstrip().endswith((")", "]", "}")) else None
     if match and not _BRACKET.search(_ENCLOSED.sub("=", match[2])):
         line = f"{match[1]} {match[2]}"
-    return _without_commas(line) if "," in line else line
+    return _without_commas(line, requested) if "," in line else line
 
 
-def _without_commas(line: str) -> str:
+def _without_commas(line: str, requested: Requested) -> str:
     """Return the line with spaces in place of the commas that separate its pairs.
 
-    A single comma may belong to a value other than null. So may several in a line with spaces, as in
+    A single comma may end a key or value, as in `op=append value=1,`. In a line with spaces, several may be inside a field, as in
     `op=get key=cpu,host=a,zone=b`.
     """
     _, _, outline = _ENCLOSED.sub("=", line).partition("=")
     comma = _SPACED_COMMA if _SPACE_SEPARATOR.search(outline) else _BARE_COMMA
-    if len(comma.findall(outline)) <= 1 and not _COMMA_AFTER_NULL.search(outline):
+    count = len(comma.findall(outline))
+    if count == 0 or (count == 1 and _has_data_with_final_comma(line, requested)):
         return line
     return comma.sub(lambda match: match[1] or " ", line)
+
+
+def _has_data_with_final_comma(line: str, requested: Requested) -> bool:
+    """Return whether a key, argument or result ends in a comma that may be data. One after null is a separator."""
+    if not _FINAL_COMMA.search(line):
+        return False
+    pairs = dict(_PAIR.findall(line))
+    texts = (pairs[name][:-1] for name in data_names(tuple(pairs), requested) if pairs[name].endswith(","))
+    return any(not is_null(_cell(text)) for text in texts)
 
 
 def _pairs(line: str) -> dict[str, str]:
