@@ -267,7 +267,7 @@ class Probe:
         failed = [each for each in run.evidence.history.operations if each.action in actions]
         errors = Counter(str(each.error) for each in failed)
         problem = (
-            f"{', '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
+            f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
         )
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
         lines = [

@@ -146,7 +146,9 @@ def test_a_required_recovery_is_measured_in_full():
     ("options", "waited_s"),
     [("", 4), ("ready=print", 4), ("ready=print, time_scale=2", 40), ("time_scale=5", 40)],
 )
-def test_servers_that_exit_at_every_start_are_reported_early(upheld, tmp_path, monkeypatch, options, waited_s):
+def test_servers_that_exit_at_every_start_are_reported_after_the_longest_wait(
+    upheld, tmp_path, monkeypatch, options, waited_s
+):
     (tmp_path / "server.py").write_text("import time\ntime.sleep(0.003)\nraise SystemExit(1)")
     description = tmp_path / "exiting.py"
     description.write_text(
