@@ -1,4 +1,4 @@
-"""Keys or values that are probably one in two spellings. Checked apart, they would hide or invent violations."""
+"""Finds keys and values that may be spelled in two ways. Treating them as different could give a wrong verdict."""
 
 from __future__ import annotations
 

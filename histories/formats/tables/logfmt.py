@@ -103,8 +103,8 @@ def _records(source: Source, draft: PartialHistory) -> Iterator[Record]:
                     continue
                 if not is_plain:
                     _restore_unit(line, pairs, requested)
-                if "," in line and _has_data_with_final_comma(line, requested):
-                    draft.log_lines.has_final_commas = True
+                if "," in line and not draft.log_lines.has_final_commas:
+                    draft.log_lines.has_final_commas = _has_data_with_final_comma(line, requested)
                 row_names = names
                 shapes.add(_shape(pairs))
             if line.strip():
@@ -188,8 +188,8 @@ def _without_punctuation(line: str, requested: Requested) -> str:
 def _without_commas(line: str, requested: Requested) -> str:
     """Return the line with spaces in place of the commas that separate its pairs.
 
-    A single comma may end a key or value, as in `op=append value=1,`. In a line with spaces, several may be inside a field, as in
-    `op=get key=cpu,host=a,zone=b`.
+    A single comma may end a key or value, as in `op=append value=1,`. In a line with spaces, several may be inside a
+    field, as in `op=get key=cpu,host=a,zone=b`.
     """
     _, _, outline = _ENCLOSED.sub("=", line).partition("=")
     comma = _SPACED_COMMA if _SPACE_SEPARATOR.search(outline) else _BARE_COMMA
