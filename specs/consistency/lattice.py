@@ -6,7 +6,7 @@ one.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import cache
 from typing import Final, Literal, TypeAlias
 
@@ -22,6 +22,11 @@ Word: TypeAlias = Literal["upheld", "refuted"]
 ATOMIC_VIEW: Final = "isolation.monotonic-atomic-view"
 """It explains another level only if nothing else does. All its cycles are named `non-monotonic-read`, whereas the stronger
 levels tell fractured reads, non-repeatable reads and phantoms apart, and saved runs identify a failure by that name."""
+
+CAUSAL_ORDERS: Final = frozenset(
+    {"causal.weak", "session.monotonic-writes", "session.writes-follow-reads", "session.three.local"}
+)
+"""The weakest models that forbid a reader to see a write to one key without an earlier write to another."""
 
 
 class Conclusion(msgspec.Struct, frozen=True):
@@ -73,6 +78,15 @@ def weaker(name: str) -> frozenset[str]:
 def stronger(name: str) -> frozenset[str]:
     """Return the other models that imply `name`."""
     return frozenset(other for other in MODELS if name in weaker(other))
+
+
+def involves_causality(models: Iterable[str]) -> bool:
+    """Return whether a test of these models needs writes that depend on each other.
+
+    Linearizability implies causality, but does not count: it is already violated by the stale read of one write.
+    """
+    implied = {each for name in models for each in (name, *weaker(name))}
+    return "linearizable" not in implied and not implied.isdisjoint(CAUSAL_ORDERS)
 
 
 def refuting(name: str) -> tuple[str, ...]:
