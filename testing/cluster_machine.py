@@ -1,8 +1,9 @@
 """A Hypothesis state machine that drives a `SimulatedCluster`.
 
 Each example is one script, which is checked in `teardown`. Hypothesis knows only passing, failing and rejected examples,
-so the verdicts map as follows: refuted fails, vacuous is rejected, and any other undecided verdict is kept in a `_Tally`.
-`ClusterMachine.run` reads that at the end, because it must neither be shrunk nor hide a later refutation.
+so the verdicts map as follows: refuted fails, vacuous is rejected, and any other undecided verdict is kept in the
+`ClusterSearch`. `ClusterMachine.run` reads that at the end, because it must neither be shrunk nor hide a later
+refutation.
 
 Deleting a step changes the timing of all later ones, so Hypothesis may be unable to shrink a failure that depends on a
 race. If the shrunk example is still long, `run` therefore searches once more, among short examples only.
@@ -12,28 +13,27 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Collection, Hashable, Mapping
-from contextvars import ContextVar
-from dataclasses import dataclass, field
 from itertools import combinations, count
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
 import hypothesis
 from hypothesis import strategies as st
-from hypothesis.control import current_build_context
-from hypothesis.errors import HypothesisException, Unsatisfiable
-from hypothesis.stateful import RuleBasedStateMachine, precondition, rule, run_state_machine_as_test
+from hypothesis.errors import HypothesisException, StopTest, Unsatisfiable
+from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from ..claims.scripts.calls import StartedCall
+from ..claims.scripts.checking import ClusterCheckResult
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
 from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.plan import Fences
-from ..harness.services.host import sharing_servers
 from ..harness.services.plans.faults import POWER_LOSS, fault_kinds, has_power_loss
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..histories.truth import UndecidedError
+from .causal_chain import cut_link, list_routes, needs_chain, run_chain
+from .cluster_search import ClusterSearch, current_search, is_final_example
 
 __all__ = ["ClusterMachine", "any_node"]
 
@@ -50,31 +50,6 @@ any_node: Final = st.runner().flatmap(
     lambda machine: st.sampled_from(targets_of(machine.cluster.system) or machine.cluster.nodes)
 )
 """The strategy for a node of the machine's cluster, as in `@rule(node=any_node)`. It keeps to a service's `targets`."""
-
-
-@dataclass
-class _Tally:
-    """What the examples of one test have shown.
-
-    Attributes:
-        vacuous: The result of the last vacuous example, or "".
-        undecided: The result of the first example that was undecided for another reason, or "".
-        called, succeeded: The actions that were called, and those that succeeded.
-        error: What Hypothesis raised, or None.
-        failed: The cluster of the shrunk example, or None if there is none.
-        failed_steps: The number of steps of that example.
-    """
-
-    vacuous: str = ""
-    undecided: str = ""
-    called: set[str] = field(default_factory=set)
-    succeeded: set[str] = field(default_factory=set)
-    error: Exception | None = None
-    failed: SimulatedCluster | None = None
-    failed_steps: int = 0
-
-
-_tally: Final[ContextVar[_Tally | None]] = ContextVar("tally", default=None)
 
 
 class ClusterMachine(RuleBasedStateMachine):
@@ -100,7 +75,8 @@ class ClusterMachine(RuleBasedStateMachine):
         system, suite, nodes, seed, variant, mutants, settings, timeout, determinism, validate_calls: As for
             `SimulatedCluster`. A file is relative to the module of the class.
         checks: The consistency models or claims to check. Default: the system's claims. If one of them may need
-            final reads, each example ends with `SimulatedCluster.finish`.
+            final reads, each example ends with `SimulatedCluster.finish`. If they involve causality, some examples end
+            with a cause and its effect on two keys, across a cut link.
         model: As for `SimulatedCluster.check`.
         faults: Which of partition, crash and pause to inject. Default: those that the system's budget allows.
             A service also has power-loss, and its default is its own `faults`.
@@ -136,6 +112,8 @@ class ClusterMachine(RuleBasedStateMachine):
         cls = type(self)
         if cls.system is None:
             raise UsageError(f'{cls.__name__} needs a class attribute such as system = "raft-kv"')
+        if search := current_search():
+            search.begin_example()
         self.cluster = SimulatedCluster(
             cls.system,
             suite=cls.suite,
@@ -153,10 +131,13 @@ class ClusterMachine(RuleBasedStateMachine):
         self._never_crash = set(planner.service.never_crash if planner else ())
         try:
             kinds = self._choose_fault_kinds()
+            self._routes = self._choose_routes() if "partition" in kinds else []
         except BaseException:  # Hypothesis does not tear down a machine that it could not create
             self.cluster.close()
             raise
         self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
+        self._may_lose = "loss" in kinds
+        self._route: tuple[str, str, str] | None = None
         self._values = count(1)
         self._steps = -1
         self._calls: list[tuple[str, StartedCall]] = []
@@ -179,7 +160,20 @@ class ClusterMachine(RuleBasedStateMachine):
             raise UsageError(
                 f"faults may list {', '.join(known)}; for {min(unknown)!r}, add a rule that calls self.cluster.inject"
             )
-        return kinds | {"reboot"} if "crash" in kinds else kinds
+        if "crash" in kinds:
+            kinds.add("reboot")
+        if "partition" in kinds:
+            kinds.add("cut")
+        if self.faults is None and "loss" in allowed:  # only a causal chain loses messages
+            kinds.add("loss")
+        return kinds
+
+    def _choose_routes(self) -> list[tuple[str, str, str]]:
+        """Return the routes of a causal chain, or [] if the checks need none."""
+        cluster = self.cluster
+        if not needs_chain(as_names(self.checks), cluster.plan, cluster._found.registry):  # noqa: SLF001
+            return []
+        return list_routes(targets_of(cluster.system) or cluster.nodes)
 
     @classmethod
     def run(cls, settings: hypothesis.settings | None = None) -> None:
@@ -192,36 +186,27 @@ class ClusterMachine(RuleBasedStateMachine):
             report_multiple_bugs=False,  # only one run is saved
             phases=set(given.phases) - {hypothesis.Phase.explain},  # it points into the checkers
         )
-        tally = cls._search(chosen)
-        if tally.failed_steps > SHORT_STEPS_MAX and hypothesis.Phase.shrink in chosen.phases:
+        search = ClusterSearch(cls, chosen)
+        search.run()
+        if search.failure and search.failure.steps > SHORT_STEPS_MAX and hypothesis.Phase.shrink in chosen.phases:
             # The database would drop the long example, which cannot fail in so few steps.
-            short = cls._search(hypothesis.settings(chosen, stateful_step_count=SHORT_STEPS_MAX, database=None))
-            if short.failed is not None and type(short.error) is type(tally.error):
-                tally = short
-        if isinstance(tally.error, Unsatisfiable) and tally.vacuous:
-            tally.undecided = f"no example could have been refuted. The last one was\n{tally.vacuous}"
-        elif tally.error is not None:
-            if tally.failed is not None:
-                _save(tally.failed, tally.error)
-            raise tally.error
-        if not tally.undecided and (refused := tally.called - tally.succeeded):
-            tally.undecided = f"no call of {', '.join(sorted(refused))} succeeded in any example"
-        if tally.undecided:
+            short_settings = hypothesis.settings(chosen, stateful_step_count=SHORT_STEPS_MAX, database=None)
+            short = ClusterSearch(cls, short_settings, is_shrinking=True)
+            short.run()
+            if short.failure is not None and type(short.error) is type(search.error):
+                search = short
+        undecided = search.undecided
+        if isinstance(search.error, Unsatisfiable) and search.vacuous:
+            undecided = f"no example could have been refuted. The last one was\n{search.vacuous}"
+        elif search.error is not None:
+            if search.failure is not None:
+                _save(search.failure.cluster, search.error)
+            raise search.error
+        if not undecided and (refused := search.called - search.succeeded):
+            undecided = f"no call of {', '.join(sorted(refused))} succeeded in any example"
+        if undecided:
             track(None)
-            raise UndecidedError(f"{cls.__name__} is undecided: {tally.undecided}")
-
-    @classmethod
-    def _search(cls, settings: hypothesis.settings) -> _Tally:
-        tally = _Tally()
-        token = _tally.set(tally)
-        try:
-            with sharing_servers():
-                run_state_machine_as_test(cls, settings=settings)  # type: ignore[no-untyped-call, unused-ignore]
-        except Exception as error:  # noqa: BLE001  # `run` raises it
-            tally.error = error
-        finally:
-            _tally.reset(token)
-        return tally
+            raise UndecidedError(f"{cls.__name__} is undecided: {undecided}")
 
     def check_invariants(self, *arguments: Any, **keywords: Any) -> None:
         """Count the steps. Hypothesis calls this before the first step and after each one that returns."""
@@ -254,10 +239,12 @@ class ClusterMachine(RuleBasedStateMachine):
     @precondition(lambda self: self._faults)
     @rule(fault=st.runner().flatmap(lambda machine: st.sampled_from(machine._faults)))  # noqa: SLF001
     def inject(self, fault: tuple[str, ...]) -> None:
-        """Cut some nodes off from the others, pause a node, or crash or reboot nodes if the budget allows one more."""
+        """Cut some nodes off, cut one link, pause a node, or crash or reboot nodes if the budget allows one more."""
         kind, *nodes = fault
         if kind == "partition":
             self.cluster.partition(nodes)
+        elif kind == "cut":
+            self.cluster.partition(cut=cut_link(*nodes))
         elif kind in {"reboot", POWER_LOSS}:
             for node in nodes:
                 if node in self.cluster.running and self._may_crash(node):
@@ -284,6 +271,12 @@ class ClusterMachine(RuleBasedStateMachine):
         """Let time pass."""
         self.cluster.sleep(seconds)
 
+    @precondition(lambda self: self._routes)
+    @rule(route=st.runner().flatmap(lambda machine: st.sampled_from(machine._routes)))  # noqa: SLF001
+    def end_with_causal_chain(self, route: tuple[str, str, str]) -> None:
+        """After the last step, write a cause at the first node and its effect at the second, and read at the third."""
+        self._route = route
+
     def _may_crash(self, node: str) -> bool:
         if node in self._never_crash:
             return False
@@ -298,6 +291,8 @@ class ClusterMachine(RuleBasedStateMachine):
             type(self).teardown(self)
         finally:
             self.cluster.close()
+            if search := current_search():
+                search.charge(self.cluster, self._steps)
         if not self._is_torn_down and sys.exc_info()[1] in (None, self._outer_error):
             track(None)
             raise UndecidedError(
@@ -309,46 +304,43 @@ class ClusterMachine(RuleBasedStateMachine):
         self._is_torn_down = True
         error = sys.exc_info()[1]
         if error is not None and error is not self._outer_error:  # a rule has failed, or Hypothesis ends the example
-            self._keep_if_final(error)
+            self._record_failure(error)
             return
         try:
             self._check()
         except Exception as failure:
-            self._keep_if_final(failure)
+            self._record_failure(failure)
             raise
 
     def _check(self) -> None:
-        result = self.cluster.check(*as_names(self.checks), model=self.model)
+        result = self._check_run()
         if result.needs_finish and result.verdict != "refuted":
             self.cluster.finish()
-            result = self.cluster.check(*as_names(self.checks), model=self.model)
-        tally = _tally.get()
-        if tally is not None:
-            tally.called.update(action for action, _ in self._calls)
-            tally.succeeded.update(action for action, call in self._calls if call.outcome == "ok")
-        if result.verdict == "upheld":
-            return
+            result = self._check_run()
+        if self._route is not None and result.verdict != "refuted":
+            run_chain(self.cluster, self._route, may_lose=self._may_lose)
+            # Only a refutation counts. Otherwise the chain would make up for rules that test nothing.
+            if (with_chain := self._check_run()).verdict == "refuted":
+                result = with_chain
+        search = current_search()
+        if search is not None:
+            search.add_result(result, self._calls)
         if result.is_vacuous and hypothesis.currently_in_test_context():
-            if tally is not None:
-                tally.vacuous = str(result)
             hypothesis.reject()
-        if result.verdict == "refuted" or tally is None:
+        if result.verdict == "refuted" or search is None:
             bool(result)  # raises the same error as `assert result`, also under `python -O`
-        else:
-            tally.undecided = tally.undecided or f"an example could not be checked\n{result}"
 
-    def _keep_if_final(self, error: BaseException) -> None:
-        """Hand the shrunk example to `run`, or save it if the machine was started in another way."""
-        if not isinstance(error, Exception) or isinstance(error, HypothesisException):
+    def _check_run(self) -> ClusterCheckResult:
+        return self.cluster.check(*as_names(self.checks), model=self.model)
+
+    def _record_failure(self, error: BaseException) -> None:
+        """Hand a failed example to the search, or save the shrunk one if the machine was started in another way."""
+        if isinstance(error, HypothesisException | StopTest):
             return
-        if not (hypothesis.currently_in_test_context() and current_build_context().is_final):
-            return
-        tally = _tally.get()
-        if tally is None:
+        if search := current_search():
+            search.add_failure(error, self.cluster, self._steps)
+        elif isinstance(error, Exception) and is_final_example():
             _save(self.cluster, error)
-        else:
-            tally.failed = self.cluster
-            tally.failed_steps = self._steps
 
 
 def _save(cluster: SimulatedCluster, error: Exception) -> None:
@@ -363,6 +355,8 @@ def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
     """Return each fault as its kind and its nodes, simplest first. A partition cuts off at most half of the nodes."""
     sides = [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
     partitions = [("partition", *side) for side in sides]
+    if len(nodes) > 2:  # between two nodes, the only link is already a partition
+        partitions += [("cut", *link) for link in combinations(nodes, 2)]
     # A reboot is a crash and a restart in one step. Rebooting all nodes in turn finds lost state wherever it is kept,
     # so it is drawn as often as all single reboots.
     reboots = [("reboot", *nodes)] * len(nodes) + [("reboot", node) for node in nodes]

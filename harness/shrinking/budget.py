@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from math import inf
 from typing import Final, NamedTuple
 
+from ...histories.trace import Trace
+from ..plan import Plan
 from ..simulator.run import Run
 
 WORK_MAX: Final = 2_000_000
@@ -55,8 +57,12 @@ class WorkBudget:
 
     def charge(self, run: Run) -> None:
         """Add the work of a run, whether or not it failed."""
-        starts = len(run.evidence.trace.of_kind("start", "restart"))
-        clients = len({operation.client for operation in run.plan.operations})
-        self.spent += self.weights.event * run.event_count
+        self.charge_events(run.plan, run.evidence.trace, run.event_count)
+
+    def charge_events(self, plan: Plan, trace: Trace, event_count: int) -> None:
+        """Add the work of a run that has no `Run`, such as that of a script."""
+        starts = len(trace.of_kind("start", "restart"))
+        clients = len({operation.client for operation in plan.operations})
+        self.spent += self.weights.event * event_count
         self.spent += self.weights.start * starts
         self.spent += self.weights.client * clients

@@ -26,7 +26,7 @@ from script_stores import (
 
 from upheld import NodeRaised, RefutedError, Undecided, UndecidedError
 from upheld.claims.scripts import checking, tracking
-from upheld.testing import ClusterMachine, any_node
+from upheld.testing import ClusterMachine, any_node, cluster_search
 
 pytestmark = pytest.mark.slow
 
@@ -94,6 +94,85 @@ def test_a_long_example_gives_way_to_a_short_one(monkeypatch, tmp_path: Path, sh
         Stubborn.run(settings(QUICK, max_examples=5))
     [saved] = tmp_path.glob("*/script-*/plan.json")
     assert saved.read_text().count('"put"') == len(steps_of(failure)) == (2 if short_fails else 7)
+
+
+def test_the_first_failure_is_printed_once_before_it_is_shrunk(capsys) -> None:
+    printed = []
+
+    class Watched(users(LazyPrimary, checks="linearizable")):
+        def teardown(self):
+            printed.append(capsys.readouterr().err)
+            super().teardown()
+
+    with pytest.raises(RefutedError):
+        Watched.run(settings(QUICK, stateful_step_count=5))
+    [message] = filter(None, printed[:-1])
+    assert re.search(r"(?s)^An example failed after \d+ steps:\nRefutedError: .*\nrefuted: linearizable", message)
+
+
+def test_shrinking_ends_at_its_limit_with_a_run_that_replays(monkeypatch, tmp_path: Path, upheld) -> None:
+    monkeypatch.setattr(cluster_search, "WORK_MAX", 0)
+    monkeypatch.setattr(cluster_search, "REPLAYS_MIN", 4)
+    monkeypatch.setattr(tracking, "_trackers", [])
+    monkeypatch.setenv("UPHELD_STORE", str(tmp_path))
+    notes = []
+    for _ in range(2):
+        with pytest.raises(RefutedError, match="Shrinking reached its limit after 4 examples") as failure:
+            users(LazyPrimary, checks="linearizable").run(settings(QUICK, stateful_step_count=20))
+        notes.append(failure.value.__notes__)
+    assert notes[0] == notes[1]
+    [saved] = tmp_path.glob("*/script-*")
+    assert (saved / "plan.json").read_text().count('"put"') == steps_of(failure).count("put") > 0
+    assert upheld("replay", saved).status == 1
+
+
+def test_a_search_ends_if_its_first_examples_are_all_vacuous(monkeypatch) -> None:
+    monkeypatch.setattr(cluster_search, "VACUOUS_EXAMPLES_MAX", 7)
+    examples = []
+
+    class Counted(users(RefusesAll)):
+        def teardown(self):
+            if sys.exc_info()[1] is None:  # Hypothesis abandons some examples
+                examples.append(self)
+            super().teardown()
+
+    with pytest.raises(UndecidedError, match="no example could have been refuted"):
+        Counted.run(QUICK)
+    assert len(examples) == 7
+
+
+def test_a_conclusive_example_lifts_the_limit_on_vacuous_ones(monkeypatch) -> None:
+    monkeypatch.setattr(cluster_search, "VACUOUS_EXAMPLES_MAX", 1)
+    examples = []
+
+    class Alternating(ClusterMachine):
+        system = SingleCopy
+        suite = "linearizable-store"
+        checks = "linearizable"
+        faults = ()
+
+        @rule()
+        def nothing(self):
+            pass
+
+        def teardown(self):
+            examples.append(self)
+            if len(examples) % 2:
+                self.call("put", "x", 1)
+                self.call("get", "x")
+            super().teardown()
+
+    Alternating.run(settings(UNSHRUNK, max_examples=4))
+    assert len(examples) >= 7
+
+
+def test_a_fault_cuts_a_single_link() -> None:
+    state = users(LazyPrimary)()
+    assert ("cut", "n1", "n3") in state._faults
+    state.inject(("cut", "n1", "n3"))
+    state.call("put", "x", 1, at="n1")
+    state.sleep(0.1)
+    assert [state.call("get", "x", at=node).result() for node in ("n2", "n3")] == [1, None]
 
 
 def test_a_store_that_loses_writes_at_a_restart_is_refuted() -> None:

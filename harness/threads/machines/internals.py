@@ -6,7 +6,7 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any, Final, NamedTuple
 
-from hypothesis import control, stateful
+from hypothesis import control, core, stateful
 from hypothesis.internal.conjecture.data import ConjectureData
 from hypothesis.strategies._internal.lazy import unwrap_strategies
 
@@ -95,3 +95,9 @@ def identify_test(test: Any, key: str, *owners: type) -> None:
     test.hypothesis.inner_test._hypothesis_internal_add_digest = key.encode()  # noqa: SLF001
     name = "_hypothesis_internal_use_seed"
     setattr(test, name, next((getattr(owner, name) for owner in owners if hasattr(owner, name)), None))
+
+
+def encode_example() -> bytes:
+    """Return the choices of the current example so far, as `hypothesis.reproduce_failure` takes them."""
+    [name] = inspect.signature(core.encode_failure).parameters  # `choices`, or `buffer` in older versions
+    return core.encode_failure(getattr(control.current_build_context().data, name))
