@@ -12,6 +12,7 @@ from ..harness.exhaustive.recording import record_schedule, run_schedule_to_step
 from ..harness.exhaustive.schedule import ScheduledPlan
 from ..harness.plan import Plan
 from ..harness.services.debugging import DebugSession, Stop
+from ..harness.services.diagnostics import machine_of
 from ..harness.steps.recorder import Breakpoint
 from ..harness.steps.simulated import record_steps, run_to_step
 from ..harness.system import System
@@ -19,7 +20,7 @@ from ..histories.errors import UsageError
 from ..histories.event import Kind, Operation
 from ..histories.steps import Step, StepRecord, Suspect
 from ..histories.text import escape
-from ..reports.services.account import build_account, client_of, format_call
+from ..reports.services.account import build_account, format_call
 from ..reports.step_terms import reword_steps
 from ..reports.step_text import format_step
 from ..reports.suspect import format_suspect
@@ -117,7 +118,7 @@ def locate_failure(replay: Callable[[], Any], announce: Callable[[str], object])
     if operations := [each for each in result.cited_run.evidence.history.operations if each.invocation in cited]:
         last = max(operations, key=lambda each: (each.outcome is Kind.OK, each.completion or 0))
         stop = _find_request(result, last)
-        announce(escape(f"stopping where {stop.machine} handles {format_call(last)} of {client_of(last)}"))
+        announce(escape(f"stopping where {stop.machine} handles {format_call(last)} of {machine_of(last)}"))
         return DebugSession(stop=stop)
     if result.cited_run.errors:
         return DebugSession(is_post_mortem=True)
@@ -126,7 +127,7 @@ def locate_failure(replay: Callable[[], Any], announce: Callable[[str], object])
 
 def _find_request(result: ReplayResult, operation: Operation) -> Stop:
     """Return the arrival of the request at the node that answered last, or the invocation if no node answered."""
-    run, client = result.cited_run, client_of(operation)
+    run, client = result.cited_run, machine_of(operation)
     begin_ns, end_ns = operation.invoked_ns or 0, operation.completed_ns or run.ended_ns
     arrivals = [
         (each.arrived_ns, each)

@@ -413,10 +413,12 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             a node, or as a default. Generated plans set it; plans of earlier releases do not.
         disk_revision: How the files of a service behave. With 1, which generated plans have, a sync blocks only its
             caller, and a torn overwrite ends at a sector boundary. With 0, it blocks the machine, and there are no sectors.
-        machine_revision: How the machines of a service behave. With 1, which generated plans have, a node that exits is
-            like one that is killed, a file has the time of its last change, and a refused connection is definite by
-            default only if the call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time
-            when it is next looked at, and what the call has sent does not matter.
+        machine_revision: How the machines of a service behave. From 1 on, a node that exits is like one that is
+            killed, a file has the time of its last change, and a refused connection is definite by default only if the
+            call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time when it is next
+            looked at, and what the call has sent does not matter. With 2, which generated plans have, a client that is
+            killed or replaced begins a new session, and a client's first operation follows the faults and the phase
+            that begin at the same instant. A script of Python nodes has 2 if their client is the user's.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
@@ -450,7 +452,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     fences: Fences = "strict"
     all_clocks: bool = False
     disk_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
-    machine_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+    machine_revision: Annotated[int, msgspec.Meta(ge=0, le=2)] = 0
     whole_writes: bool = False
     expect: Expectation = Expectation()
     module: str = ""

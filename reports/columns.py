@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 from typing import Final, TypeAlias
 
 from ..histories.event import RETRIES, Event, Kind, Missing, Operation, Process, echoes_argument
+from ..histories.session_names import client_of_session
 from ..histories.values import to_json
 from .text import cell_text, truncate
 
@@ -90,12 +91,13 @@ def _assign_columns(shown: Sequence[Event], owners: Owners) -> dict[Process, Col
     for event in shown:
         owner = owners[event.index]
         if owner.process not in by_process:
-            same_session = [each for each in free if each is by_session.get(owner.session)]
+            client = client_of_session(owner.session)
+            same_session = [each for each in free if each is by_session.get(client)]
             column = next(iter(same_session or free), None) or Column()
             columns += [] if column in columns else [column]
             free = [each for each in free if each is not column]
             column.processes.append(owner.process)
-            by_process[owner.process] = by_session[owner.session] = column
+            by_process[owner.process] = by_session[client] = column
         if event.index == owner.completion and event.kind is Kind.INFO:
             free.append(by_process[owner.process])
     return by_process

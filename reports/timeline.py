@@ -26,6 +26,7 @@ from rich.text import Text
 from ..histories.event import PHASES, RETRIES, Event, Kind, Operation
 from ..histories.history import History
 from ..histories.queries import single_key_steps
+from ..histories.session_names import client_of_session
 from ..histories.text import counted
 from ..histories.trace import Note
 from ..histories.values import to_json
@@ -67,7 +68,7 @@ class View(msgspec.Struct, frozen=True, kw_only=True):
 
     def admits(self, operation: Operation) -> bool:
         """Return whether the operation passes the filters."""
-        names = {str(operation.process), str(operation.session)}
+        names = {str(operation.process), str(operation.session), str(client_of_session(operation.session))}
         if self.processes and not names & set(self.processes):
             return False
         if self.nodes and operation.node not in self.nodes:

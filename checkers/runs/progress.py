@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
+from ...histories.session_names import client_of_session
 from ...histories.values import identity
 from ..grouping import group_by
 from ..verdict import Undecided, Upheld, Verdict
@@ -41,7 +42,7 @@ class Progress(BoundedLiveness):
 
     An operation succeeds if it completes with ok, which includes a rejection that depends on the state. A request may
     fail before the system recovers, so the checker measures outages: from the invocation of an unsuccessful operation to
-    the end of the last consecutive one of the same session, or with the same action, key and node. Neither an outage nor
+    the end of the last consecutive one of the same client, or with the same action, key and node. Neither an outage nor
     a single operation may exceed the bound. An unsuccessful operation sent to a node that is down or was removed is
     ignored. Any other is repeated in an extended run, unless its action, its key and its node have all worked since.
 
@@ -104,7 +105,7 @@ def measure_outages(requests: Sequence[Operation], bound_ns: int, timeline: Time
     requests = [each for each in requests if _begin_ns(each) >= (timeline.heal_ns or 0)]
     outages = [Outage((each,), each) for each in requests if each.outcome is Kind.OK]
     if len(outages) < len(requests):
-        by_session = group_by(requests, lambda each: each.session)
+        by_session = group_by(requests, lambda each: client_of_session(each.session))
         by_target = group_by(requests, lambda each: _target(each, timeline.evidence))
         outages += [outage for group in (*by_session.values(), *by_target.values()) for outage in _outages(group)]
     return [(outage, _length_ns(outage, bound_ns, timeline)) for outage in outages]
@@ -152,12 +153,13 @@ def _outages(requests: Iterable[Operation]) -> Iterator[Outage]:
 def _length_ns(outage: Outage, bound_ns: int, timeline: Timeline) -> int:
     """Return the time from the start of an outage to the end of its last operation that was not cut off.
 
-    Operations that were cut off count if one session waited longer than the bound in total, and each waited longer than
+    Operations that were cut off count if one client waited longer than the bound in total, and each waited longer than
     the success that followed, which shows that their timeout was sufficient.
     """
     waits_ns = [waited_ns(each, timeline) for each in outage.failed]
     had_time = outage.recovered is not None and waited_ns(outage.recovered, timeline) < min(waits_ns)
-    counts_all = had_time and sum(waits_ns) > bound_ns and len({each.session for each in outage.failed}) == 1
+    clients = {client_of_session(each.session) for each in outage.failed}
+    counts_all = had_time and sum(waits_ns) > bound_ns and len(clients) == 1
     ends_ns = [
         _begin_ns(each) + wait_ns
         for each, wait_ns in zip(outage.failed, waits_ns, strict=True)

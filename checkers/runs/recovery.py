@@ -13,6 +13,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from ...histories.event import Kind, Operation
+from ...histories.session_names import client_of_session
 from ..grouping import group_by
 from .deadline import as_sent, is_cut_off
 from .timeline import Timeline
@@ -57,7 +58,7 @@ class Recovery:
             missing = self.attempts - sum(map(self._counts, at_node))
             retries += [replace((at_node or sent)[-1], node=node)] * missing
         if not nodes and len(failed) < self.attempts:
-            retries += {each.session: each for each in sent}.values()
+            retries += {client_of_session(each.session): each for each in sent}.values()
         return RecoveryResult(failed, retries)
 
     def _counts(self, request: Operation) -> bool:

@@ -10,6 +10,7 @@ from typing import Any, Final, Literal, NamedTuple, TypeAlias
 from ...histories.event import Kind, Operation, Process
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...histories.session_names import client_of_session
 from ..grouping import group_by
 from .timeline import FOREVER, ActiveFault, Partition, Period, Timeline, named_by
 from .unknown_faults import possible_halts
@@ -159,7 +160,7 @@ def classify_requests(history: History, *, bound_ns: int, nodes: Sequence[str] =
         while partition_index < len(partitions) and partitions[partition_index].end_ns <= began:
             partition_index += 1
         is_partitioned = partition_index < len(partitions) and partitions[partition_index].begin_ns <= began
-        link = operation.session, node
+        link = client_of_session(operation.session), node
         if link not in disconnected:
             disconnected[link] = _disconnected_periods(*link, timeline)
         outcome, waited_ns = _classify(

@@ -10,6 +10,7 @@ from ...checkers.assess import assess
 from ...checkers.assessment import Question, is_eventual
 from ...checkers.consistency import LINEARIZABLE
 from ...checkers.coverage import add_entries
+from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
@@ -24,6 +25,7 @@ from ...harness.services.diagnostics import (
     describe_reimported,
     describe_unreachable,
     describe_waiting,
+    machine_of,
 )
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
@@ -38,6 +40,7 @@ from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
+from ..sessions import account_for_ended_sessions
 from .exceptions import find_violation
 from .recovery import (
     RECOVERY_ADVICE,
@@ -134,7 +137,7 @@ class ServiceChecker:
                 return verdict
             verdicts.append(verdict)
         undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
-        return next(undecided, verdicts[0])
+        return account_for_ended_sessions(next(undecided, verdicts[0]), history, self.question.ids)
 
     def _check_final_phase(
         self, evidence: Evidence, probes: Sequence[Operation], fields: dict[str, Any]
@@ -143,10 +146,10 @@ class ServiceChecker:
         final = _split_at(evidence.history, "final")[1]
         groups, nodes = self._find_unserved_clients(final), self.service.targets or evidence.trace.nodes
         if unserved := self._find_unserved(evidence, final):
-            problem, groups = describe_unread(unserved), {**groups, unserved[0].session: unserved}
+            problem, groups = describe_unread(unserved), {**groups, machine_of(unserved[0]): unserved}
         elif groups:
-            session, unserved = next(iter(groups.items()))
-            problem = f"for c{session}, {describe_unread(unserved)}"
+            client, unserved = next(iter(groups.items()))
+            problem = f"for {client}, {describe_unread(unserved)}"
         elif unserved := find_silent(final):
             problem, groups, nodes = describe_silent(unserved), {None: unserved}, [str(unserved[0].node)]
         elif unserved := find_unserved_probe(probes):
@@ -178,10 +181,9 @@ class ServiceChecker:
             if not any(each.outcome is Kind.OK and each.result is None for each in removals):
                 return {}  # a removal from an empty container may raise or block
         required = {*self.service.actions} if self.workload is None else set()  # an action may fail in some states
-        sent = {one.session: [each for each in final if each.session == one.session] for one in final}
         return {
-            session: own
-            for session, own in sent.items()
+            client: own
+            for client, own in group_by(final, machine_of).items()
             if _unless_any_succeeded(own) and required <= {each.action for each in own}
         }
 
@@ -194,7 +196,8 @@ class ServiceChecker:
         reads = [each for each in final if each.action not in actions]
         writes = [each for each in final if each.action in actions]
         if writes and later_deadline_ns(evidence):  # the reads among the probes cannot show a lost write
-            reads = [each for each in reads if each.session != writes[0].session or each.began < writes[0].began]
+            writer = machine_of(writes[0])
+            reads = [each for each in reads if machine_of(each) != writer or each.began < writes[0].began]
         if unread := _find_unread(workload, evidence.history, reads, ignored=writes):
             return [each for each in unread if call_of(each) == call_of(unread[0])]
         if isinstance(workload, ContainerWorkload):  # one kind of write may fill it, and block the next

@@ -21,7 +21,7 @@ from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fi
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
-from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting
+from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting, machine_of
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
 from ...histories.errors import UsageError
@@ -137,10 +137,10 @@ def check_recovery(
         return None
     timeline, retries = deadline.timeline, list[Operation]()
     for unserved in groups:
-        session = unserved[0].session
-        needed = max(ATTEMPTS_MIN, 1 + count_pooled(session, evidence, before_ns=deadline.at_ns))
+        client = machine_of(unserved[0])
+        needed = max(ATTEMPTS_MIN, 1 + count_pooled(client, evidence, before_ns=deadline.at_ns))
         recovery = Recovery(timeline, bound_ns=deadline.period_ns, attempts=needed)
-        own = [each for each in unserved if each.session == session]
+        own = [each for each in unserved if machine_of(each) == client]
         missing = [each for sent in find_unserved(own).values() for each in recovery.check(sent, nodes).retries]
         if not missing:
             return _refute_recovery(recovery.check(own).failed, deadline, evidence)
@@ -246,7 +246,7 @@ def describe_silent(sent: Sequence[Operation]) -> str:
 
 
 def _explain_operation(headline: str, operation: Operation, evidence: Evidence) -> tuple[str, ...]:
-    outcome = f"{operation.action} of c{operation.session} on {operation.node} ended with {operation.error}"
+    outcome = f"{operation.action} of {machine_of(operation)} on {operation.node} ended with {operation.error}"
     lines = (outcome, *describe_waiting(operation, evidence))
     return headline, *(f"  {each}" for each in lines), f"{RECOVERY_ADVICE}."
 

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from ...checkers.verdict import Refuted, Undecided, is_vacuous
 from ...histories.errors import UpheldError
 from ...histories.event import Kind
+from ...histories.session_names import client_of_session
 from ..plan import Phases, Plan, PlannedOperation
 from ..simulator.run import Run
 from ..system import Variant
@@ -69,7 +70,8 @@ def with_both_endings(plan: Plan, short: Run, variant: Variant) -> Plan:
 def _without_dropped(run: Run) -> Iterator[PlannedOperation]:
     """Yield the planned operations, except those that a client dropped because the quiet phase had begun."""
     phases, operations = run.plan.phases, run.evidence.history.operations
-    started = Counter(each.session for each in operations if (each.invoked_ns or 0) <= phases.quiet_ns)
+    early = (each for each in operations if (each.invoked_ns or 0) <= phases.quiet_ns)
+    started = Counter(client_of_session(each.session) for each in early)
     for each in sorted(run.plan.operations, key=lambda each: each.at_ns):
         if each.at_ns >= phases.final_ns or started[each.client] > 0:
             started[each.client] -= 1

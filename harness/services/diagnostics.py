@@ -9,6 +9,7 @@ from typing import Any, Final, NamedTuple
 
 from ...histories.event import Operation
 from ...histories.evidence import Evidence
+from ...histories.session_names import client_of_session
 from ..programs.go.deadlocks import select_suspects
 from .localhost import describe_misdialed
 
@@ -72,17 +73,23 @@ class ClientState(NamedTuple):
     timer_ns: int = 0
 
 
+def machine_of(operation: Operation) -> str:
+    """Return the name of the machine that performed an operation."""
+    client = client_of_session(operation.session)
+    return f"c{client}" if isinstance(client, int) else client
+
+
 def client_state(operation: Operation, evidence: Evidence) -> ClientState:
     """Return the state of the client when the operation timed out."""
-    wanted = TIMED_OUT, f"c{operation.session}", operation.completed_ns
+    wanted = TIMED_OUT, machine_of(operation), operation.completed_ns
     facts: Any = next((each.facts for each in evidence.diagnostics if (each.kind, each.node, each.time) == wanted), ())
     return ClientState(*facts)
 
 
-def count_pooled(session: object, evidence: Evidence, *, before_ns: int) -> int:
+def count_pooled(client: str, evidence: Evidence, *, before_ns: int) -> int:
     """Return how many connections a client and a node that it calls may have had in their pools."""
     notes: list[Any] = [each for each in evidence.diagnostics if each.kind == CONNECTED and each.time < before_ns]
-    groups = [f"c{session}"], evidence.trace.nodes
+    groups = [client], evidence.trace.nodes
     return sum(max((each.facts[0] for each in notes if each.node in machines), default=0) for machines in groups)
 
 
@@ -104,7 +111,7 @@ def describe_reimported(evidence: Evidence) -> str:
 
 def describe_waiting(operation: Operation, evidence: Evidence, *, is_brief: bool = False) -> list[str]:
     """Return a line for each place where the client and the nodes waited when the operation timed out."""
-    client = f"c{operation.session}"
+    client = machine_of(operation)
     notes = (each for each in evidence.diagnostics if each.kind == WAITING and each.time == operation.completed_ns)
     places = {each.node: [str(place) for place in each.facts] for each in notes}
     return [

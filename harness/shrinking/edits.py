@@ -8,6 +8,7 @@ from typing import Any, Final, TypeVar
 from msgspec.structs import replace
 
 from ...checkers.verdict import Undecided
+from ...histories.session_names import client_of_session
 from ...impl.node import MS, SECOND
 from ..plan import Fault, Occurrence, Phases, Plan, PlannedOperation
 
@@ -128,7 +129,7 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
         return extend_until(plan, verdict.until_ns)
     retries = tuple(
         PlannedOperation(
-            int(each.session),
+            int(client_of_session(each.session)),
             verdict.until_ns + number * verdict.gap_ns,
             each.action,
             each.key,

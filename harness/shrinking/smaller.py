@@ -11,6 +11,7 @@ from typing import Final, TypeVar
 from msgspec.structs import astuple, replace
 
 from ...checkers.minimal import ddmin
+from ...histories.session_names import client_of_session
 from ...impl.node import MS
 from ..plan import Phases, Plan
 from ..randomness import SeededRng
@@ -39,7 +40,7 @@ def use_observed_start_times(failure: Failure) -> Proposals:
     planned = sorted(failure.plan.operations, key=attrgetter("at_ns"))
     start_times: defaultdict[object, deque[int]] = defaultdict(deque)
     for operation in failure.run.evidence.history.operations:
-        start_times[operation.session].append(operation.invoked_ns or 0)
+        start_times[client_of_session(operation.session)].append(operation.invoked_ns or 0)
     final_ns = failure.plan.phases.final_ns
     for at, each in enumerate(planned):
         if start_times[each.client] and start_times[each.client][0] < final_ns:

@@ -83,6 +83,10 @@ class ClientIncarnation(Incarnation, Endpoint):
             raise
         self._session.completed(*completion, self.replying_node)
 
+    def end_session(self) -> None:
+        """Report that a client that lives on has lost its memory, such as a token or the choice of a node."""
+        self._session.end_session()
+
     def store(self, key: Key, value: Value | Message, /) -> None:
         """Do nothing: a client has no disk."""
 
@@ -146,6 +150,9 @@ class Session:
 
     def completed(self, outcome: Kind, result: Value, node: NodeId | None) -> None:
         """Handle the completion of the client's operation."""
+
+    def end_session(self) -> None:
+        """Handle the loss of the client's memory."""
 
     def retried(self, to: NodeId) -> None:
         """Handle a retry of the client's request."""

@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 
 from ...histories.event import MISSING, Kind
+from ...histories.session_names import name_session
 from ...histories.values import Value, freeze, identity
 from ...impl.node import Invocation, NodeId
 from ..plan import LAST, PlannedOperation
@@ -30,7 +31,7 @@ class PendingOperation(msgspec.Struct, frozen=True):
 
 
 class ClientSession(Session):
-    """One session of the history: a planned client across all its incarnations.
+    """A planned client across all its incarnations. It is one session of the history, unless it loses its memory.
 
     Attributes:
         incarnation: The incarnation that performs the current operation.
@@ -65,6 +66,8 @@ class ClientSession(Session):
         self._has_deadline_event = self._has_own_timeout = self._has_unserved_probe = False
         self._successes: defaultdict[str, int] = defaultdict(int)
         self._observed: dict[Any, Value] = {}
+        self._session_number = 1
+        self._has_session_ended = False
         self.incarnation: ClientIncarnation | FrontClient = self._new_incarnation()
 
     @property
@@ -127,6 +130,8 @@ class ClientSession(Session):
         follows_fault = self._instant_faults < kernel.instant_faults and kernel.now < kernel.plan.phases.heal_ns
         self._instant_faults = kernel.instant_faults
         self._pending = PendingOperation(planned.action, key, kernel.active_faults > 0 or follows_fault)
+        self._session_number += self._has_session_ended
+        self._has_session_ended = False
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + (planned.timeout_ns or kernel.plan.client_timeout_ns)
         self._has_own_timeout = planned.timeout_ns > 0
@@ -196,8 +201,14 @@ class ClientSession(Session):
         if self._kernel.variant.keeps_clients:
             self._incarnations += 1
             return
+        if self._front is None:
+            self.end_session()
         self.incarnation.end()
         self.incarnation = self._new_incarnation()
+
+    def end_session(self) -> None:
+        """Let the next operation begin a new session. A pending one still ends in its own."""
+        self._has_session_ended = self._kernel.plan.machine_revision >= 2
 
     def _advance(self) -> None:
         self.plan_next()
@@ -226,7 +237,7 @@ class ClientSession(Session):
             key=self._pending.key,
             value=value,
             time=self._kernel.now,
-            session=self._number,
+            session=name_session(self._number, self._session_number),
             node=node,
             error=error,
         )

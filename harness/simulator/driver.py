@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
 
@@ -25,6 +26,7 @@ from ...histories.event import Kind, Process
 from ...histories.evidence import Evidence
 from ...histories.history import HistoryBuilder
 from ...histories.node_error import NodeError
+from ...histories.session_names import client_of_session
 from ...histories.trace import Note
 from ...impl.node import SECOND
 from ..guards import determinism_guards
@@ -66,6 +68,8 @@ class Processes(Protocol):
 
     def stepping(self) -> AbstractContextManager[None]: ...
 
+    def responder_to(self, client: int) -> str | None: ...
+
     def close(self) -> None: ...
 
     def abort(self) -> None: ...
@@ -80,7 +84,7 @@ class _Completions(HistoryBuilder):
 
     def add(self, process: Process, kind: Kind, action: str, **fields: Any) -> int:
         if isinstance(process, int) and kind is not Kind.INVOKE:
-            self.waiting.pop(fields["session"])(kind, fields)
+            self.waiting.pop(int(client_of_session(fields["session"])))(kind, fields)
         return super().add(process, kind, action, **fields)
 
 
@@ -182,8 +186,14 @@ class Driver:
         check_plan(replace(self._empty, operations=(operation,), faults=tuple(self._joins)), self._system)
         with self._input() as at_ns:
             self._operations.append(replace(operation, at_ns=at_ns))
-            self._history.waiting[operation.client] = on_completion
+            self._history.waiting[operation.client] = partial(self._complete, operation.client, on_completion)
             self._simulation.schedule_operation(self._operations[-1])
+
+    def _complete(self, client: int, on_completion: OnCompletion, outcome: Kind, fields: dict[str, Any]) -> None:
+        """Report a completion with the node that answered. The history of a service has only the one that was asked."""
+        if self.processes and fields["error"] != "timeout":
+            fields = {**fields, "node": self.processes.responder_to(client)}
+        on_completion(outcome, fields)
 
     def begin_fault(self, fault: Fault) -> int:
         """Begin a fault now, and return its index in the plan."""

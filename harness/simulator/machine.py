@@ -179,7 +179,8 @@ class Machine(Endpoint):
         """Record an exception in the node's code as a finding, and crash the node."""
         kernel, delays_ns = self.kernel, self.kernel.variant.restart_delays_ns
         reason = kernel.record_exception(self.name, error, kernel.variant.nodes)
-        if self.crash(reason, "kill" if kernel.plan.machine_revision else "") and delays_ns:
+        is_process = kernel.plan.machine_revision and kernel.variant.host
+        if self.crash(reason, "kill" if is_process else "") and delays_ns:
             delay_ns = delays_ns[min(self._failures, len(delays_ns) - 1)]
             kernel.at(kernel.now + delay_ns, self._supervise, self.incarnation)
             self._failures += 1

@@ -94,8 +94,10 @@ class Simulation:
         """Run until the plan ends, or until all operations have completed after the final phase began."""
         kernel, phases = self._kernel, self._kernel.plan.phases
         self.boot()
-        for session in self._sessions:
-            session.plan_next()
+        # A read at the first instant of the final phase is final only if it comes after the event of that phase.
+        has_clients_last = kernel.plan.machine_revision >= 2
+        if not has_clients_last:
+            self._start_clients()
         self.nemesis.prepare()
         if kernel.plan.script:
             for operation in kernel.plan.operations:
@@ -106,8 +108,14 @@ class Simulation:
             kernel.at(phases.heal_ns, self._heal)
             kernel.at(phases.quiet_ns, self._phase, "quiet")
             kernel.at(phases.final_ns, self._final)
+        if has_clients_last:
+            self._start_clients()
         kernel.at(phases.end_ns, self._end)
         kernel.run()
+
+    def _start_clients(self) -> None:
+        for session in self._sessions:
+            session.plan_next()
 
     def _phase(self, name: str, _: None) -> None:
         self._kernel.history.add("phases", Kind.INFO, name, time=self._kernel.now)

@@ -18,6 +18,7 @@ from ...histories.columnar.real_time import real_time_positions
 from ...histories.event import Kind
 from ...histories.history import History
 from ...histories.recorder import SUCCESSOR
+from ...histories.session_names import client_of_session
 from ...histories.trace import Note, Trace
 
 LANES_MAX = 30
@@ -120,10 +121,12 @@ def _client(address: str) -> str:
 
 
 def _sessions(history: History) -> Iterator[tuple[int, str]]:
-    """Yield the session of each operation and its network address."""
+    """Yield the lane of each operation and its network address. The sessions of one client share a lane."""
     columns = history.columns
+    addresses = [f"c{client_of_session(session)}" for session in columns.sessions]
+    lanes = {address: code for code, address in enumerate(addresses)}
     for code in columns.session[history.pairing.invocation].tolist():
-        yield code, f"c{columns.sessions[code]}"
+        yield lanes[addresses[code]], addresses[code]
 
 
 def _live_clients(history: History) -> Iterator[tuple[int, str]]:

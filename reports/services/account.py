@@ -14,6 +14,7 @@ from ...checkers.parts import subject_of
 from ...harness.faults import FAULTS
 from ...harness.plan import Plan
 from ...harness.services.debugging import format_time
+from ...harness.services.diagnostics import machine_of
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
 from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, RESET, UNSYNCED, Trace
@@ -107,11 +108,6 @@ def build_account(plan: Plan, history: History, trace: Trace, marked: Collection
     return [entry for _, entry in sorted((((each.time_ns, rank), each) for rank, each in ranked), key=itemgetter(0))]
 
 
-def client_of(operation: Operation) -> str:
-    """Return the name of the machine that performed an operation."""
-    return f"c{operation.session}" if isinstance(operation.session, int) else operation.session
-
-
 def format_call(operation: Operation) -> str:
     arguments = (to_json(part) for part in (operation.key, operation.argument) if part is not None)
     return f"{operation.action}({', '.join(arguments)})"
@@ -128,19 +124,19 @@ def _format_outcome(operation: Operation) -> str:
 
 def _operations(history: History, trace: Trace, marked: Collection[int]) -> Ranked:
     """Put a completion after the notes of its time, unless the client's next operation starts then."""
-    starts = {(each.session, each.invoked_ns): each.invocation for each in history.operations}
+    starts = {(machine_of(each), each.invoked_ns): each.invocation for each in history.operations}
     for each in history.operations:
         call, is_marked = format_call(each), each.invocation in marked
         entry = Entry(
             time_ns=each.invoked_ns or 0,
             kind="operation",
-            machine=client_of(each),
+            machine=machine_of(each),
             text=f"calls {call}",
             is_marked=is_marked,
         )
         yield -1, replace(entry, is_invocation=True)
         if each.completed_ns is not None:
-            rank = -1 if starts.get((each.session, each.completed_ns), -1) > each.invocation else len(trace)
+            rank = -1 if starts.get((machine_of(each), each.completed_ns), -1) > each.invocation else len(trace)
             yield rank, replace(entry, time_ns=each.completed_ns, text=f"{call} -> {_format_outcome(each)}")
 
 

@@ -10,12 +10,13 @@ from ....checkers.evidence import require_evidence
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.sessions.decision import decide_guarantees
 from ....checkers.sessions.guarantees import Guarantees
-from ....checkers.verdict import Verdict
+from ....checkers.verdict import Undecided, Verdict, finding_fields, is_vacuous
 from ....histories.errors import UsageError
 from ....histories.evidence import Evidence
 from ....histories.values import identity
 from ...cited_operations import asked_node
 from ...claim import Trials
+from ...sessions import why_sessions_too_short
 from ..implementation import Implementation
 from ..sessions import with_sessions_ending_at_timeouts
 from ..stores.operations import successful
@@ -44,7 +45,10 @@ class Keeps:
         own_writes, reads, writes, follows = (name in self.names for name in GUARANTEES)
         wanted = Guarantees(own_writes, reads, writes, writes, follows, follows)
         history = with_sessions_ending_at_timeouts(evidence.history)
-        return require_evidence(decide_guarantees(history, wanted), history)
+        verdict = require_evidence(decide_guarantees(history, wanted), history)
+        if is_vacuous(verdict) and (reason := why_sessions_too_short(evidence.history, self.names, checked=history)):
+            return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
+        return verdict
 
 
 def replicated_reads(evidence: Evidence) -> int:

@@ -20,6 +20,7 @@ from ....harness.shrinking.edits import map_times
 from ....harness.simulator.run import Run
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
+from ....histories.session_names import client_of_session
 from ....histories.values import to_json
 from ....specs.objects.kv import KeyValue
 from ...cited_operations import anomaly_from_operations, asked_node
@@ -61,7 +62,7 @@ class StablePeriod(NamedTuple):
             if self.begin_ns + after_ns <= (each.invoked_ns or 0)
             and (each.completed_ns or FOREVER) < self.end_ns
             and asked_node(each, evidence.history) == node
-            and f"c{each.session}" not in elsewhere
+            and f"c{client_of_session(each.session)}" not in elsewhere
         ]
 
 
