@@ -78,7 +78,13 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         variants=("reference",),
     )
     planner = Planner(
-        service, name=name, reference=origin, model=model, actions=actions, has_final_writes=has_final_writes
+        service,
+        name=name,
+        reference=origin,
+        model=model,
+        actions=actions,
+        has_final_writes=has_final_writes,
+        consistency=checker.question.ids if checker.question else (),
     )
     return {"SYSTEM": planner.system, "CLAIMS": (claim,), TRAITS_ATTRIBUTE: SERVICE_TRAITS}
 

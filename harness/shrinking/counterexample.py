@@ -7,14 +7,15 @@ removing any earlier operation moves the sync away from a fixed time, and change
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Final
 
 from msgspec.structs import replace
 
-from ...histories.values import freeze
-from ..plan import Fault, Occurrence, PlannedOperation
+from ...histories.session_names import client_of_session
+from ...histories.values import freeze, identity
+from ..plan import Fault, Occurrence, Plan, PlannedOperation
 from .edits import truncate_at, with_faults
 from .failure import Failure, Proposals
 from .faults import list_started_faults
@@ -35,7 +36,7 @@ BACKGROUND_EVENTS: Final = frozenset({"send", "message", "timer", "set_timer", "
 def keep_counterexample(failure: Failure) -> Proposals:
     """Keep only the operations of the counterexample, with one crash or else with all faults."""
     plan = failure.plan
-    kept = tuple(_find_planned_operations(failure))
+    kept = _with_all_final_reads(list(_find_planned_operations(failure)), plan)
     if not 0 < 2 * len(kept) < len(plan.operations):
         return
     started = list_started_faults(failure)
@@ -72,12 +73,26 @@ def _find_planned_operations(failure: Failure) -> Iterator[PlannedOperation]:
     for each in sorted(failure.plan.operations, key=attrgetter("at_ns")):
         remaining[each.client].append(each)
     for invoked in failure.run.evidence.history.operations:
-        queue = remaining[invoked.session]  # a client may skip or postpone some of its operations
+        # A client may skip or postpone some of its operations.
+        queue = remaining[client_of_session(invoked.session)]
         matching = (each for each in queue if (each.action, freeze(each.key)) == (invoked.action, invoked.key))
         if planned := next(matching, None):
             queue.remove(planned)
             if invoked.invocation in failure.counterexample:
                 yield replace(planned, at_ns=invoked.invoked_ns or 0, probe="")
+
+
+def _with_all_final_reads(kept: Sequence[PlannedOperation], plan: Plan) -> tuple[PlannedOperation, ...]:
+    """Replace each final read with those of its key at all nodes. One alone cannot show that replicas disagree."""
+    final_ns = plan.phases.final_ns
+    final = [each for each in plan.operations if each.at_ns >= final_ns and not each.probe]
+    calls = {_call_of(each) for each in kept if each.at_ns >= final_ns}.intersection(map(_call_of, final))
+    others = [each for each in kept if each.at_ns < final_ns or _call_of(each) not in calls]
+    return (*others, *(each for each in final if _call_of(each) in calls))
+
+
+def _call_of(operation: PlannedOperation) -> object:
+    return identity(freeze((operation.action, operation.key, operation.argument)))
 
 
 def _list_suspects(failure: Failure) -> list[Fault]:

@@ -182,6 +182,10 @@ class Workload:
             return False
         return not attempt.is_pure(self.model)
 
+    def is_filler(self, call: Call) -> bool:  # noqa: ARG002  # for subclasses
+        """Return whether this call of the opening is on a key that only makes the object larger."""
+        return False
+
     def suits_short_program(self, call: Call) -> bool:  # noqa: ARG002  # for subclasses
         """Return whether a short program makes this call of the opening."""
         return True

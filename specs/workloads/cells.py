@@ -100,13 +100,14 @@ class CellWorkload(Workload):
             client.perform(self._write_call(client, action, self._first_key))
 
     def reads_of(self, write: Call) -> Sequence[Call]:
-        if write.key in FILLER_KEYS:  # the reads of the older keys show an eviction at far less cost
-            return []
         return [Call(action, write.key) for action in self.supported(self._read_action)]
+
+    def is_filler(self, call: Call) -> bool:
+        return call.key in FILLER_KEYS
 
     def suits_short_program(self, call: Call) -> bool:
         """Leave out the filler keys if the model allows a hidden capacity."""
-        return not (getattr(self.model, "is_lossy", False) and call.key in FILLER_KEYS)
+        return not (getattr(self.model, "is_lossy", False) and self.is_filler(call))
 
     def _draw_key(self, client: Client) -> Value:
         return None if self._first_key is None else draw_key(client)

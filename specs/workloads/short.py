@@ -75,7 +75,9 @@ class ShortPrograms:
         workload.has_few_steps = True
         opening = planned_opening(workload, clients=1)
         calls = [self._fit(call) for _, call in opening.calls if workload.suits_short_program(call)]
-        yield calls, [self._fit(read) for read in planned_final_reads(workload, calls)]
+        # Without faults, the reads of the older keys show an eviction at far less cost than those of the fillers.
+        reads = planned_final_reads(workload, [call for call in calls if not workload.is_filler(call)])
+        yield calls, [self._fit(read) for read in reads]
         if 0 < workload.size <= FILLED_SIZE_MAX:
             for _, call in planned_opening(workload_for(self.model, self.actions)).skipped[:1]:
                 yield self._in_order([call.action] * (workload.size + 1))

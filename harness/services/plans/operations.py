@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from itertools import count, cycle
+from itertools import count, cycle, product
 from operator import attrgetter
 from typing import Any, Final
 
@@ -33,6 +33,9 @@ from .turns import Request
 FINAL_ATTEMPTS: Final = 3
 """How often each final read is made at least. An attempt may fail on a connection that a fault broke."""
 
+NEW_READERS_MAX: Final = 16
+"""The most clients that are started only for the final reads. Each is a process."""
+
 STEPS_AFTER_HEAL: Final = 2
 
 ARGUMENT_MAX: Final = 9
@@ -49,6 +52,8 @@ RECENT_WRITES: Final = 3
 
 FIRST_PROBE_VALUE: Final = 1_000_001
 """Larger than the values of the random operations."""
+
+PROBE_KEY: Final = "probe"
 
 FINAL_READS_MAX: Final = 500
 """A limit for workloads that read until they see a certain result."""
@@ -97,6 +102,7 @@ def draw_operations(
     moments: Sequence[int],
     *,
     has_final_writes: bool = False,
+    compares_nodes: bool = False,
     opening: PlannedOpening | None = None,
     requests: Sequence[Request] = (),
 ) -> list[PlannedOperation]:
@@ -105,6 +111,9 @@ def draw_operations(
     There is a step for each of the `requests`. Without any, half of the steps are close to one of the `moments` or to a
     time that all clients share, so that operations overlap each other and the faults however long the run is. The calls
     of `opening` are not included, but the final reads cover them, and the steps write other values.
+
+    With `compares_nodes`, the final reads at each node have a new client. An older one may be bound to another node, or
+    hide a stale replica by what it remembers.
     """
     workload = _plannable_workload(model, actions)
     # Races need contention, and losses many keys.
@@ -126,8 +135,11 @@ def draw_operations(
     planned = [each for each in planned if each.at_ns <= stage.quiet_ns]
     if isinstance(workload_for(model, actions), BlockingQueueWorkload):
         planned += _refill(workload, clients[0], stage)
-    planned += _final_reads(workload, attempts, stage, rng)
-    return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
+    planned += _final_reads(workload, attempts, stage, rng, has_new_clients=compares_nodes)
+    if has_final_writes:  # well after the final reads, so that they hide no lost write
+        writes_ns = stage.final_ns + stage.quiet_ns - stage.heal_ns
+        planned += _final_writes(workload, clients[0], stage.nodes, writes_ns)
+    return planned
 
 
 def _draw_random_steps(
@@ -243,7 +255,7 @@ def draw_calls(actions: frozenset[str], stage: Stage, rng: SeededRng, moments: S
     names = sorted(actions)
     starts = _draw_starts(stage, rng, moments)
     planned = [draw(client, at_ns, rng.choice(names), rng.choice(stage.nodes)) for at_ns, client in starts]
-    return planned + [draw(0, stage.final_ns, action, node) for action in names for node in _final_nodes(stage)]
+    return planned + [draw(0, stage.final_ns, action, node) for action in names for node in _final_nodes(stage.nodes)]
 
 
 def plain_writes(workload: Workload) -> frozenset[str]:
@@ -252,13 +264,24 @@ def plain_writes(workload: Workload) -> frozenset[str]:
     return frozenset() if isinstance(workload, LockWorkload) else frozenset(writes)
 
 
-def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[PlannedOperation]:
-    """Return each kind of write for each node. They come well after the final reads, so that they hide no lost write."""
+def draw_script_writes(
+    model: Model[Any], actions: frozenset[str], plan: Plan, nodes: Sequence[str]
+) -> list[PlannedOperation]:
+    """Return the final writes for a script. If the model has keys, they leave those of the script alone."""
+    rng = SeededRng(stream(plan.seed, "final writes"))
+    offset = FIRST_PROBE_VALUE + FINAL_WRITE_STEPS * len(plan.operations)  # a script may have several endings
+    writer = _Collector(0, 1, rng, lambda call: Attempt(call, Kind.INFO), offset)
+    writes = _final_writes(_plannable_workload(model, actions), writer, nodes, 0)
+    return [each if each.key is None else replace(each, key=PROBE_KEY) for each in writes]
+
+
+def _final_writes(workload: Workload, writer: _Collector, nodes: Sequence[str], at_ns: int) -> list[PlannedOperation]:
+    """Return each kind of write for each node."""
     first, writes = len(writer.attempts), plain_writes(workload)
-    nodes, at_ns = _final_nodes(stage), stage.final_ns + stage.quiet_ns - stage.heal_ns
+    nodes = _final_nodes(nodes)
     if isinstance(workload, CellWorkload) and len(writes) > 1:  # one may need the state that another leaves
-        key = "probe" if "get" in workload.model.actions else None
-        values = map(calls_for(workload.model, writes).value, count(FIRST_PROBE_VALUE))
+        key = PROBE_KEY if "get" in workload.model.actions else None
+        values = map(calls_for(workload.model, writes).value, count(max(FIRST_PROBE_VALUE, writer.unique())))
         return plan_probes(workload.actions, nodes, client=writer.number, at_ns=at_ns, key=key, values=values)
     for _ in range(FINAL_WRITE_STEPS if writes else 0):
         workload.step(writer)
@@ -314,9 +337,9 @@ def _probes_at(node: str, workload: Workload, writer: _Collector, at_ns: int) ->
     ]
 
 
-def _final_nodes(stage: Stage) -> Sequence[str]:
+def _final_nodes(nodes: Sequence[str]) -> Sequence[str]:
     """Return the node of each attempt at a final operation."""
-    return stage.nodes * -(-FINAL_ATTEMPTS // len(stage.nodes))
+    return [*nodes] * -(-FINAL_ATTEMPTS // len(nodes))
 
 
 def _draw_starts(stage: Stage, rng: SeededRng, moments: Sequence[int]) -> list[tuple[int, int]]:
@@ -346,17 +369,17 @@ def _lock_step(workload: Workload, client: int, at_ns: int, hold_ns: int, node: 
 
 def _refill(workload: Workload, client: _Collector, stage: Stage) -> Iterator[PlannedOperation]:
     """Yield calls that leave an element for the final reads, because none of them succeeds on an empty blocking queue."""
-    for node in _final_nodes(stage):
+    for node in _final_nodes(stage.nodes):
         first = len(client.attempts)
         workload.closing(client)
         yield from (plan_call(0, stage.final_ns, each.call, node) for each in client.attempts[first:])
 
 
 def _final_reads(
-    workload: Workload, attempts: Sequence[Attempt], stage: Stage, rng: SeededRng
+    workload: Workload, attempts: Sequence[Attempt], stage: Stage, rng: SeededRng, *, has_new_clients: bool
 ) -> Iterator[PlannedOperation]:
     """Yield each final read for every node. A container is drained as if all additions and no removals took effect."""
-    nodes = _final_nodes(stage)
+    nodes = _final_nodes(stage.nodes)
     if isinstance(workload, LockWorkload):
         yield from (each for node in nodes for each in _lock_step(workload, 0, stage.final_ns, 0, node))
         return
@@ -370,4 +393,6 @@ def _final_reads(
     workload.read_back(reader, attempts)
     reads = workload.without_redundant_reads([each.call for each in reader.attempts or attempts[-1:]])
     clients = {read: number % stage.clients for number, read in enumerate(reads)}
-    yield from (plan_call(clients[read], stage.final_ns, read, node) for read in reads for node in nodes)
+    for read, node in product(reads, nodes):
+        new_client = stage.clients + stage.nodes.index(node) % NEW_READERS_MAX
+        yield plan_call(new_client if has_new_clients else clients[read], stage.final_ns, read, node)

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
 from ....impl.node import MS, SECOND, Rng
+from ....specs.consistency.lattice import involves_causality
 from ....specs.model import Model, model_name
 from ....specs.workloads import Workload, workload_for
 from ....specs.workloads.omitted import omitted_actions
@@ -32,7 +33,7 @@ from ..programs import GoBuilds, find_programs
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
-from .operations import draw_calls, draw_operations, draw_write_probes, postpone_to_requests
+from .operations import draw_calls, draw_operations, draw_script_writes, draw_write_probes, postpone_to_requests
 from .probing import ServiceTiming
 from .turns import Request, Turns
 
@@ -46,6 +47,9 @@ BURSTS: Final = 8
 
 class Planner:
     """The workload of a service. It implements `timing.PlanningWorkload`, since operations depend on the faults.
+
+    Args:
+        consistency: The ids of the consistency models that the runs are checked against.
 
     Attributes:
         system: The system that runs the service at `reference`.
@@ -63,10 +67,12 @@ class Planner:
         actions: frozenset[str],
         is_strict: bool = False,
         has_final_writes: bool = False,
+        consistency: Collection[str] = (),
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
+        self._consistency = consistency
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         builds = GoBuilds()
         executables = Executables()
@@ -130,6 +136,12 @@ class Planner:
         plan = _with_phases(plan, 3 * SECOND, SECOND, SECOND)
         operations = self._draw_operations(plan, SeededRng(stream(seed, "actions")), clients=2)
         return replace(plan, operations=tuple(operations))
+
+    def plan_final_writes(self, script: Plan) -> list[PlannedOperation]:
+        """Return the writes that must succeed at the end of a script, if a campaign would make such writes."""
+        if not self._has_final_writes or self._model is None or self.given_workload is not None:
+            return []
+        return draw_script_writes(self._model, self._actions, script, targets_among(self._service, script.node_ids))
 
     @cached_property
     def model_workload(self) -> Workload | None:
@@ -219,7 +231,7 @@ class Planner:
         self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
     ) -> Plan:
         """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
-        turns = Turns(self._service, plan, kinds, timing)
+        turns = Turns(self._service, plan, kinds, timing, has_chains=involves_causality(self._consistency))
         plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
@@ -292,6 +304,7 @@ class Planner:
                 rng,
                 moments,
                 has_final_writes=self._has_final_writes,
+                compares_nodes=any(name.startswith("eventual.") for name in self._consistency),
                 opening=self._opening_of(plan),
                 requests=requests,
             )
@@ -308,7 +321,7 @@ class Planner:
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
         return replace(
-            plan, python=python, disk_revision=1, machine_revision=1, whole_writes=not self._service.split_writes
+            plan, python=python, disk_revision=1, machine_revision=2, whole_writes=not self._service.split_writes
         )
 
 

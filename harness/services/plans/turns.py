@@ -6,16 +6,20 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 2. Once the other nodes have had time to replace them, clients read there, which shows a lost write.
 3. Clients write at those nodes and then read at the victims, which shows stale state. In some turns, the outage goes on
    while that read waits, because a node may answer alone only after its requests to its peers have timed out.
-4. The victims return. The next turn follows at once, while they are still behind, or after a rest.
+4. The victims return, sometimes just after another write, which their peers must reject or order. The next turn
+   follows at once, while they are still behind, or after a rest.
 
 Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so some are left
 out at random, and most turns have a new key. `operations.py` chooses the calls for the requests.
+
+If the property involves causality, some turns cut only one link. They have *chains*: a cause and its effect on two
+keys, of which only the effect has a direct way to the reader.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import cycle, islice
+from itertools import count, cycle, islice
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -45,6 +49,13 @@ CONTACTED_MAX: Final = 3
 """The most nodes on each side of an outage that get requests. Each needs two clients, and a client is a process."""
 
 
+EXTRA_SUBJECT_MIN: Final = 2 * TURNS_PER_RUN + 1
+"""The first subject of the chains and late writes. A turn uses up to two of the lower ones."""
+
+GOSSIP_PERCENT: Final = (40, 120)
+"""The time that a slow chain gives a write to reach the next node, in percent of the time scale."""
+
+
 class Request(NamedTuple):
     """The place for a read or a write. Those with the same `subject` concern the same key or elements."""
 
@@ -59,6 +70,9 @@ class Request(NamedTuple):
 class Turns:
     """Draws the outages and requests of one plan.
 
+    Args:
+        has_chains: Whether some turns have chains, if there are partitions and clients contact three nodes.
+
     Attributes:
         faults, requests: What was drawn. The requests are in order of time.
         link: The link for the plan. It has the delays with which the latency was measured.
@@ -66,23 +80,29 @@ class Turns:
         heal_ns: The end of the last outage.
     """
 
-    def __init__(self, service: Service, plan: Plan, kinds: Sequence[str], timing: ServiceTiming) -> None:
+    def __init__(
+        self, service: Service, plan: Plan, kinds: Sequence[str], timing: ServiceTiming, *, has_chains: bool = False
+    ) -> None:
         self._rng = rng = SeededRng(stream(plan.seed, "turns"))
+        self._late_rng = SeededRng(stream(plan.seed, "turns", "late writes"))
         self._kinds = kinds
         self._nodes = plan.node_ids
         self._targets = targets_among(service, plan.node_ids)
+        self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3
         self._crashable = [node for node in self._nodes if "crash" in kinds and node not in service.never_crash]
         if service.crashed_max != "all":
             self._crashable = rng.shuffled(self._crashable)[: (len(self._crashable) - 1) // 2]
         self._scale_ns = timing.scale_ns
         self._latency_ns = max(timing.latency_ns, Delay().max_ns) + 2 * plan.disks["*"].sync_ns
         self.step_ns = 2 * self._latency_ns + timing.scale_ns * rng.logarithmic(2, 16) // 100
+        self._patient_ns = max(self.step_ns, timing.scale_ns // 2)
         self.link: Link = replace(plan.links["*"], delay=Delay())
         self.faults: list[Fault] = []
         self.requests: list[Request] = []
         self._contacted: list[str] = []
         self._victims: tuple[str, ...] = ()
         self._subject = 0
+        self._extra_subjects = count(EXTRA_SUBJECT_MIN)
         self.heal_ns = self._add_turns(timing.startup_ns + timing.scale_ns // 4)  # this start may take longer
         self.requests.sort()
 
@@ -100,6 +120,10 @@ class Turns:
             if number == 1:
                 self._write(self._contacted, at_ns)
                 at_ns += self.step_ns + 2 * self._latency_ns
+            if self._has_chains and (number == 1 or rng.happens(1, 3)):
+                end_ns = self._add_chain_turn(at_ns)
+                at_ns = end_ns + self._scale_ns // 2
+                continue
             end_ns, at_ns = self._add_turn(victims, others, at_ns, is_last=number == TURNS_PER_RUN)
             self._subject += rng.happens(5, 6)
         return end_ns
@@ -137,12 +161,26 @@ class Turns:
         for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
             self._request(others, replaced_ns + step_ns, subject=subject)
 
+        if shape not in {"", "crash"} and self._late_rng.happens(1, 2):
+            self._add_late_write(victims, end_ns)
         self._read(victims, end_ns)
         if rest_ns:
             if rng.happens(1, 4):  # while the victims catch up
                 self._write(others, end_ns + rng.below(step_ns), until_ns=end_ns + rest_ns)
             self._read(self._contacted, end_ns + max(0, rest_ns - step_ns))
         return end_ns, end_ns + rest_ns
+
+    def _add_chain_turn(self, cut_ns: int) -> int:
+        """Cut one link from `cut_ns` on, add chains across it, and return the end of that partition."""
+        origin, relay, reader = self._rng.shuffled(self._targets)[:3]
+        # A store may send a write at once, or with its next round of gossip.
+        gaps_ns = (3 * self._latency_ns, self._scale_ns * self._rng.between(*GOSSIP_PERCENT) // 100)
+        at_ns = cut_ns + self.step_ns
+        for gap_ns in gaps_ns:
+            at_ns = self._add_chain(origin, relay, reader, at_ns, gap_ns) + self.step_ns
+        mode: Final = "hold" if self._rng.happens(1, 2) else "drop"
+        self._add(Fault(fault="partition", cut=(f"{origin}>{reader}", f"{reader}>{origin}"), mode=mode), cut_ns, at_ns)
+        return at_ns
 
     # --- faults
 
@@ -228,6 +266,42 @@ class Turns:
         elif rng.happens(1, 2):
             self._read(victims, cut_ns + self.step_ns)
 
+    def _add_late_write(self, victims: Sequence[str], end_ns: int) -> None:
+        """Add a write that a victim passes on when it returns. It has a new subject, so it hides no earlier damage."""
+        subject = next(self._extra_subjects)
+        client = 2 * len(self._client_places)  # the clients of the victim may still be waiting
+        for node in self._choose_targets(victims)[:1]:
+            self.requests.append(Request(end_ns - self._latency_ns, client, node, True, subject, self._patient_ns))
+            for reader in self._contacted:
+                self.requests.append(Request(end_ns + self.step_ns, client, reader, False, subject, self.step_ns))
+
+    def _add_chain(self, origin: str, relay: str, reader: str, at_ns: int, gap_ns: int) -> int:
+        """Write a cause at `origin` and its effect at `relay`, and read them in reverse. Return the time of that."""
+        cause, effect = islice(self._extra_subjects, 2)
+
+        def add(time_ns: int, home: str, node: str, subject: int, *, is_write: bool = False) -> None:
+            client = 2 * self._client_places.index(home)
+            self.requests.append(Request(time_ns, client, node, is_write, subject, self._patient_ns))
+
+        add(at_ns, origin, origin, cause, is_write=True)
+        at_ns += gap_ns
+        add(at_ns, relay, relay, cause)
+        add(at_ns + 1, relay, relay, effect, is_write=True)
+        read_ns = at_ns + gap_ns + 2 * self._latency_ns
+        add(read_ns, reader, reader, effect)
+        add(read_ns + 1, reader, reader, cause)
+        if self._rng.happens(1, 2):  # an effect may also follow its cause in one session
+            own_effect = next(self._extra_subjects)
+            add(at_ns, origin, relay, own_effect, is_write=True)
+            add(read_ns + 2, reader, reader, own_effect)
+            add(read_ns + 3, reader, reader, cause)
+        return read_ns
+
+    @property
+    def _client_places(self) -> Sequence[str]:
+        """The nodes by the numbers of their clients. A client of a causal store may stay with its first node."""
+        return self._targets if self._has_chains else self._contacted
+
     def _choose_targets(self, nodes: Sequence[str]) -> list[str]:
         return [node for node in nodes if node in self._targets][:CONTACTED_MAX]
 
@@ -252,8 +326,8 @@ class Turns:
             subject = self._subject
         timeout_ns = max(timeout_ns, self.step_ns, until_ns - at_ns)
         if nodes != self._victims:  # the others should answer, but may first wait for a missing peer
-            timeout_ns = max(timeout_ns, self._scale_ns // 2)
+            timeout_ns = max(timeout_ns, self._patient_ns)
         # If clients contact none of the nodes, they may reach them through a front end.
         for node in [node for node in self._contacted if node in nodes] or self._contacted[:1]:
-            client = 2 * self._contacted.index(node) + bool(until_ns)
+            client = 2 * self._client_places.index(node) + bool(until_ns)
             self.requests.append(Request(at_ns, client, node, is_write, subject, timeout_ns))

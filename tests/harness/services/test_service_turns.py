@@ -1,6 +1,7 @@
 """Properties of the plans of the style `turns`. The timing is given, so no service runs."""
 
 from dataclasses import replace
+from itertools import pairwise, product
 
 import pytest
 
@@ -148,7 +149,9 @@ def test_a_seed_with_the_opening_keeps_its_style(draw):
     plans = draw(style=None, seeds=(9, 29))
     assert [plan.style for plan in plans] == ["late-messages", "turns"]
     for plan in plans:
-        filled_ns = max(each.at_ns for each in plan.operations if each.key == "f1")
+        filled_ns = max(
+            each.at_ns for each in plan.operations if each.key == "f1" and each.at_ns < plan.phases.final_ns
+        )
         assert min(each.at_ns for each in plan.faults) > filled_ns
 
 
@@ -159,3 +162,69 @@ def test_consecutive_seeds_kill_a_single_node_at_each_of_its_first_changes_to_fi
     ]
     assert sorted(map(min, series)) == list(range(1, 10))
     assert all(len(set(changes)) > 3 for changes in series)
+
+
+def find_chains(plan):
+    """Yield the cause of each effect that a node reads first, although only the cause's link to it is cut."""
+    early = [each for each in plan.operations if each.at_ns < plan.phases.heal_ns]
+    for fault in (each for each in plan.faults if each.cut):
+        during = [each for each in early if fault.at_ns <= each.at_ns < fault.at_ns + fault.undo_after_ns]
+        writes = {each.key: each for each in during if each.action == "put"}
+        reads = [each for each in during if each.action == "get" and each.key in writes]
+        for first, second in pairwise(reads):
+            effect, cause = writes[first.key], writes[second.key]
+            has_seen = any(each.client == effect.client and each.key == cause.key for each in during)
+            if (
+                first.client == second.client
+                and has_seen
+                and cause.at_ns < effect.at_ns < first.at_ns
+                and f"{cause.node}>{first.node}" in fault.cut
+                and f"{effect.node}>{first.node}" not in fault.cut
+            ):
+                yield cause
+
+
+@pytest.mark.parametrize(
+    ("options", "has_chains"),
+    [
+        pytest.param({"consistency": "causal"}, True, id="causal"),
+        pytest.param({"consistency": "eventual,causal"}, True, id="causal with eventual"),
+        pytest.param({"consistency": "sequential", "nodes": 5}, True, id="sequential"),
+        pytest.param({"consistency": "session.three.global", "nodes": 5, "targets": "n2,n4,n5"}, True, id="targets"),
+        pytest.param({"consistency": "session.read-your-writes"}, False, id="read-your-writes"),
+        pytest.param({"consistency": "eventual"}, False, id="eventual"),
+        pytest.param({}, False, id="linearizable"),
+        pytest.param({"consistency": "causal", "nodes": 2}, False, id="two nodes"),
+        pytest.param({"consistency": "causal", "faults": "crash"}, False, id="no partitions"),
+    ],
+)
+def test_an_effect_can_overtake_its_cause_if_the_property_involves_causality(draw, options, has_chains):
+    for plan in draw(seeds=range(3), **options):
+        assert (len(list(find_chains(plan))) >= 2) == has_chains
+
+
+def test_some_isolated_nodes_get_a_write_of_a_new_key_just_before_they_return(draw):
+    count = 0
+    for plan in draw(faults="partition"):
+        first_calls = {each.key: each for each in reversed(plan.operations)}.values()
+        for outage, call in product(long_outages(plan), first_calls):
+            remaining_ns = outage.at_ns + outage.undo_after_ns - call.at_ns
+            is_isolated = (call.node,) in outage.sides
+            count += call.action == "put" and is_isolated and 0 < remaining_ns < 2 * TIMING.latency_ns
+    assert 4 <= count <= 20
+
+
+@pytest.mark.parametrize("consistency", [None, "causal", "eventual"])
+@pytest.mark.parametrize("model", ["kv", "lossy-map"])
+def test_every_written_key_is_read_at_every_node_in_the_end(draw, model, consistency):
+    for plan in draw(style=None, seeds=(0, 9, 29), model=model, consistency=consistency):
+        written = {each.key for each in plan.operations if each.action != "get" and not each.probe}
+        final = {(each.key, each.node) for each in plan.operations if each.at_ns >= plan.phases.final_ns}
+        assert final >= set(product(written, plan.node_ids))
+
+
+def test_replicas_are_compared_by_clients_that_have_used_no_other_node(draw):
+    for plan in draw(style=None, seeds=range(4), consistency="eventual"):
+        calls = [each for each in plan.operations if not each.probe]
+        for reader in {each.client for each in calls if each.at_ns >= plan.phases.final_ns}:
+            assert len({each.node for each in calls if each.client == reader}) == 1
