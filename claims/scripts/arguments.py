@@ -14,10 +14,11 @@ from ...harness.plan import Fences, Plan
 from ...harness.randomness import SeededRng, stream
 from ...harness.simulator.checks import check_definition, check_generated
 from ...harness.swarm import generate_plan
-from ...harness.system import System
+from ...harness.system import System, Variant
 from ...histories.errors import UsageError, no_such
 from ...impl.node import SECOND
 from ...usercode.naming import source_of
+from ...usercode.ownership import is_user_module
 from ..claim import Trials
 from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
@@ -126,9 +127,15 @@ def empty_plan(
         settings=settings,
         fences=determinism,
         all_clocks=True,
+        machine_revision=2 if _has_own_client(implementation) else 0,
     )
     check_generated(plan)
     return plan
+
+
+def _has_own_client(variant: Variant) -> bool:
+    """Return whether the client is the user's. It may then hold a token, which is lost when a timeout replaces it."""
+    return is_user_module(getattr(variant.client, "__module__", ""))
 
 
 def _check_choices(found: FoundSystem, variant: str, nodes: int, settings: Mapping[str, Any]) -> None:

@@ -40,15 +40,16 @@ from ...histories.evidence import Evidence
 from ...histories.truth import require_upheld
 from ..claim import Claim, Trials
 from ..registry import Registry
+from ..sessions import SESSIONS_ENDED
 from .actions import plans_calls
-from .claim_checks import check_claim
+from .claim_checks import check_claim, model_of
 from .consistency import check_consistency, check_convergence, consistency_named
 from .durability import DURABLE, check_durable
 from .ending import FINISH_FIRST, Ending, ServiceEnding, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
 from .services import RESTARTS, check_restarts, planner_of
-from .updates import calls_of, why_no_update, writes_of
+from .updates import calls_of, why_no_update, why_untested, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
 SCRIPT: Final = "script"
@@ -117,8 +118,10 @@ def _names_by_explanation(verdicts: Mapping[str, Verdict], outcome: str) -> dict
 def _explain(verdict: Verdict) -> tuple[str, ...]:
     if isinstance(verdict, Refuted):
         return verdict.anomaly.explanation
-    variants = tuple(each.name for each in verdict.coverage if each.code == REFUTED_VARIANTS)
-    return (*verdict.reason.splitlines(), *variants) if isinstance(verdict, Undecided) else variants
+    caveats = tuple(
+        each.name for each in verdict.coverage if each.code == REFUTED_VARIANTS or each.name == SESSIONS_ENDED.name
+    )
+    return (*verdict.reason.splitlines(), *caveats) if isinstance(verdict, Undecided) else caveats
 
 
 def check_script(
@@ -268,7 +271,9 @@ def _check_claims(
     # Claims about the nodes' notes would pass a system that has done nothing, or whose answers nobody has seen.
     unread = "" if any(map(_has_read, calls)) else vacuity_reason(calls)
     unexamined = _why_calls_unexamined(established, verdicts, plan, system)
-    return _withhold_passes(verdicts, why_no_update(calls) or unread or unexamined)
+    return _withhold_passes(
+        verdicts, why_no_update(calls) or unread or unexamined or why_untested(model_of(system, evidence), calls)
+    )
 
 
 def _why_calls_unexamined(claims: Iterable[Claim], verdicts: Mapping[str, Verdict], plan: Plan, system: System) -> str:

@@ -2,27 +2,31 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from ...checkers.evidence import vacuity_reason
+from ...checkers.inference import infer
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.plan import Plan
 from ...harness.system import System
-from ...histories.errors import MalformedHistory
+from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import PHASES, Event, Kind
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...specs.model import Model
 from ..applicability import why_not_applicable
 from ..claim import Claim, Trials
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
+from ..sessions import SESSIONS_ENDED
 from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
 from .ending import FINISH_FIRST
-from .updates import calls_of, why_no_update
+from .services import planner_of
+from .updates import calls_of, why_no_update, why_untested
 
 NOT_AT_RISK: Final = (
     "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
@@ -53,9 +57,9 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
         if workload is None or plans_all_calls(workload, plan):
             raise
         return _vacuous(claim, f"it is about the calls of the workload {claim.by.workload}, and the script has others")
+    is_about_model = bool(verdict.consistency) or verdict.checker == "linearizability"
     if isinstance(verdict, Refuted):
         # The checkers of consistency models test their own preconditions. Others may rely on their workload.
-        is_about_model = bool(verdict.consistency) or verdict.checker == "linearizability"
         if workload is not None and not is_about_model and (repeat := find_unplanned_repeat(workload, plan)):
             reason = (
                 f"its checker rejects the run, but may assume unique values: unlike the workload {claim.by.workload}, "
@@ -71,8 +75,11 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
             f"its workload {claim.by.workload} never calls {', '.join(sorted(others))}, so its checker may have ignored "
             "those calls; check it before them, or add them to the workload"
         )
-    if not reason and is_vacuous(verdict):
-        reason = NOT_AT_RISK  # the checker's own reason assumes a campaign or a command
+    if not reason and isinstance(verdict, Upheld) and is_about_model:
+        reason = why_untested(model_of(system, evidence), calls_of(evidence))
+    if not reason and isinstance(verdict, Undecided) and verdict.is_vacuous:
+        # Any other reason of a checker assumes a campaign or a command.
+        reason = verdict.reason if SESSIONS_ENDED in verdict.coverage else NOT_AT_RISK
     if (
         not reason
         and not is_finished
@@ -81,6 +88,16 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     ):
         reason = NOT_FINISHED
     return _vacuous(claim, reason) if reason else verdict
+
+
+def model_of(system: System, evidence: Evidence) -> Model[Any] | None:
+    """Return the model of a service, or else the one that the calls suggest, or None."""
+    if planner := planner_of(system):
+        return planner.host.model
+    try:
+        return infer(evidence.history).model
+    except (MalformedHistory, UsageError):
+        return None
 
 
 def _find_move(plan: Plan) -> str:

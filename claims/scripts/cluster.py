@@ -15,6 +15,7 @@ from typing import Any, Final, Self, TypeVar
 
 from msgspec.structs import replace
 
+from ...harness.campaigns.run_group import EXTENSIONS_MAX
 from ...harness.campaigns.store import Store
 from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.services.host import sharing_servers
@@ -35,6 +36,7 @@ from .checking import ClusterCheckResult, check_script
 from .consistency import require_unambiguous
 from .ending import ending_of
 from .faults import InjectedFault, build_fault
+from .retries import plan_retries
 from .saving import save_and_describe, save_script
 from .services import planner_of, start_service, targets_of
 from .tracking import is_tracking, track
@@ -182,6 +184,12 @@ class SimulatedCluster:
         self._places[name] = operation.node
         self._step().invoke(operation, call.complete)
         return call
+
+    def _perform(self, operation: PlannedOperation) -> None:
+        """Perform an operation of the ending, which already has the number of its client."""
+        call = StartedCall(operation, self._wait_for)
+        self._step().invoke(operation, call.complete)
+        call.wait()
 
     def _bind(self, action: str, arguments: tuple[Any, ...]) -> tuple[Any, Any]:
         values = freeze_all(arguments)
@@ -424,6 +432,9 @@ class SimulatedCluster:
 
         End all faults, restart the crashed nodes, wait for the started calls and the system's recovery time, and read each
         updated key at each node. A read that fails raises nothing. After another fault or update, finish again.
+
+        A service with `must_recover` then gets each kind of write, on the key "probe" if its model has keys. Its failed
+        calls are repeated until they succeed, or show that it does not recover.
         """
         driver = self._step()
         for number in list(driver.active):
@@ -445,6 +456,21 @@ class SimulatedCluster:
             driver.advance(driver.now + read.at_ns)
             for client, node in readers:
                 self._read_with_retries(client, replace(read, node=node, timeout_ns=timeout_ns))
+        self._repeat_failed_calls()
+        if writes := ending.plan_writes():
+            for write in writes:
+                self._perform(replace(write, timeout_ns=timeout_ns))
+            self._repeat_failed_calls()
+
+    def _repeat_failed_calls(self) -> None:
+        driver = self._driver
+        for _ in range(EXTENSIONS_MAX):
+            retries = plan_retries(driver.plan, driver.evidence, self._found.registry)
+            if not retries:
+                return
+            for retry in retries:
+                driver.advance(retry.at_ns)
+                self._perform(retry)
 
     def _final_readers(self) -> dict[Hashable, str]:
         """Return a client for each node and all that wrote, with their places. A session must see its own writes."""

@@ -24,10 +24,11 @@ from ...impl.node import SECOND
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
 from ...specs.model import Model
+from ..sessions import account_for_ended_sessions
 from .ending import FINISH_FIRST, Ending
 from .services import planner_of
 from .sessions import why_no_session_at_risk
-from .updates import CALL_EFFECTS, calls_of, why_no_update
+from .updates import CALL_EFFECTS, calls_of, why_no_update, why_untested
 
 AMBIGUOUS_NAMES: Final = {
     "convergence": ("eventual", "causal.convergence"),
@@ -75,8 +76,9 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
 
 def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending) -> Verdict:
     """Check a model of convergence on the final reads: those of `finish`, or else those that came late enough."""
-    history = evidence.history
     is_finished = ending.is_reached(evidence)
+    evidence = ending.before_final_writes(evidence)
+    history = evidence.history
     if not is_finished:
         history = ending.mark_settled(history)
     verdict = check_consistency(name, model, replace(evidence, history=history), ending.system)
@@ -103,8 +105,11 @@ def _check_with_model(name: str, model: Model[Any] | str | None, history: Histor
     if check.model is not None and all(each.action in check.model.actions for each in calls):
         effects = effects_of(check.model, check.history) or CALL_EFFECTS
     reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
+    if not reason and isinstance(verdict, Upheld):
+        reason = why_untested(check.model, calls)
     if reason:
         return Undecided(reason, is_vacuous=True, checker=name)
+    verdict = account_for_ended_sessions(verdict, check.history, family(name), effects)
     return _withhold_unbounded(name, verdict)
 
 

@@ -20,6 +20,7 @@ from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
 from ...harness.services.definition import DEADLINE_FACTOR
+from ...harness.services.nodes import FINAL_WRITER
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS
@@ -28,6 +29,7 @@ from ...harness.timing import plan_delays
 from ...histories.event import PHASES, Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...histories.session_names import client_of_session
 from ...histories.values import Value, freeze, identity, to_json
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
@@ -81,13 +83,27 @@ class Ending:
                 yield replace(read, at_ns=first.at_ns - last_ns)
                 last_ns = first.at_ns
 
+    def plan_writes(self) -> list[PlannedOperation]:
+        """Return the calls that follow the reads, with their clients and nodes."""
+        return []
+
     def is_reached(self, evidence: Evidence) -> bool:
         """Return whether the run is in a final phase, and has had no fault or update since that began."""
         timeline = Timeline(evidence)
         final = timeline.phases.get("final")
         if final is None or timeline.events[-1].index > final.index:
             return False
-        return all(self._is_read(call) for call in calls_of(evidence) if call.invocation > final.index)
+        return not any(self._is_update(call) for call in calls_of(evidence) if call.invocation > final.index)
+
+    def before_final_writes(self, evidence: Evidence) -> Evidence:
+        """Return the evidence up to the writes of the current ending. Replicas get no time to converge after those."""
+        final = Timeline(evidence).phases.get("final")
+        if final is None or not self.is_reached(evidence):
+            return evidence
+        for call in calls_of(evidence):
+            if call.invocation > final.index and self._is_final_write(call):
+                return replace(evidence, history=evidence.history[: call.invocation])
+        return evidence
 
     def without_outdated_phases(self, evidence: Evidence) -> Evidence:
         """Return the evidence without the endings after which the script went on. All events keep their indices."""
@@ -153,6 +169,14 @@ class Ending:
                     return f"{node} answered no final read" + ("" if key is None else f" of {to_json(key)}")
         return ""
 
+    def _is_update(self, call: Operation) -> bool:
+        """Return whether a call is an update of the script itself."""
+        return not self._is_read(call) and not self._is_final_write(call)
+
+    def _is_final_write(self, call: Operation) -> bool:  # noqa: ARG002  # for `ServiceEnding`
+        """Return whether a call is one of `plan_writes`."""
+        return False
+
     def _is_read(self, call: Operation) -> bool:
         """Return whether a call is a standard read, or has the custom action and the argument of a final read."""
         alike = (read for read in self._campaign_reads if read.action == call.action != "txn")
@@ -208,6 +232,13 @@ class ServiceEnding(Ending):
             rounds += sum(each.action in workload.write_actions for each in history.operations)
         for _ in range(rounds):
             yield from super().plan_reads(history)
+
+    def plan_writes(self) -> list[PlannedOperation]:
+        """Return each kind of write for each node, if the service must recover."""
+        return [replace(each, client=FINAL_WRITER) for each in self.planner.plan_final_writes(self.plan)]
+
+    def _is_final_write(self, call: Operation) -> bool:
+        return client_of_session(call.session) == FINAL_WRITER
 
     def _is_known_update(self, operation: PlannedOperation) -> bool:
         workload = self.planner.model_workload

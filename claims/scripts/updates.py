@@ -1,4 +1,4 @@
-"""Tells whether a script has made an update. Without one, a system that stores nothing would pass.
+"""Tells whether a script has made an update and seen its effect. Otherwise a system that stores nothing would pass.
 
 A system does not declare which of its actions are updates, and an unknown action may be a read. So an update is known by
 its standard name, by a model, or by its effect: the same call has returned two different results.
@@ -7,15 +7,18 @@ its standard name, by a model, or by its effect: the same call has returned two 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Any, Final
 
 from ...checkers.effects import REGISTER_EFFECTS, ActionEffects, Effects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.grouping import group_by
+from ...harness.clients.evidence import ClientEvidence
+from ...harness.clients.evidence_rules import rules_for
 from ...harness.plan import PlannedOperation
 from ...histories.event import Kind, Missing, Operation
 from ...histories.evidence import Evidence
 from ...histories.values import Value, freeze, identity
+from ...specs.model import Model
 
 OTHER_UPDATES: Final = ("append", "create", "insert", "post", "propose", "reply", "send", "set", "transfer", "update")
 OTHER_READS: Final = ("get-local", "learn", "list", "locate", "range", "search")
@@ -42,6 +45,20 @@ def why_no_update(calls: Sequence[Operation], effects: Effects = CALL_EFFECTS) -
         f"nothing was proven: no result shows that {' or '.join(unknown)} changed anything; "
         "make the same read before and after an update"
     )
+
+
+def why_untested(model: Model[Any] | None, calls: Sequence[Operation]) -> str:
+    """Return why nothing was proven if the calls miss one of the rules for the clients' evidence, or "".
+
+    Unlike a campaign, a script need not reach a capacity, and may expect every call of an action to fail.
+    """
+    if model is not None and not all(each.action in model.actions for each in calls):
+        model = None
+    rules = list(rules_for(model))
+    evidence = ClientEvidence.of(calls, rules)
+    gaps = [f"{each.reason}; {each.remedy}" for each in evidence.entries(rules) if each.kind != "action"]
+    reason = evidence.why_vacuous(rules) or next(iter(gaps), "")
+    return f"nothing was proven: {reason}" if reason else ""
 
 
 def _has_changed_result(calls: Sequence[Operation]) -> bool:

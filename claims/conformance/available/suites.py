@@ -46,6 +46,8 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         raise UsageError("a single node has no other side of a partition; remove 1 from `sizes`")
     workloads: dict[str, Workload] = {RANDOM: WithRecovery(Sessions()), LASTING: LastingFault(crashes="any")}
     system = store_system(name, implementation, client=PinnedClient, workloads=workloads, sizes=(2, 3, 4, 5))
+    # Only the session guarantees assume that a client stays at its node.
+    system = replace(system, clients_pinned=bool(implementation.features))
     claims, trials = ClaimFactory(PREFIX, system), partial(Trials, system=name, workload=RANDOM, faults="storm")
     available = availability_claim(PREFIX, partial(trials, workload=LASTING, faults="partition,crash"))
     return system, (

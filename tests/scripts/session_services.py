@@ -1,0 +1,68 @@
+"""Nodes without replication, and clients that remember their node. The setting `bug` breaks a node after a restart."""
+
+import asyncio
+import json
+import socket
+from dataclasses import replace
+from pathlib import Path
+
+from upheld import Service
+
+PORT = 7000
+ENTRIES = Path("entries")
+
+
+def start(machine):
+    bug = machine.settings.get("bug") if ENTRIES.exists() else None
+    entries = json.loads(ENTRIES.read_text()) if ENTRIES.exists() else {}
+    server = socket.socket(type=socket.SOCK_DGRAM)
+    server.bind(("", PORT))
+    while True:
+        data, sender = server.recvfrom(1000)
+        action, key, value = json.loads(data)
+        reply = {"result": entries.get(key) if action == "get" else None}
+        if bug == "lost stream" or (bug == "read-only" and action == "put"):
+            reply = {"error": "stream not found" if bug == "lost stream" else "read-only"}
+        elif action != "get" and machine.settings.get("bug") != "keeps nothing":
+            entries[key] = value
+            ENTRIES.write_text(json.dumps(entries))
+        server.sendto(json.dumps(reply).encode(), sender)
+
+
+def connect(_):
+    return {}
+
+
+def send(memory, call):
+    client = socket.socket(type=socket.SOCK_DGRAM)
+    home = memory.setdefault("home", call.node)
+    client.sendto(json.dumps([call.action, call.key, call.argument]).encode(), (home, PORT))
+    return client
+
+
+def result_of(data):
+    reply = json.loads(data)
+    if "error" in reply:
+        raise OSError(reply["error"])
+    return reply["result"]
+
+
+def perform(memory, call):
+    with send(memory, call) as client:
+        return result_of(client.recv(1000))
+
+
+async def perform_async(memory, call):
+    with send(memory, call) as client:
+        client.setblocking(False)
+        return result_of(await asyncio.get_running_loop().sock_recv(client, 1000))
+
+
+KILLED = Service(start, perform, connect, nodes=2, consistency="causal", time_scale=0.5, faults="pause")
+CANCELLED = replace(KILLED, perform=perform_async)
+RECOVERS = Service(start, perform, connect, nodes=1, time_scale=0.5, faults="crash", must_recover=True)
+LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})
+READ_ONLY = replace(RECOVERS, settings={"bug": "read-only"})
+MAY_STAY_DOWN = replace(LOST_STREAM, must_recover=False)
+CACHE = replace(RECOVERS, model="lossy-map", actions="get,set", must_recover=False)
+EMPTY_CACHE = replace(CACHE, settings={"bug": "keeps nothing"})
