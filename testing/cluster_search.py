@@ -106,13 +106,14 @@ class ClusterSearch:
         # The decorator changes what it is given, so it must not get the user's class.
         machine = hypothesis.reproduce_failure(hypothesis.__version__, failure.choices)(lambda: self.machine())  # noqa: PLW0108
         replays = self._replays
-        steps: list[str] = []
+        steps: list[object] = []
         with with_reporter(steps.append):  # type: ignore[no-untyped-call, unused-ignore]
             self._test(machine)
         assert self.failure is not None
         error = self.failure.error  # it is still the earlier error if the user's rules are not deterministic
-        for step in steps if error is not failure.error else ():
-            error.add_note(step)
+        if error is not failure.error:
+            for step in steps:
+                error.add_note(str(step))
         error.add_note(f"Shrinking reached its limit after {counted(replays, 'example')}.")
         return error
 
