@@ -149,7 +149,7 @@ class Run:
 
     The history contains:
 
-    - client events, with `session`, `node` and `time`;
+    - client events, with `session` (see `histories.session_names`), `node` and `time`;
     - faults, as `info` events of the process "nemesis". The action is the kind of fault, or `undo-` and the kind, and
       the value is its targets. The action `forsake` lists the nodes that stay crashed. A partition of
       some kinds of message lists them in the extra field `messages`;
