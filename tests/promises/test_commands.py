@@ -17,6 +17,7 @@ from typing import Any
 
 import pytest
 from fields import broken, fields, has_place, read
+from server_runs import read_plan, replay
 
 from upheld.harness.programs.preload_time import library
 
@@ -30,6 +31,7 @@ PLATFORM_MARKS = {
     r".*python3 bridge/|replay \S+/(nodes|replicas)-as-": pytest.mark.posix("starts python3"),
     r"replay --all --store 1305a544|run documented/file_store": pytest.mark.linux("simulates a service"),
     r"replay (--all --store 9e169eb2|\S+/journal-service/)|\w+ command_line/": pytest.mark.linux("runs a service"),
+    r"replay 8af9597c/": pytest.mark.linux("simulates a service"),
     r"replay \S+/log-as-": pytest.mark.posix("starts python3"),
     r"replay \S+/maelstrom/": pytest.mark.skipif(library() is None, reason="the preload library is not built"),
 }
@@ -50,13 +52,15 @@ FIELDS = read((HERE / "fields.txt").read_text())
 PRINTED = [line.split("  ", 1) for line in (HERE / "printed.txt").read_text().splitlines() if line[0] != "#"]
 """Pairs of a place and a command that must print it."""
 
-COMMIT_STORES = ("f4be5e64", "1305a544", "1305a544-go", "9e169eb2", "9e169eb2-go")
+COMMIT_STORES = ("f4be5e64", "1305a544", "1305a544-go", "9e169eb2", "9e169eb2-go", "8af9597c", "8af9597c-c")
 """The stores in `kept/` that are named after the commit that saved them."""
 
 SCRIPT_RUN = "9e169eb2/pair/script-c437a68a"
 """The plan of a script records its checks, and no anomaly."""
 
-VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step"}
+SERVICE_SCRIPT_RUN = "8af9597c/journal-sessions-service/script-c04696cf501f"
+
+VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step", "spec": "--mutations"}
 """The option with which a command prints other fields."""
 
 
@@ -119,9 +123,10 @@ def name_of(command: str) -> str:
         pytest.param(
             name, marks=marks_of(f"replay {name}", is_slow=bool(re.search("file.store|/log-as-|journal", name)))
         )
-        for store in ("f4be5e64", "1305a544", "9e169eb2")  # `test_go*.py` replay the runs of Go programs
+        # `test_go*.py` and `test_executables.py` replay the runs of compiled programs.
+        for store in ("f4be5e64", "1305a544", "9e169eb2", "8af9597c")
         for path in sorted(HERE.glob(f"kept/{store}/*/*/plan.json"))
-        if (name := path.parent.relative_to(HERE / "kept").as_posix()) != SCRIPT_RUN
+        if (name := path.parent.relative_to(HERE / "kept").as_posix()) not in {SCRIPT_RUN, SERVICE_SCRIPT_RUN}
     ],
 )
 def test_a_saved_run_replays_with_its_digest_and_anomaly(folder_name: str, upheld: Callable[..., Any]) -> None:
@@ -137,4 +142,16 @@ def test_a_script_of_9e169eb2_replays_with_its_digest_and_check(upheld: Callable
     plan = json.loads(Path(SCRIPT_RUN, "plan.json").read_text())
     replayed = json.loads(upheld("replay", SCRIPT_RUN, "--exact", "--json").out)
     assert [claim["anomaly"] for claim in replayed["claims"]] == ["not-linearizable"]
+    assert replayed["digest"] == plan["expect"]["digest"]
+
+
+@pytest.mark.slow
+@pytest.mark.linux("simulates a service")
+@pytest.mark.parametrize("run", [SERVICE_SCRIPT_RUN])  # `folder` copies the store that the test's name contains
+def test_a_script_of_a_service_keeps_the_session_of_a_killed_client(run: str, upheld: Callable[..., Any]) -> None:
+    replayed = replay(Path(run), upheld)
+    assert [claim["anomaly"] for claim in replayed["claims"]] == ["session-guarantee-cycle"]
+    plan = read_plan(Path(run))
+    if plan["python"]["versions"]["python"] != platform.python_version():
+        pytest.skip("the run replays, but its digest depends on the version of Python")
     assert replayed["digest"] == plan["expect"]["digest"]

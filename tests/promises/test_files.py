@@ -15,6 +15,7 @@ import pytest
 from fields import Field, broken, fields, has_place
 
 from upheld import Event, Map, read_history
+from upheld.harness.campaigns.run_group import RunResult, VerdictSummary
 
 KEPT = Path(__file__).parent / "kept"
 LINES = sorted(KEPT.rglob("*.jsonl"))
@@ -133,3 +134,23 @@ def test_results_describe_an_exception(upheld: Callable[..., Any], tmp_path: Pat
     names = ("node", "type", "message", "location", "occasion", "is_programming_error")
     places = ["runs[].findings", *(f"runs[].errors[].{name}" for name in names)]
     assert [place for place in places if not has_place(seed, place)] == []
+
+
+@pytest.mark.parametrize(
+    ("result_type", "names"),
+    [
+        pytest.param(
+            RunResult,
+            "digest operations judged successes refusable fired lacking findings errors fatal_error notes violations",
+            id="run",
+        ),
+        pytest.param(
+            VerdictSummary,
+            "verdict kind reason at_risk took_ns is_vacuous is_rechecked steps fields features",
+            id="verdict",
+        ),
+    ],
+)
+def test_results_keep_their_optional_fields(result_type: Any, names: str) -> None:
+    """A results file omits the fields that have their defaults, so no small campaign writes all of them."""
+    assert set(names.split()) <= set(result_type.__struct_encode_fields__)

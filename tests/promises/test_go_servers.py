@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import json
-import platform
 import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
+from server_runs import compare_with_plan, list_runs, read_plan, replay
 
 from upheld.harness.campaigns.toolchain import find_toolchain_changes
 from upheld.harness.programs.go.package import GoPackage
@@ -25,24 +24,13 @@ pytestmark = [
 
 HERE = Path(__file__).parent
 STORE = HERE / "kept" / "9e169eb2-go"
-RUNS = sorted(path.parent.relative_to(STORE.parent).as_posix() for path in STORE.glob("*/*/plan.json"))
 
 
-@pytest.mark.parametrize("run", RUNS)
+@pytest.mark.parametrize("run", list_runs(STORE))
 def test_a_saved_run_replays_with_its_digest_and_anomaly(run: str, upheld: Callable[..., Any], tmp_path: Path) -> None:
     shutil.copytree(STORE, tmp_path / STORE.name)
     server = shutil.copytree(HERE / "programs" / "go_server", tmp_path / "go_server")
-    plan = json.loads(Path(run, "plan.json").read_text())
-    expected = plan["expect"]
-
-    done = upheld("replay", run, "--exact", "--json")
-    assert done.status in {0, 1, 3}, done
-    replayed = json.loads(done.out)
-    assert replayed["expected"] == expected["digest"]
-
-    if changes := find_toolchain_changes(expected["toolchain"], GoPackage(server, (".",))):
-        pytest.skip(f"the run replays, but its digest is compared only with {', '.join(changes)}")
-    if plan["python"]["versions"]["python"] != platform.python_version():
-        pytest.skip("the run replays, but its clients depend on the version of Python")
-    assert {claim["id"]: claim["anomaly"] for claim in replayed["claims"]} == expected["anomaly"]
-    assert replayed["digest"] == expected["digest"]
+    plan = read_plan(Path(run))
+    replayed = replay(Path(run), upheld)
+    changes = find_toolchain_changes(plan["expect"]["toolchain"], GoPackage(server, (".",)))
+    compare_with_plan(replayed, plan, changes)

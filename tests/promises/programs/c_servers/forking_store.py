@@ -1,0 +1,5 @@
+"""The server in forking.c, as a service."""
+
+from c_client import describe
+
+SERVICE = describe("./forking")
