@@ -124,7 +124,7 @@ def convert_history(
         target: The output file; see `write_history`.
         format: The name of the output format.
         options: How to read the input.
-        warn: Called with each remark on an outcome or line that was not understood, or on fields that the output omits.
+        warn: Called with each doubt about the input, and each remark on what the output omits.
 
     Raises:
         UsageError: A file cannot be read or written, or the format is unknown.

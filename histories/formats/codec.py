@@ -25,7 +25,7 @@ from ..outcomes.words import Meaning, is_mismatch, parse_overrides
 from ..tally import Tally
 from ..values import Map, Value
 from .log_lines import LogLines, mark_explainable
-from .lookalikes import find_final_commas, find_lookalike_keys
+from .lookalikes import Lookalikes
 from .parsing.dates import DateOrder
 from .parsing.key_value_pairs import TRANSACTION, are_pairs, split_pairs
 from .transactions import NO_INVOCATION, REUSED_PROCESS, OmittedFields, find_reuses, find_uninvoked, insert_invocations
@@ -312,10 +312,12 @@ class PartialHistory:
             columns = msgspec.structs.replace(columns, values=tuple(table.values))
         self._count_failed_cas(columns)
         self.coverage += mark_explainable(self.tally.entries(), [self.log_lines], columns, self._lines)
-        self.coverage += find_lookalike_keys(columns, self._lines, is_code_page=self.is_code_page)
-        if self.log_lines.has_final_commas:
-            self.coverage += find_final_commas(columns, self._lines)
+        self.coverage += self._lookalikes.find(columns, self._lines)
         return columns
+
+    @property
+    def _lookalikes(self) -> Lookalikes:
+        return Lookalikes(is_code_page=self.is_code_page, has_final_commas=self.log_lines.has_final_commas)
 
     def final_header(self, header: Header) -> Header:
         """Return `header` with what the finished events reveal about real-time order."""

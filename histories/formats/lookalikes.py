@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Final
 
 import numpy as np
 
+from ..columnar.builder import ColumnsBuilder
 from ..columnar.columns import ABSENT, Codes, Columns, distinct_codes
 from ..coverage import CoverageEntry
 from ..errors import MalformedHistory
@@ -25,16 +27,83 @@ _CONSOLE_CODE_PAGES: Final = ("cp437", "cp850", "mac_roman")
 """The code pages that are commonly mixed with Windows-1252."""
 
 
-def find_lookalike_keys(columns: Columns, lines: Sequence[int], *, is_code_page: bool) -> Iterator[CoverageEntry]:
+@dataclass(frozen=True, kw_only=True)
+class Lookalikes:
+    """Finds the lookalikes that are possible, given how a history was read.
+
+    Attributes:
+        is_code_page: Whether a file was assumed to be in a legacy code page.
+        has_final_commas: Whether an unquoted value in a log ends with a comma.
+        is_joined: Whether the history consists of several files.
+    """
+
+    is_code_page: bool
+    has_final_commas: bool
+    is_joined: bool = False
+
+    def find(self, columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
+        """Yield an unchecked entry for each doubt. `lines` has the line of each event."""
+        yield from _find_lookalike_keys(columns, lines, is_code_page=self.is_code_page)
+        if self.is_joined:
+            yield from _find_keys_of_two_types(columns, lines)
+        if self.has_final_commas:
+            yield from _find_final_commas(columns, lines)
+
+    def find_in_pages(self, pages: Callable[[], Iterable[tuple[Columns, Sequence[int]]]]) -> Iterator[CoverageEntry]:
+        """Apply `find` to a file that may not fit in memory. The entries' `ambiguous_events` mean nothing.
+
+        Two spellings may be on different pages. One pass therefore collects the suspect names, and a second one the
+        first event that has each of them.
+        """
+        suspects = {name for columns, _ in pages() for name in self._list_suspects(columns)}
+        if not suspects:
+            return
+        sample = ColumnsBuilder()
+        sample_lines = []
+        missing = {"key": set(suspects), "value": set(suspects)}
+        for columns, lines in pages():
+            rows = set()
+            for field, names in missing.items():
+                column = getattr(columns, field)
+                for code, row in zip(*np.unique(column, return_index=True), strict=True):
+                    if code != ABSENT and (name := key_name(columns.values[code])) in names:
+                        names.remove(name)
+                        rows.add(int(row))
+            for row in sorted(rows):
+                sample.add_event(columns.event(row))
+                sample_lines.append(int(lines[row]))
+        yield from self.find(sample.columns(), sample_lines)
+
+    def _list_suspects(self, columns: Columns) -> Iterator[str]:
+        """Yield the name of each key or value that has other spellings, and those spellings."""
+        for code in distinct_codes(columns.key[columns.key != ABSENT]):
+            key = columns.values[code]
+            if spellings := _other_spellings(key, is_code_page=self.is_code_page):
+                yield from (key_name(key), *spellings)
+        if self.has_final_commas:
+            for value in columns.values:
+                if (name := _name_without_comma(value)) is not None:
+                    yield from (key_name(value), name)
+
+
+def _other_spellings(key: Value, *, is_code_page: bool) -> list[str]:
+    """Return what a key becomes if its dashes, or its guessed code page, are replaced."""
+    if type(key) is not str or key.isascii():
+        return []
+    spellings = [_DASH_BEFORE_DIGIT.sub("-", key)]
+    if is_code_page:
+        spellings += [key.encode(CODE_PAGE, "replace").decode(page) for page in _CONSOLE_CODE_PAGES]
+    return [each for each in spellings if each != key]
+
+
+def _find_lookalike_keys(columns: Columns, lines: Sequence[int], *, is_code_page: bool) -> Iterator[CoverageEntry]:
     """Yield an entry for each key that becomes another one if its dashes, or its guessed code page, are replaced."""
     keys = {code: columns.values[code] for code in distinct_codes(columns.key[columns.key != ABSENT])}
     unusual = {code: key for code, key in keys.items() if type(key) is str and not key.isascii()}
     codes = {key_name(key): code for code, key in keys.items()} if unusual else {}
     for code, key in unusual.items():
-        spellings = [_DASH_BEFORE_DIGIT.sub("-", key)]
-        if is_code_page:
-            spellings += [key.encode(CODE_PAGE, "replace").decode(page) for page in _CONSOLE_CODE_PAGES]
-        if other := next((each for each in spellings if each != key and each in codes), None):
+        spellings = _other_spellings(key, is_code_page=is_code_page)
+        if other := next((each for each in spellings if each in codes), None):
             rows = np.flatnonzero(np.isin(columns.key, [code, codes[other]]))
             yield CoverageEntry(
                 kind="value",
@@ -47,7 +116,7 @@ def find_lookalike_keys(columns: Columns, lines: Sequence[int], *, is_code_page:
             )
 
 
-def find_keys_of_two_types(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
+def _find_keys_of_two_types(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
     """Yield one entry for all keys that differ from another only in type, as the text "7" does from the number 7."""
     names = {code: key_name(columns.values[code]) for code in distinct_codes(columns.key[columns.key != ABSENT])}
     counts = Counter(names.values())
@@ -65,7 +134,7 @@ def find_keys_of_two_types(columns: Columns, lines: Sequence[int]) -> Iterator[C
         )
 
 
-def find_final_commas(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
+def _find_final_commas(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
     """Yield one entry for all keys and values that appear both with and without a final comma."""
     keys, values = (_find_comma_pairs(column, columns.values) for column in (columns.key, columns.value))
     is_ambiguous = np.isin(columns.key, [*keys, *keys.values()]) | np.isin(columns.value, [*values, *values.values()])
@@ -88,10 +157,18 @@ def _find_comma_pairs(column: Codes, table: Sequence[Value]) -> dict[int, int]:
     codes = {key_name(value): code for code, value in used.items()}
     pairs = {}
     for code, value in used.items():
-        if isinstance(value, str) and value.endswith(","):
-            cell = repr_to_json(value[:-1]) if value.startswith(("[", "{")) else value[:-1]
-            with suppress(MalformedHistory):  # without the comma, it would be no valid cell
-                other = parse_cell(cell)
-                if not isinstance(other, Missing) and key_name(other) in codes:
-                    pairs[code] = codes[key_name(other)]
+        name = _name_without_comma(value)
+        if name is not None and name in codes:
+            pairs[code] = codes[name]
     return pairs
+
+
+def _name_without_comma(value: Value) -> str | None:
+    """Return the name of the value that a text has without its final comma, or None if there is no such value."""
+    if isinstance(value, str) and value.endswith(","):
+        cell = repr_to_json(value[:-1]) if value.startswith(("[", "{")) else value[:-1]
+        with suppress(MalformedHistory):  # without the comma, it would be no valid cell
+            other = parse_cell(cell)
+            if not isinstance(other, Missing):
+                return key_name(other)
+    return None

@@ -17,7 +17,7 @@ from ..errors import UsageError, input_error
 from ..event import Event
 from ..formats.codec import PartialHistory
 from ..formats.log_lines import mark_explainable
-from ..formats.lookalikes import find_final_commas, find_keys_of_two_types, find_lookalike_keys
+from ..formats.lookalikes import Lookalikes
 from ..header import EMPTY_HEADER, Header
 from ..history import History
 from ..tally import Tally
@@ -51,11 +51,10 @@ def join(parts: Sequence[Part]) -> History:
         offset += len(history)
     columns = History.of_events(_events(parts)).columns
     lines = [line for history in histories for line in history.lines]
-    has_final_commas = any(part.draft.log_lines.has_final_commas for part in parts)
-    lookalikes = (
-        *find_lookalike_keys(columns, lines, is_code_page=any(part.draft.is_code_page for part in parts)),
-        *find_keys_of_two_types(columns, lines),
-        *(find_final_commas(columns, lines) if has_final_commas else ()),
+    lookalikes = Lookalikes(
+        is_code_page=any(part.draft.is_code_page for part in parts),
+        has_final_commas=any(part.draft.log_lines.has_final_commas for part in parts),
+        is_joined=True,
     )
     entries = mark_explainable(tally.entries(), [part.draft.log_lines for part in parts], columns)
     return History(
@@ -64,7 +63,7 @@ def join(parts: Sequence[Part]) -> History:
         notes=[*dict.fromkeys(note for history in histories for note in history.notes)],
         path=histories[0].path if len(parts) == 1 else f"{histories[0].path} and {len(parts) - 1} more",
         lines=lines,
-        coverage=NO_COVERAGE.with_entries((*entries, *lookalikes)),
+        coverage=NO_COVERAGE.with_entries((*entries, *lookalikes.find(columns, lines))),
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any, Final
@@ -17,7 +17,7 @@ from ..columnar.event_batches import add_batch, batch_of
 from ..columnar.external_sort import Batch, Sorter, size_of, take
 from ..columnar.pages import Page, PageBuffer, Paged, PageFile
 from ..columnar.time_sort import TimeSorter
-from ..coverage import IGNORED_SO_FAR
+from ..coverage import IGNORED_SO_FAR, CoverageEntry
 from ..errors import MalformedHistory
 from ..event import Kind, Process
 from ..formats.codec import SORTED_BY_INDEX_NOTE, PartialHistory
@@ -39,6 +39,7 @@ class SpillingHistory(PartialHistory):
         super().__init__(limits, **options)
         self._file, self._warn = file, warn
         self._clients: set[Process] = set()
+        self._reported: set[tuple[str, str]] = set()
         self._has_transactions = False
         self._begin_file()
 
@@ -61,12 +62,7 @@ class SpillingHistory(PartialHistory):
         Raises:
             MalformedHistory: The events cannot be paired.
         """
-        for entry in (
-            each for each in self.tally.entries() if each.treatment == "unchecked" or each.code == IGNORED_SO_FAR
-        ):
-            self.notes.append(str(entry))  # the written file cannot say that it was not understood
-            if entry.kind in {"outcome", "line"}:
-                self._warn(str(entry))
+        self._report_doubts((*self.tally.entries(), *self.coverage))
         if len(self._file):
             self._spill()
             if (
@@ -79,6 +75,15 @@ class SpillingHistory(PartialHistory):
             if not self._lacks_invocations():
                 return self._build_streamed(self.final_header(header), path)
         return History.of_draft(self, header, path)
+
+    def _report_doubts(self, entries: Iterable[CoverageEntry]) -> None:
+        """Warn once of each entry that could change a verdict, because the written file has no coverage."""
+        for entry in entries:
+            is_doubt = entry.treatment == "unchecked" or entry.code == IGNORED_SO_FAR
+            if is_doubt and (entry.kind, entry.name) not in self._reported:
+                self._reported.add((entry.kind, entry.name))
+                self.notes.append(str(entry))
+                self._warn(str(entry))
 
     def _lacks_invocations(self) -> bool:
         """Return whether some transaction may have no invocation. Only `finish` can add them."""
@@ -121,6 +126,7 @@ class SpillingHistory(PartialHistory):
     def _build_streamed(self, header: Header, path: str | None) -> StreamedHistory:
         if self.pairs is None and are_pairs((page.columns, page.columns.values) for page in self._pages()):
             self.pairs = True
+        self._report_doubts(self._lookalikes.find_in_pages(self._pages_with_lines))
         in_order = partial(self._in_real_time, header, path)
         where = partial(self._where, path)
         return StreamedHistory(
@@ -165,7 +171,9 @@ class SpillingHistory(PartialHistory):
     def finish(self) -> Columns:
         """Load all events back into memory and return them."""
         self._load_all()
-        return super().finish()
+        columns = super().finish()
+        self._report_doubts(self.coverage)
+        return columns
 
     def batches_so_far(self) -> Iterator[Columns]:
         yield from (page.own for page, _, _ in self._file)
@@ -211,11 +219,18 @@ class SpillingHistory(PartialHistory):
         self._begin_file()
 
     def _pages(self) -> Iterator[Page]:
-        """Yield the pages, with client flags, times and keys adjusted for what the whole history revealed."""
         for page, _, _ in self._file:
-            clients = np.array([process in self._clients for process in page.columns.processes], dtype=np.bool_)
-            columns = self._relative_times(msgspec.structs.replace(page.columns, clients=clients))
-            yield msgspec.structs.replace(page, columns=split_pairs(columns) if self.pairs else columns)
+            yield self._adjust(page)
+
+    def _pages_with_lines(self) -> Iterator[tuple[Columns, Sequence[int]]]:
+        for page, lines, _ in self._file:
+            yield self._adjust(page).own, lines
+
+    def _adjust(self, page: Page) -> Page:
+        """Return the page with client flags, times and keys adjusted for what the whole history revealed."""
+        clients = np.array([process in self._clients for process in page.columns.processes], dtype=np.bool_)
+        columns = self._relative_times(msgspec.structs.replace(page.columns, clients=clients))
+        return msgspec.structs.replace(page, columns=split_pairs(columns) if self.pairs else columns)
 
 
 def _open_invocations(columns: Columns) -> list[int]:
