@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec import structs
 
 from ..histories.coverage import CoverageEntry
-from ..histories.errors import MalformedHistory, input_error
+from ..histories.errors import MalformedHistory, UsageError, input_error
 from ..histories.event import PHASES, Missing
 from ..histories.history import History
 from ..specs import objects
@@ -180,6 +180,28 @@ def check_linearizability(history: History, model: Model[Any] | str | None = Non
     return assess(history, model=model, prefers_isolation=False, **options).verdict
 
 
+def check_consistency(
+    history: History, consistency: str, model: Model[Any] | str | None = None, **options: Any
+) -> Verdict:
+    """Check a history against consistency models, and return the verdict of `upheld check --consistency`.
+
+    For several models, that is the first refuted one, else the first undecided one, else the last.
+
+    Args:
+        history: The recorded client operations.
+        consistency: Comma-separated models or families from `upheld list consistency`, such as `"causal,eventual"`.
+        model: A model, the name of a built-in model, or None to infer it from the history.
+        options: Further fields of a `Question`, such as `accept`, `settle_ns` or `timeout_s`.
+
+    Raises:
+        UsageError: There is no such consistency model or model.
+        MalformedHistory: The history is invalid.
+    """
+    if not isinstance(consistency, str):
+        raise UsageError(f'consistency must be a string such as "causal" or "causal,eventual", got {consistency!r:.60}')
+    return assess(history, model=model, consistency=consistency, **options).verdict
+
+
 def dependency_graph(history: History, model: Model[Any] | str | None = None) -> nx.MultiDiGraph[int]:
     """Return the dependencies in a history of transactions, registers or a map, as a networkx graph.
 
@@ -245,7 +267,7 @@ class Consistent:
             UsageError: The history has no operations that the model applies to.
             MalformedHistory: The history is invalid.
         """
-        return assess(history, consistency=self.model).verdict
+        return check_consistency(history, self.model)
 
 
 class _Assessor:
