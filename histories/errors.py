@@ -6,6 +6,7 @@
         MalformedHistory      the input is not a valid history
             LimitExceeded     the input is too large
         NondeterministicRun   a simulated system used a real clock or its own randomness
+        InternalError         upheld's own code failed on or around a simulated machine
 
 An anomaly is a result, not an error. Any other exception is a bug in upheld.
 """
@@ -161,6 +162,16 @@ class MalformedHistory(UpheldError):
 
 class LimitExceeded(MalformedHistory):
     """The input exceeds a size limit. Lenient reading does not skip it, because that would truncate the history."""
+
+
+class InternalError(UpheldError):
+    """An exception in upheld's own code that must not pass for one of a node or client."""
+
+    @classmethod
+    def on_machine(cls, machine: str, traceback: str) -> InternalError:
+        """Return the error for an exception with this formatted traceback."""
+        problem = f"internal error while simulating {machine}: this is a bug in upheld, and there is no verdict"
+        return cls(f"{problem}\n{traceback.rstrip()}")
 
 
 class NondeterministicRun(UpheldError):

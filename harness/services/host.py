@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final, TypeAlias
+from typing import Any, ClassVar, Final, TypeAlias
 
 from ...impl.node import Context
 from ...specs.model import Model
@@ -57,6 +57,7 @@ class ServiceHost:
         described: The service, if commands start its nodes.
         builds, executables: The Go servers and the executables that those commands run.
         packages: The installed top-level packages that the warm-up imported.
+        reports_all_errors: Always true: each exception of the user's code arrives as a `ReportedError`.
     """
 
     reference: str
@@ -68,6 +69,7 @@ class ServiceHost:
     builds: GoBuilds = field(default_factory=GoBuilds)
     executables: Executables = field(default_factory=Executables)
     packages: set[str] = field(default_factory=set)
+    reports_all_errors: ClassVar[bool] = True
 
     def node(self, context: Context) -> ServiceNode:
         node = CommandNode if self.described else ServiceNode

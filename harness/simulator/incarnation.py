@@ -11,9 +11,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from heapq import heappush
+from traceback import format_exception
 from typing import Any, Final
 
-from ...histories.errors import UpheldError, UsageError, set_occasion
+from ...histories.errors import InternalError, UpheldError, UsageError, set_occasion
 from ...histories.trace import SIMULATOR_KINDS
 from ...histories.values import Value
 from ...impl.call_sites import LocatedEffect
@@ -22,7 +23,7 @@ from ...usercode.blame import add_context, is_stop
 from .clock import MILLION, NodeClock
 from .messages import CHECKED, require_immutable
 from .network import Network
-from .node_errors import MalformedReplyError, describe_input
+from .node_errors import MalformedReplyError, ReportedError, describe_input
 from .notes import freeze_note
 from .routes import CLIENT_ADDRESS, DELAY_BITS, Endpoint, Receiver, Route
 
@@ -236,6 +237,12 @@ class Incarnation:
             raise error
         if is_stop(error):
             raise error
+        # Such a host runs none of the user's code in this process, so any other exception is upheld's own.
+        is_reported = isinstance(error, ReportedError | MalformedReplyError)
+        if not is_reported and getattr(self.kernel.variant.host, "reports_all_errors", False):
+            if isinstance(error, OSError):  # a problem of this computer, such as a full disk
+                raise error
+            raise InternalError.on_machine(self.address, "".join(format_exception(error))) from error
         if self.alive:
             set_occasion(error, describe_input(handler, *arguments))
             self.failed(error)

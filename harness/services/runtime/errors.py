@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import dis
 import re
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from traceback import walk_stack, walk_tb
 from types import FrameType
@@ -27,6 +28,21 @@ OR_AS_EXECUTABLE: Final = ". If only nodes need it, you can also use Service.fro
 
 IS_REPORTED: Final = "_upheld_is_reported"
 """The attribute that marks an exception, since it may pass several of the places that report one."""
+
+OWN_MISTAKES: Final[Mapping[type[BaseException], tuple[str, ...]]] = {
+    AssertionError: ("RAISE_",),
+    NameError: ("LOAD_",),
+    UnboundLocalError: ("LOAD_",),
+    KeyError: ("BINARY_", "DELETE_"),
+    IndexError: ("BINARY_", "DELETE_", "STORE_"),
+    ZeroDivisionError: ("BINARY_",),
+}
+"""The exceptions that the runtime never means to raise, with the prefixes of the instructions that cause them.
+
+A call is not among these, because the callee may be a built-in function that the program passed in. Neither are
+`TypeError`, `ValueError` and `AttributeError`, by which a replaced function rejects a wrong argument.
+To give the program a `KeyError` or `IndexError`, the runtime must use `raise`.
+"""
 
 
 def scrub(text: str) -> str:
@@ -85,8 +101,23 @@ def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int
     return scrub(f"{', through '.join(lines)}: {call} cannot be simulated; {advice}")
 
 
+def _is_own_mistake(error: BaseException) -> bool:
+    """Return whether a line of the runtime raised one of `OWN_MISTAKES`, which the program could not get from Python."""
+    traceback = error.__traceback__
+    if traceback is None or type(error) not in OWN_MISTAKES:
+        return False
+    while traceback.tb_next:
+        traceback = traceback.tb_next
+    frame = traceback.tb_frame
+    is_in_runtime = str(frame.f_globals.get("__name__")).startswith(f"{__package__}.")
+    instruction = dis.opname[frame.f_code.co_code[traceback.tb_lasti]]
+    return is_in_runtime and instruction.startswith(OWN_MISTAKES[type(error)])
+
+
 def describe(error: BaseException) -> tuple[str, str, str]:
-    """Return the type, message and location of an exception."""
+    """Return the type, message and location of the program's exception. If it is the runtime's, end the command."""
+    if _is_own_mistake(error):
+        LINK.fail(error)
     return type(error).__name__, message_of(error), locate_frames(reversed([*walk_tb(error.__traceback__)]))[0]
 
 

@@ -49,6 +49,9 @@ def serve(descriptor: int, report_descriptor: int, epoch_ns: int) -> NoReturn:
     try:
         _serve(descriptor, epoch_ns)
     except BaseException as error:  # noqa: BLE001  # it is printed
+        if LINK.name:  # a machine handles all exceptions of its program, so this one is the runtime's
+            with suppress(RecursionError, MemoryError):
+                LINK.fail(error)
         dup2(stderr, 2)
         sys.__excepthook__(type(error), error, error.__traceback__)
         _exit(1)

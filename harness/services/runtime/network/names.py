@@ -143,6 +143,8 @@ def _gethostbyaddr(host: str) -> tuple[str, list[str], list[str]]:
 
 
 def _getnameinfo(address: tuple[str, int], flags: int) -> tuple[str, str]:
+    if len(address) < 2:
+        raise TypeError("getnameinfo(): illegal sockaddr argument")
     name = None if flags & NI_NUMERICHOST else _name_of(_parse_numeric(address[0]))
     if name is None and flags & NI_NAMEREQD:
         raise _unknown()

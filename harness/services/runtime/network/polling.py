@@ -71,7 +71,9 @@ class Poll:
         self.register(source, mask)
 
     def unregister(self, source: Any, /) -> None:
-        del self._masks[descriptor_of(source)]
+        descriptor = descriptor_of(source)
+        if self._masks.pop(descriptor, None) is None:
+            raise KeyError(descriptor)
 
     def poll(self, timeout_ms: float | None = None, /) -> list[tuple[int, int]]:
         masks = list(self._masks.items())
