@@ -26,6 +26,8 @@ class CallMix(msgspec.Struct, frozen=True, kw_only=True):
         read: The action that returns the whole state, or "" if there is none.
         read_argument: The argument of that action.
         initial: The initial value of the objects.
+        restrict: Given a random call and the actions that a system supports, returns the call without the optional
+            parts that depend on other actions. None if no call has such parts.
     """
 
     random_call: CallFactory
@@ -33,6 +35,7 @@ class CallMix(msgspec.Struct, frozen=True, kw_only=True):
     read: str = ""
     read_argument: Value = None
     initial: Value | Missing = MISSING
+    restrict: Callable[[Call, frozenset[str]], Call] | None = None
 
 
 def with_number(action: str) -> CallFactory:
@@ -57,6 +60,7 @@ class BuiltinModel(AliasedModel):
         call_mix: The calls that `upheld generate` makes.
         workload: The name of the workload that `exercise` runs (see `specs/workloads/`). By default one is derived from
             `call_mix`.
+        prerequisites: By action, another one without which a workload cannot call it.
         anomalies: The anomalies that `upheld generate` can plant, by name.
         is_sized: Whether the initial value is a size, which `upheld generate --size` sets.
         is_lossy: Whether entries may disappear at any time, so that a hidden capacity is no violation.
@@ -70,6 +74,7 @@ class BuiltinModel(AliasedModel):
     actions: ClassVar[frozenset[str]]
     call_mix: ClassVar[CallMix]
     workload: ClassVar[str] = ""
+    prerequisites: ClassVar[Mapping[str, str]] = {}
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {}
     is_sized: ClassVar[bool] = False
     is_lossy: ClassVar[bool] = False

@@ -69,6 +69,7 @@ class BlockingQueue(BoundedQueue):
 
     name: ClassVar = "blocking-queue"
     workload: ClassVar[str] = "blocking-queue"
+    prerequisites: ClassVar[Mapping[str, str]] = {"dequeue": "enqueue"}  # it would block forever
     acknowledgements: ClassVar[Mapping[str, Value]] = Queue.acknowledgements
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"phantom": _phantom}
 

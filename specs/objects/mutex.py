@@ -39,6 +39,7 @@ class Mutex(BuiltinModel):
         "release": ("unlock",),
     }
     workload: ClassVar[str] = "lock"
+    prerequisites: ClassVar[Mapping[str, str]] = {"release": "acquire"}
     call_mix: ClassVar = Semaphore.call_mix
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = Semaphore.anomalies
 

@@ -33,6 +33,7 @@ class Semaphore(BuiltinModel):
     acknowledgements: ClassVar[Mapping[str, Value]] = {"acquire": True, "release": True}
     is_sized: ClassVar = True
     workload: ClassVar[str] = "lock"
+    prerequisites: ClassVar[Mapping[str, str]] = {"release": "acquire"}
     call_mix: ClassVar = CallMix(random_call=_random_call, change=without_argument("acquire"))
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"double-acquire": double_acquire}
 

@@ -31,6 +31,18 @@ def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
     return random_call(bits, key, number, state)
 
 
+def _restrict(call: Call, actions: frozenset[str]) -> Call:
+    """Remove the lease of a random put if none can be granted, and the `get` in a transaction if there is no `get`."""
+    if not isinstance(call.argument, Map):
+        return call
+    fields = dict(call.argument)
+    if "grant" not in actions:
+        fields.pop("lease", None)
+    if "get" not in actions:
+        fields.pop("else", None)
+    return Call(call.action, call.key, Map(fields))
+
+
 class VersionedKeyValue(BuiltinModel):
     """A key-value store with revisions, transactions, ranges, leases and watches.
 
@@ -48,7 +60,8 @@ class VersionedKeyValue(BuiltinModel):
     steps_tell: ClassVar = True
     adds_up: ClassVar = True
     observing_actions: ClassVar = frozenset({"watch"})
-    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"), restrict=_restrict)
+    prerequisites: ClassVar[Mapping[str, str]] = {"revoke": "grant", "txn": "put"}
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:

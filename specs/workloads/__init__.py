@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError, no_such
 from ..model import Model, model_name
+from ..objects.base import BuiltinModel
 from .base import Attempt, Client, Turn, Workload
 from .cells import CacheWorkload, CellWorkload, TransactionWorkload
 from .containers import BlockingQueueWorkload, ContainerWorkload, LogWorkload, PriorityQueueWorkload
@@ -60,19 +61,26 @@ def workload_for(model: Model[Any], actions: Collection[str] | None = None) -> W
     A standard workload is used only if it knows all of the actions, since a subclass of a model may add its own.
 
     Raises:
-        UsageError: There are no actions, the model lacks one of them, or it names an unknown workload.
+        UsageError: `checked_actions` rejects the actions, or the model names an unknown workload.
     """
     chosen = checked_actions(model, actions)
     return workload_class(model, chosen)(model, chosen)
 
 
 def checked_actions(model: Model[Any], actions: Collection[str] | None) -> frozenset[str]:
-    """Return `actions` (default: all of the model), or raise `UsageError` if there are none or the model lacks one."""
+    """Return `actions` (default: all of the model).
+
+    Raises:
+        UsageError: There are none, the model lacks one, or one depends on an action that is omitted.
+    """
     chosen = frozenset(model.actions if actions is None else actions)
     if isinstance(actions, str) or not chosen:
         raise UsageError(f"actions is {actions!r}; give a list with some of {', '.join(sorted(model.actions))}")
     if unknown := sorted(chosen - model.actions):
         raise no_such("action", unknown[0], sorted(model.actions), of=model_name(model))
+    for action, needed in model.prerequisites.items() if isinstance(model, BuiltinModel) else ():
+        if action in chosen and needed in model.actions - chosen:
+            raise UsageError(f"the calls of {action} depend on {needed}; add {needed} to the actions, or omit {action}")
     return chosen
 
 

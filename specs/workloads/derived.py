@@ -129,7 +129,7 @@ class DerivedWorkload(Workload):
             for _ in range(SAMPLES):
                 call = self._mix.random_call(client.below(_BITS_RANGE), key, number, state)
                 if call.action in wanted:
-                    return call
+                    return call if self._mix.restrict is None else self._mix.restrict(call, self.actions)
         if self._shapes[action] is None:
             return None
         previous = self._last_number

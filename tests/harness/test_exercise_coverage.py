@@ -242,7 +242,7 @@ def test_size_that_is_missing_or_too_large_is_named() -> None:
         ("unique-ids", {"initial": 1}, "takes no initial value"),
         (Register(1), {"initial": 2}, "has one already"),
         ("bank", {}, "read returned null; pass initial="),
-        ("mutex", {"actions": ["release"]}, "no operation can be made with only release"),
+        ("mutex", {"actions": ["release"]}, "the calls of release depend on acquire; add acquire"),
     ],
 )
 def test_invalid_argument_is_named(model: Any, options: dict[str, Any], message: str) -> None:
