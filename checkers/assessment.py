@@ -18,7 +18,7 @@ from .causal_rule import decide_causal
 from .consistency import LINEARIZABLE, ConsistencyCheck, ModelVerdict
 from .coverage import with_coverage
 from .inference import InferenceResult
-from .inference.named_checkers import NAMED_CHECKERS
+from .inference.named_checkers import NAMED_CHECKERS, SET_CHECKERS
 from .linearizability.conditions import CONDITIONS
 from .reads_from.relation import Outside
 from .verdict import Refuted, Undecided, Verdict, describe, undecided_on
@@ -114,7 +114,7 @@ def required_entries(report: Mapping[str, Any]) -> list[dict[str, Any]]:
 
 def is_eventual(question: Question) -> bool:
     """Return whether the question requires the replicas to have converged by the final reads."""
-    return any(name.startswith("eventual.") for name in question.ids)
+    return question.model in SET_CHECKERS or any(name.startswith("eventual.") for name in question.ids)
 
 
 @dataclass(kw_only=True)

@@ -17,7 +17,7 @@ from typing import Any, Final, NamedTuple
 from ..histories.errors import UsageError
 from ..platforms.paths import relative_path
 from ..specs.model import Model
-from ..specs.objects import model_named
+from ..specs.objects import MODELS, model_named
 from ..usercode.loading import import_code, is_module, load_object, reporting_import_errors, resolve_origin
 from ..usercode.locations import relative_file
 
@@ -124,6 +124,15 @@ def import_plugin(origin: str) -> ModuleType:
         return import_origin(origin)
 
 
+def builtin_model(name: str) -> Model[Any]:
+    """Return the built-in model for a test that makes its own calls, or raise `UsageError`."""
+    if name not in MODELS:
+        from ..checkers.inference.named_checkers import reject_checker  # noqa: PLC0415  # slow to import
+
+        reject_checker(name)
+    return model_named(name)
+
+
 def resolve_model(model: Model[Any] | str) -> Model[Any]:
     """Return the model for a built-in model's name, for `file.py:Model`, or for a model instance.
 
@@ -133,7 +142,7 @@ def resolve_model(model: Model[Any] | str) -> Model[Any]:
     if not isinstance(model, str):
         return model
     if ":" not in model:
-        return model_named(model)
+        return builtin_model(model)
     target = load_object(model)
     try:
         instance: Model[Any] = target() if isinstance(target, type) else target

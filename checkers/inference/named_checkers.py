@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
+from ...histories.errors import UsageError
 from .view import OperationView
 from .workloads import KnownWorkload
 
@@ -16,45 +17,78 @@ class NamedChecker(NamedTuple):
         invariant: Its name in `INVARIANTS`.
         actions: The standard actions that it checks.
         description: One sentence for `upheld list models`.
+        substitute: What to use if upheld makes the calls, since a checker has no workload.
     """
 
     invariant: str
     actions: tuple[str, ...]
     description: str
+    substitute: str
 
 
 _LOG_ACTIONS: Final = ("assign", "crash", "debug-topic-partitions", "poll", "send", "subscribe", "txn")
 
+_SET: Final = 'the model "set" with the actions add and read, and the consistency "eventual" if reads may be stale'
+_QUEUE: Final = 'the model "bag", or "queue" if the order matters, with the actions enqueue and dequeue'
+
 NAMED_CHECKERS: Final[Mapping[str, NamedChecker]] = {
     "set-full": NamedChecker(
-        "set-full", ("add", "read"), "Jepsen's `set-full`: reads may be stale, but no element is lost or duplicated."
+        "set-full",
+        ("add", "read"),
+        "Jepsen's `set-full`: reads may be stale, but no element is lost or duplicated.",
+        _SET,
     ),
     "jepsen-set": NamedChecker(
-        "set", ("add", "read"), "Jepsen's `set`: the last read has every acknowledged element, and no unexpected one."
+        "set",
+        ("add", "read"),
+        "Jepsen's `set`: the last read has every acknowledged element, and no unexpected one.",
+        _SET,
     ),
     "jepsen-counter": NamedChecker(
-        "counter", ("add", "read"), "Jepsen's `counter`: each read lies between the acknowledged and attempted sums."
+        "counter",
+        ("add", "read"),
+        "Jepsen's `counter`: each read lies between the acknowledged and attempted sums.",
+        'the model "counter", and the consistency "eventual" if reads may be stale',
     ),
     "jepsen-queue": NamedChecker(
-        "queue", ("dequeue", "drain", "enqueue"), "Jepsen's `queue`: each dequeued element has its own enqueue."
+        "queue", ("dequeue", "drain", "enqueue"), "Jepsen's `queue`: each dequeued element has its own enqueue.", _QUEUE
     ),
     "total-queue": NamedChecker(
         "total-queue",
         ("dequeue", "drain", "enqueue"),
         "Jepsen's `total-queue`: every enqueued element is dequeued, and no unexpected one.",
+        _QUEUE,
     ),
     "long-fork": NamedChecker(
-        "long-fork", ("txn",), "Jepsen's long-fork test: no two reads observe two writes in opposite orders."
+        "long-fork",
+        ("txn",),
+        "Jepsen's long-fork test: no two reads observe two writes in opposite orders.",
+        'the model "rw-register" and the consistency "snapshot-isolation"',
     ),
     "causal-reverse": NamedChecker(
         "write-order",
         ("read", "write"),
         "Jepsen's causal-reverse test: a read that observes a write observes all writes acknowledged before it.",
+        'the model "rw-register" and the consistency "strict-serializable"',
     ),
     "kafka": NamedChecker(
-        "logs", _LOG_ACTIONS, "Jepsen's Kafka workload: consumers see every committed message once, in offset order."
+        "logs",
+        _LOG_ACTIONS,
+        "Jepsen's Kafka workload: consumers see every committed message once, in offset order.",
+        'the model "log", which appends messages and reads them by offset',
     ),
 }
+
+
+SET_CHECKERS: Final = ("set-full", "jepsen-set")
+"""The checkers of a grow-only set whose replicas must converge. A simulated service can name them as its model."""
+
+
+def reject_checker(name: str) -> None:
+    """Raise `UsageError` if a test that makes its own calls was given a checker in place of a model."""
+    if name in NAMED_CHECKERS:
+        users = "`upheld check` and simulated services" if name in SET_CHECKERS else "`upheld check`"
+        raise UsageError(f"{name} is a checker for {users}; here, use {NAMED_CHECKERS[name].substitute}")
 
 
 def choose_checker(view: OperationView, name: str, guessed: KnownWorkload) -> KnownWorkload:

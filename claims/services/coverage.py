@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final
 
+from ...checkers.inference.named_checkers import SET_CHECKERS
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
 from ...harness.services.definition import DEFAULT_FAULTS
@@ -45,7 +46,8 @@ def untried_calls(group: RunGroup, seeds: Sequence[int], actions: Collection[str
     planner = group.system.variants[group.variant].workloads.get(group.workload)
     if not isinstance(planner, Planner):
         return
-    yield from planner.omitted_entries(actions)
+    if planner.service.model not in SET_CHECKERS:  # they have no other actions to try
+        yield from planner.omitted_entries(actions)
     if planner.opening is None:
         return
     if not any(map(has_opening, seeds)):

@@ -9,6 +9,7 @@ from types import ModuleType
 from typing import Any, Final
 
 from ...checkers.assessment import Question, is_eventual
+from ...checkers.inference.named_checkers import NAMED_CHECKERS, SET_CHECKERS
 from ...harness.campaigns.features import RuleFeature
 from ...harness.clients.client import with_initial_value
 from ...harness.clients.evidence_rules import Rule, rules_for
@@ -23,7 +24,7 @@ from ...histories.event import MISSING
 from ...histories.evidence import Evidence
 from ...histories.values import freeze
 from ...specs.model import Model, model_name
-from ...specs.objects import KeyValue
+from ...specs.objects import ElementSet, KeyValue
 from ...specs.workloads import Workload, workload_for
 from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
@@ -58,6 +59,13 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     if service.model is None:
         model, actions, level = None, frozenset(service.actions), "invariant"
         checker, properties, has_final_writes = ServiceChecker(service), [], False
+    elif isinstance(service.model, str) and service.model in SET_CHECKERS:
+        level = service.model
+        workload = _set_workload(service, level)
+        model, actions = workload.model, workload.actions
+        checker = ServiceChecker(service, Question(model=level, steps_max=STEPS_MAX), workload)
+        has_final_writes = False  # as with eventual consistency
+        properties = [f"the service passes the checker {level}"]
     else:
         model = _model_of(service, service.model)
         question = Question(model=model, consistency=service.consistency, steps_max=STEPS_MAX)
@@ -91,6 +99,17 @@ def _workload_of(service: Service, model: Model[Any], question: Question) -> Wor
     if workload.initial_read is not None:
         raise UsageError(f"the model {model_name(model)} needs its initial value; pass `initial`")
     return workload
+
+
+def _set_workload(service: Service, checker: str) -> Workload:
+    """Return the workload for one of `SET_CHECKERS`: that of a set, with only the checker's actions."""
+    named = NAMED_CHECKERS[checker]
+    for option in ("consistency", "initial"):
+        if getattr(service, option) is not None:
+            raise UsageError(f"the checker {checker} takes no `{option}`; omit it, or use {named.substitute}")
+    if unknown := set(service.actions).difference(named.actions):
+        raise no_such("action", min(unknown), named.actions, of=f"the checker {checker}")
+    return workload_for(ElementSet(), service.actions or named.actions)
 
 
 def _features_of(workload: Workload | None) -> tuple[RuleFeature, ...]:

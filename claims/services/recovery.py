@@ -30,6 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
 from ...specs.workloads.cell_calls import OVERWRITES, READS
+from .lost_elements import is_lost_element, may_be_lag
 
 CRASHES_MIN: Final = 3
 """The number of consecutive crashes with one exception after which a node counts as unable to run."""
@@ -65,13 +66,14 @@ def later_deadline_ns(evidence: Evidence) -> int:
 
 def wait_for_convergence(verdict: Refuted, evidence: Evidence) -> Verdict:
     """Return the refutation, unless it is about convergence and the replicas had less time than the deadline allows."""
-    if not (verdict.consistency or "").startswith("eventual.") or verdict.anomaly.kind not in LAG_ANOMALIES:
+    is_unconverged = (verdict.consistency or "").startswith("eventual.") and verdict.anomaly.kind in LAG_ANOMALIES
+    if not is_unconverged and not is_lost_element(verdict):
         return verdict
     if until_ns := later_deadline_ns(evidence):
         reason = "the replicas had not converged, but the final reads came before the deadline"
         return Undecided(reason, until_ns=until_ns, **finding_fields(verdict))
     timeline = Timeline(evidence)
-    if timeline.heal_ns is None or timeline.heal_ns >= timeline.ended_ns:
+    if timeline.heal_ns is None or timeline.heal_ns >= timeline.ended_ns or may_be_lag(verdict, evidence.history):
         return Undecided(
             "the run ended before the replicas had to converge", is_vacuous=True, **finding_fields(verdict)
         )

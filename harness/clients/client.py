@@ -23,10 +23,11 @@ from ...histories.open_operation import describe_exception, freeze_for_recording
 from ...histories.recorder import record
 from ...histories.values import Value, to_json
 from ...specs.model import Call, Model, get_with_initial, model_name
-from ...specs.objects import MODELS, MultiRegister, model_named
+from ...specs.objects import MODELS, MultiRegister
 from ...specs.workloads import Workload, workload_for
 from ...specs.workloads.locks import set_long_holds
 from ...specs.workloads.omitted import omitted_actions
+from ..modules import builtin_model
 from ..transactions import is_about_isolation, with_levels
 from .call_thread import in_background
 from .client_run import ClientRun, ThreadClient
@@ -141,7 +142,7 @@ def exercise(
 
 def with_initial_value(model: Model[Any] | str, initial: Value | Missing) -> Model[Any]:
     """Return the model with the initial value, or raise `UsageError` if it does not take it."""
-    resolved = model_named(model) if isinstance(model, str) else model
+    resolved = builtin_model(model) if isinstance(model, str) else model
     if isinstance(initial, Missing):
         return resolved
     with_initial = get_with_initial(resolved)

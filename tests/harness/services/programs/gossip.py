@@ -53,3 +53,8 @@ def perform_with_phantom(machine, call):
 
 PHANTOM = replace(SLOW, perform=perform_with_phantom, settings={"interval_s": 0.5})
 SILENT = replace(SLOW, settings={"interval_s": 1_000})
+
+SLOW_SET_FULL = replace(SLOW, model="set-full", consistency=None, actions=())
+SLOW_JEPSEN_SET = replace(SLOW_SET_FULL, model="jepsen-set")
+SILENT_SET_FULL = replace(SLOW_SET_FULL, settings=SILENT.settings)
+SILENT_JEPSEN_SET = replace(SLOW_JEPSEN_SET, settings=SILENT.settings)
