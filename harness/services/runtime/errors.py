@@ -102,7 +102,7 @@ def format_refusal(call: str, advice: str, frames: Iterable[tuple[FrameType, int
 
 
 def _is_own_mistake(error: BaseException) -> bool:
-    """Return whether a line of the runtime raised one of `OWN_MISTAKES`, which the program could not get from Python."""
+    """Return whether a line of the runtime itself raised one of `OWN_MISTAKES`."""
     traceback = error.__traceback__
     if traceback is None or type(error) not in OWN_MISTAKES:
         return False
