@@ -92,7 +92,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         model=model,
         actions=actions,
         has_final_writes=has_final_writes,
-        consistency=checker.question.ids if checker.question else (),
+        question=checker.question,
     )
     return {"SYSTEM": planner.system, "CLAIMS": (claim,), TRAITS_ATTRIBUTE: SERVICE_TRAITS}
 

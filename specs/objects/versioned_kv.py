@@ -32,14 +32,10 @@ def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
 
 
 def _restrict(call: Call, actions: frozenset[str]) -> Call:
-    """Remove the lease of a random put if none can be granted, and the `get` in a transaction if there is no `get`."""
-    if not isinstance(call.argument, Map):
+    """Remove the lease of a random put if none can be granted."""
+    if "grant" in actions or not isinstance(call.argument, Map):
         return call
-    fields = dict(call.argument)
-    if "grant" not in actions:
-        fields.pop("lease", None)
-    if "get" not in actions:
-        fields.pop("else", None)
+    fields = {name: value for name, value in call.argument.items() if name != "lease"}
     return Call(call.action, call.key, Map(fields))
 
 
@@ -61,7 +57,7 @@ class VersionedKeyValue(BuiltinModel):
     adds_up: ClassVar = True
     observing_actions: ClassVar = frozenset({"watch"})
     call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"), restrict=_restrict)
-    prerequisites: ClassVar[Mapping[str, str]] = {"revoke": "grant", "txn": "put"}
+    prerequisites: ClassVar[Mapping[str, str]] = {"revoke": "grant"}
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:

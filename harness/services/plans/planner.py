@@ -9,6 +9,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ....checkers.assessment import Question, is_eventual
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError, no_such
 from ....impl.node import MS, SECOND, Rng
@@ -49,7 +50,7 @@ class Planner:
     """The workload of a service. It implements `timing.PlanningWorkload`, since operations depend on the faults.
 
     Args:
-        consistency: The ids of the consistency models that the runs are checked against.
+        question: What the histories are checked for, or None if the service has no model or a suite tests it.
 
     Attributes:
         system: The system that runs the service at `reference`.
@@ -67,12 +68,13 @@ class Planner:
         actions: frozenset[str],
         is_strict: bool = False,
         has_final_writes: bool = False,
-        consistency: Collection[str] = (),
+        question: Question | None = None,
     ) -> None:
         self._service, self._model, self._actions = service, model, actions
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
-        self._consistency = consistency
+        self._has_chains = question is not None and involves_causality(question.ids)
+        self._compares_nodes = question is not None and is_eventual(question)
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         builds = GoBuilds()
         executables = Executables()
@@ -231,7 +233,7 @@ class Planner:
         self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
     ) -> Plan:
         """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
-        turns = Turns(self._service, plan, kinds, timing, has_chains=involves_causality(self._consistency))
+        turns = Turns(self._service, plan, kinds, timing, has_chains=self._has_chains)
         plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
@@ -304,7 +306,7 @@ class Planner:
                 rng,
                 moments,
                 has_final_writes=self._has_final_writes,
-                compares_nodes=any(name.startswith("eventual.") for name in self._consistency),
+                compares_nodes=self._compares_nodes,
                 opening=self._opening_of(plan),
                 requests=requests,
             )
