@@ -31,6 +31,14 @@ def _random_call(bits: int, key: Value, number: int, state: Any) -> Call:
     return random_call(bits, key, number, state)
 
 
+def _restrict(call: Call, actions: frozenset[str]) -> Call:
+    """Remove the lease of a random put if none can be granted."""
+    if "grant" in actions or not isinstance(call.argument, Map):
+        return call
+    fields = {name: value for name, value in call.argument.items() if name != "lease"}
+    return Call(call.action, call.key, Map(fields))
+
+
 class VersionedKeyValue(BuiltinModel):
     """A key-value store with revisions, transactions, ranges, leases and watches.
 
@@ -48,7 +56,8 @@ class VersionedKeyValue(BuiltinModel):
     steps_tell: ClassVar = True
     adds_up: ClassVar = True
     observing_actions: ClassVar = frozenset({"watch"})
-    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"))
+    call_mix: ClassVar = CallMix(random_call=_random_call, read="get", change=with_number("put"), restrict=_restrict)
+    prerequisites: ClassVar[Mapping[str, str]] = {"revoke": "grant"}
     anomalies: ClassVar[Mapping[str, AnomalyScript]] = {"stale-read": stale_read}
 
     def __init__(self, initial: Value | Missing = MISSING) -> None:
