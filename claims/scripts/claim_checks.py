@@ -26,7 +26,7 @@ from ..sessions import SESSIONS_ENDED
 from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
 from .ending import FINISH_FIRST
 from .services import planner_of
-from .updates import calls_of, why_no_update, why_untested
+from .updates import calls_of, effects_under, why_no_update, why_untested
 
 NOT_AT_RISK: Final = (
     "the script has nothing that the claim examines, which may be a second read, concurrent updates, a certain fault or "
@@ -76,7 +76,8 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
             "those calls; check it before them, or add them to the workload"
         )
     if not reason and isinstance(verdict, Upheld) and is_about_model:
-        reason = why_untested(model_of(system, evidence), calls_of(evidence))
+        model, calls = model_of(system, evidence), calls_of(evidence)
+        reason = why_no_update(calls, effects_under(model, evidence.history)) or why_untested(model, calls)
     if not reason and isinstance(verdict, Undecided) and verdict.is_vacuous:
         # Any other reason of a checker assumes a campaign or a command.
         reason = verdict.reason if SESSIONS_ENDED in verdict.coverage else NOT_AT_RISK

@@ -9,9 +9,7 @@ from msgspec.structs import replace
 
 from ...checkers.assess import assess
 from ...checkers.coverage import add_entries
-from ...checkers.effects import Effects
 from ...checkers.evidence import vacuity_reason
-from ...checkers.linearizability.observed import effects_of
 from ...checkers.staleness.decision import MODEL_OF, UNITS
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
@@ -28,7 +26,7 @@ from ..sessions import account_for_ended_sessions
 from .ending import FINISH_FIRST, Ending
 from .services import planner_of
 from .sessions import why_no_session_at_risk
-from .updates import CALL_EFFECTS, calls_of, why_no_update, why_untested
+from .updates import calls_of, effects_under, why_no_update, why_untested
 
 AMBIGUOUS_NAMES: Final = {
     "convergence": ("eventual", "causal.convergence"),
@@ -101,9 +99,7 @@ def _check_with_model(name: str, model: Model[Any] | str | None, history: Histor
         return verdict
     check = assessment.models
     calls = check.history.operations
-    effects: Effects = CALL_EFFECTS
-    if check.model is not None and all(each.action in check.model.actions for each in calls):
-        effects = effects_of(check.model, check.history) or CALL_EFFECTS
+    effects = effects_under(check.model, check.history)
     reason = why_no_update(calls, effects) or why_no_session_at_risk(name, check, effects)
     if not reason and isinstance(verdict, Upheld):
         reason = why_untested(check.model, calls)

@@ -12,11 +12,13 @@ from typing import Any, Final
 from ...checkers.effects import REGISTER_EFFECTS, ActionEffects, Effects
 from ...checkers.evidence import vacuity_reason
 from ...checkers.grouping import group_by
+from ...checkers.linearizability.observed import effects_of
 from ...harness.clients.evidence import ClientEvidence
 from ...harness.clients.evidence_rules import rules_for
 from ...harness.plan import PlannedOperation
 from ...histories.event import Kind, Missing, Operation
 from ...histories.evidence import Evidence
+from ...histories.history import History
 from ...histories.values import Value, freeze, identity
 from ...specs.model import Model
 
@@ -27,6 +29,17 @@ CALL_EFFECTS: Final = ActionEffects(
     updates=(*REGISTER_EFFECTS.updates, *OTHER_UPDATES), observations=(*REGISTER_EFFECTS.observations, *OTHER_READS)
 )
 """The standard effects, with the other actions of the built-in systems and suites."""
+
+
+def effects_under(model: Model[Any] | None, history: History) -> Effects:
+    """Return the effects that the model gives the calls, or the standard ones if it does not know them all."""
+    if model is None or not _knows_all(model, history.operations):
+        return CALL_EFFECTS
+    return effects_of(model, history) or CALL_EFFECTS
+
+
+def _knows_all(model: Model[Any], calls: Sequence[Operation]) -> bool:
+    return all(each.action in model.actions for each in calls)
 
 
 def why_no_update(calls: Sequence[Operation], effects: Effects = CALL_EFFECTS) -> str:
@@ -52,7 +65,7 @@ def why_untested(model: Model[Any] | None, calls: Sequence[Operation]) -> str:
 
     Unlike a campaign, a script need not reach a capacity, and may expect every call of an action to fail.
     """
-    if model is not None and not all(each.action in model.actions for each in calls):
+    if model is not None and not _knows_all(model, calls):
         model = None
     rules = list(rules_for(model))
     evidence = ClientEvidence.of(calls, rules)

@@ -23,6 +23,9 @@ def start(machine):
         reply = {"result": entries.get(key) if action == "get" else None}
         if bug == "lost stream" or (bug == "read-only" and action == "put"):
             reply = {"error": "stream not found" if bug == "lost stream" else "read-only"}
+        elif action == "txn":
+            entries |= {key: value for kind, key, value in value if kind == "w"}
+            reply = {"result": [[kind, key, entries.get(key)] for kind, key, _ in value]}
         elif action != "get" and machine.settings.get("bug") != "keeps nothing":
             entries[key] = value
             ENTRIES.write_text(json.dumps(entries))
@@ -65,4 +68,5 @@ LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})
 READ_ONLY = replace(RECOVERS, settings={"bug": "read-only"})
 MAY_STAY_DOWN = replace(LOST_STREAM, must_recover=False)
 CACHE = replace(RECOVERS, model="lossy-map", actions="get,set", must_recover=False)
+TRANSACTIONS = replace(CACHE, model="rw-register", actions=(), consistency="read-committed")
 EMPTY_CACHE = replace(CACHE, settings={"bug": "keeps nothing"})

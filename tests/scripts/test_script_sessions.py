@@ -108,3 +108,14 @@ def test_a_store_that_keeps_no_write_is_not_upheld(name, verdict):
         (claim,) = cluster.check().verdicts
         for check in ("", "linearizable", claim):
             assert cluster.check(check).verdict == verdict
+
+
+def test_transactions_that_only_read_prove_nothing():
+    with cluster_of("TRANSACTIONS") as cluster:
+        cluster.call("txn", [["r", "x", None]])
+        cluster.call("txn", [["r", "y", None]])
+        cluster.finish()
+        assert "no update was acknowledged" in str(cluster.check())
+        cluster.call("txn", [["r", "y", None], ["w", "x", 1]])
+        cluster.finish()
+        assert cluster.check()
