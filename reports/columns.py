@@ -83,21 +83,21 @@ def columns_of(shown: Sequence[Event], owners: Owners, marked: Collection[int]) 
 
 
 def _assign_columns(shown: Sequence[Event], owners: Owners) -> dict[Process, Column]:
-    """Assign each process a column, reusing one whose process ended with `info` (preferably of the same session)."""
+    """Assign each process a column, reusing one whose process ended with `info` (preferably of the same client)."""
     columns: list[Column] = []
     free: list[Column] = []
     by_process: dict[Process, Column] = {}
-    by_session: dict[Process, Column] = {}
+    by_client: dict[Process, Column] = {}
     for event in shown:
         owner = owners[event.index]
         if owner.process not in by_process:
             client = client_of_session(owner.session)
-            same_session = [each for each in free if each is by_session.get(client)]
-            column = next(iter(same_session or free), None) or Column()
+            same_client = [each for each in free if each is by_client.get(client)]
+            column = next(iter(same_client or free), None) or Column()
             columns += [] if column in columns else [column]
             free = [each for each in free if each is not column]
             column.processes.append(owner.process)
-            by_process[owner.process] = by_session[client] = column
+            by_process[owner.process] = by_client[client] = column
         if event.index == owner.completion and event.kind is Kind.INFO:
             free.append(by_process[owner.process])
     return by_process

@@ -20,6 +20,7 @@ from contextlib import suppress
 from itertools import permutations
 from typing import Final, NamedTuple
 
+from ..checkers.assess import Consistent
 from ..checkers.broadcast.reads import CausalReads
 from ..checkers.verdict import OnHistory
 from ..claims.claim import Claim, Trials
@@ -89,6 +90,8 @@ def _models_of(claim: Claim) -> Iterable[str]:
             return [f"session.{each}" for each in guarantees]
         case Isolated(level=level):
             return [level]
+        case OnHistory(checker=Consistent(model=model)):
+            return [model]
         case OnHistory(checker=CausalReads()):
             return [CAUSAL]
     return []

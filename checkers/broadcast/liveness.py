@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
+from ...histories.session_names import client_of_session
 from ...histories.values import Value, to_json
 from ..runs.deadline import Bound, ask_to_retry, is_cut_off, nanoseconds
 from ..runs.notes import milliseconds
@@ -49,11 +50,11 @@ class _FinalCheck:
         ]
         bound_ns = nanoseconds(self.bound, evidence)
         deadline_ns = quiet_ns + bound_ns
-        latest = {(each.session, each.action): each for each in final}
+        latest = {(client_of_session(each.session), each.action): each for each in final}
         final = [
             each
             for each in final
-            if latest[each.session, each.action] is each or not is_cut_off(each, bound_ns, timeline)
+            if latest[client_of_session(each.session), each.action] is each or not is_cut_off(each, bound_ns, timeline)
         ]
         waited = f"The final phase began {milliseconds(final_ns - (timeline.heal_ns or 0))} after all faults had ended."
         found = self.examine(evidence, final, waited)

@@ -105,9 +105,9 @@ def measure_outages(requests: Sequence[Operation], bound_ns: int, timeline: Time
     requests = [each for each in requests if _begin_ns(each) >= (timeline.heal_ns or 0)]
     outages = [Outage((each,), each) for each in requests if each.outcome is Kind.OK]
     if len(outages) < len(requests):
-        by_session = group_by(requests, lambda each: client_of_session(each.session))
+        by_client = group_by(requests, lambda each: client_of_session(each.session))
         by_target = group_by(requests, lambda each: _target(each, timeline.evidence))
-        outages += [outage for group in (*by_session.values(), *by_target.values()) for outage in _outages(group)]
+        outages += [outage for group in (*by_client.values(), *by_target.values()) for outage in _outages(group)]
     return [(outage, _length_ns(outage, bound_ns, timeline)) for outage in outages]
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Mapping
+from functools import partial
 from numbers import Real
 from pathlib import Path
 from typing import Any, Final
@@ -22,6 +23,7 @@ from ...usercode.ownership import is_user_module
 from ..claim import Trials
 from ..conformance.catalog import suite_named
 from ..conformance.loading import suite_origin
+from ..conformance.suite import SuiteClaim
 from ..naming import FoundSystem, find_system
 from .caching import memoize
 from .services import planner_of
@@ -127,15 +129,17 @@ def empty_plan(
         settings=settings,
         fences=determinism,
         all_clocks=True,
-        machine_revision=2 if _has_own_client(implementation) else 0,
+        machine_revision=2 if _may_lose_token(found, implementation) else 0,
     )
     check_generated(plan)
     return plan
 
 
-def _has_own_client(variant: Variant) -> bool:
-    """Return whether the client is the user's. It may then hold a token, which is lost when a timeout replaces it."""
-    return is_user_module(getattr(variant.client, "__module__", ""))
+def _may_lose_token(found: FoundSystem, variant: Variant) -> bool:
+    """Return whether a suite has the user's client. Its claims end a session when a timeout replaces that client."""
+    is_suite = any(isinstance(each, SuiteClaim) for each in found.registry.claims_of(found.system.name))
+    client = variant.client.func if isinstance(variant.client, partial) else variant.client
+    return is_suite and is_user_module(client.__module__)
 
 
 def _check_choices(found: FoundSystem, variant: str, nodes: int, settings: Mapping[str, Any]) -> None:

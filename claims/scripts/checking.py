@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from ...checkers.causal_rule import REFUTED_VARIANTS
 from ...checkers.convergence.final_reads import FinalReads
+from ...checkers.coverage import add_entries
 from ...checkers.effects import REGISTER_EFFECTS
 from ...checkers.evidence import vacuity_reason
 from ...checkers.runs.unread import describe_unread, find_unread
@@ -48,7 +49,7 @@ from .durability import DURABLE, check_durable
 from .ending import FINISH_FIRST, Ending, ServiceEnding, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
-from .services import RESTARTS, check_restarts, planner_of
+from .services import RESTARTS, WRITES_UNTESTED, check_restarts, planner_of, without_final_writes
 from .updates import calls_of, why_no_update, why_untested, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
@@ -119,7 +120,9 @@ def _explain(verdict: Verdict) -> tuple[str, ...]:
     if isinstance(verdict, Refuted):
         return verdict.anomaly.explanation
     caveats = tuple(
-        each.name for each in verdict.coverage if each.code == REFUTED_VARIANTS or each.name == SESSIONS_ENDED.name
+        each.name
+        for each in verdict.coverage
+        if each.code == REFUTED_VARIANTS or each in (SESSIONS_ENDED, WRITES_UNTESTED)
     )
     return (*verdict.reason.splitlines(), *caveats) if isinstance(verdict, Undecided) else caveats
 
@@ -230,6 +233,7 @@ def _without_options(verdict: Verdict) -> Verdict:
 
 def _check_model(name: str, model: str, evidence: Evidence, ending: Ending, registry: Registry) -> Verdict:
     """Return the verdict on a consistency model. If its checker cannot decide, use or name the system's claims."""
+    evidence = without_final_writes(evidence, ending.system)
     if name.startswith("eventual"):
         verdict = check_convergence(name, model, evidence, ending)
     else:
@@ -249,7 +253,7 @@ def _check_claims(
     """Return the verdicts on the claims with this name, or on the default claims for ""."""
     system = registry.system(plan.system)
     if name == DURABLE and isinstance(ending := ending_of(plan, system), ServiceEnding):
-        return {DURABLE: check_durable(evidence, ending)}
+        return {DURABLE: check_durable(without_final_writes(evidence, system), ending)}
     calls = calls_of(evidence)
     claims = select_claims(name, plan, registry)
     if name:
@@ -263,7 +267,9 @@ def _check_claims(
         )
         return {SCRIPT: Undecided(reason, checker=SCRIPT)}
     verdicts = {claim.id: check_claim(claim, plan, evidence, system, is_finished=is_finished) for claim in established}
-    if planner_of(system):  # its claim knows the updates and the final reads of its model
+    if planner := planner_of(system):  # its claim knows the updates and the final reads of its model
+        if planner.requires_writes and not planner.plan_final_writes(plan):
+            return {claim: add_entries(verdict, [WRITES_UNTESTED]) for claim, verdict in verdicts.items()}
         return verdicts
     finals = FinalReads(evidence.history)
     if is_finished and not why_no_update(calls) and (failed := find_unread([each for each in calls if each in finals])):

@@ -25,7 +25,7 @@ from ..conformance.suite import needed_notes
 from ..sessions import SESSIONS_ENDED
 from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
 from .ending import FINISH_FIRST
-from .services import planner_of
+from .services import planner_of, without_final_writes
 from .updates import calls_of, effects_under, why_no_update, why_untested
 
 NOT_AT_RISK: Final = (
@@ -67,7 +67,8 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
             )
             return Undecided(reason, checker=claim.id)
         return verdict
-    reason = _why_not_at_risk(claim, evidence)
+    own = without_final_writes(evidence, system)
+    reason = _why_not_at_risk(claim, own)
     # A checker that has reached a limit stays undecided, so that no other claim can carry the pass.
     is_within_limits = isinstance(verdict, Upheld) or is_vacuous(verdict)
     if not reason and is_within_limits and workload is not None and (others := unplanned_actions(workload, plan)):
@@ -76,8 +77,8 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
             "those calls; check it before them, or add them to the workload"
         )
     if not reason and isinstance(verdict, Upheld) and is_about_model:
-        model, calls = model_of(system, evidence), calls_of(evidence)
-        reason = why_no_update(calls, effects_under(model, evidence.history)) or why_untested(model, calls)
+        model, calls = model_of(system, own), calls_of(own)
+        reason = why_no_update(calls, effects_under(model, own.history)) or why_untested(model, calls)
     if not reason and isinstance(verdict, Undecided) and verdict.is_vacuous:
         # Any other reason of a checker assumes a campaign or a command.
         reason = verdict.reason if SESSIONS_ENDED in verdict.coverage else NOT_AT_RISK

@@ -38,7 +38,7 @@ from .ending import ending_of
 from .faults import InjectedFault, build_fault
 from .retries import plan_retries
 from .saving import save_and_describe, save_script
-from .services import planner_of, start_service, targets_of
+from .services import planner_of, start_service, targets_of, without_final_writes
 from .tracking import is_tracking, track
 from .updates import writes_of
 
@@ -433,7 +433,7 @@ class SimulatedCluster:
         End all faults, restart the crashed nodes, wait for the started calls and the system's recovery time, and read each
         updated key at each node. A read that fails raises nothing. After another fault or update, finish again.
 
-        A service with `must_recover` then gets each kind of write, on the key "probe" if its model has keys. Its failed
+        A service with `must_recover` then gets each kind of write on the key "probe", if it is a map. Its failed
         calls are repeated until they succeed, or show that it does not recover.
         """
         driver = self._step()
@@ -452,7 +452,7 @@ class SimulatedCluster:
         readers = list(self._final_readers().items())
         if len(readers) == 1:  # the checkers of convergence need two final reads to compare
             readers *= 2
-        for read in ending.plan_reads(self.history):
+        for read in ending.plan_reads(without_final_writes(driver.evidence, self.system).history):
             driver.advance(driver.now + read.at_ns)
             for client, node in readers:
                 self._read_with_retries(client, replace(read, node=node, timeout_ns=timeout_ns))

@@ -74,9 +74,8 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
 
 def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending) -> Verdict:
     """Check a model of convergence on the final reads: those of `finish`, or else those that came late enough."""
-    is_finished = ending.is_reached(evidence)
-    evidence = ending.before_final_writes(evidence)
     history = evidence.history
+    is_finished = ending.is_reached(evidence)
     if not is_finished:
         history = ending.mark_settled(history)
     verdict = check_consistency(name, model, replace(evidence, history=history), ending.system)

@@ -39,7 +39,6 @@ def _decide(evidence: Evidence, ending: ServiceEnding) -> Verdict:
         return Undecided("it is checked only for keys and values, registers, sets and counters; use check()")
     if not ending.is_reached(evidence):
         return Undecided(f"it is decided by the final reads; {FINISH_FIRST}", is_vacuous=True)
-    evidence = ending.before_final_writes(evidence)
     if reason := why_no_update(calls_of(evidence)):
         return Undecided(reason, is_vacuous=True)
     if unread := ending.describe_unread(evidence.history):

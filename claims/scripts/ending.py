@@ -29,12 +29,11 @@ from ...harness.timing import plan_delays
 from ...histories.event import PHASES, Event, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...histories.session_names import client_of_session
 from ...histories.values import Value, freeze, identity, to_json
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from .arguments import campaign_plan
-from .services import planner_of, targets_of
+from .services import planner_of, targets_of, without_final_writes
 from .updates import CALL_EFFECTS, calls_of, writes_of
 
 FINISH_FIRST: Final = "call cluster.finish() before the check"
@@ -93,17 +92,8 @@ class Ending:
         final = timeline.phases.get("final")
         if final is None or timeline.events[-1].index > final.index:
             return False
-        return not any(self._is_update(call) for call in calls_of(evidence) if call.invocation > final.index)
-
-    def before_final_writes(self, evidence: Evidence) -> Evidence:
-        """Return the evidence up to the writes of the current ending. Replicas get no time to converge after those."""
-        final = Timeline(evidence).phases.get("final")
-        if final is None or not self.is_reached(evidence):
-            return evidence
-        for call in calls_of(evidence):
-            if call.invocation > final.index and self._is_final_write(call):
-                return replace(evidence, history=evidence.history[: call.invocation])
-        return evidence
+        calls = calls_of(without_final_writes(evidence, self.system))
+        return all(self._is_read(call) for call in calls if call.invocation > final.index)
 
     def without_outdated_phases(self, evidence: Evidence) -> Evidence:
         """Return the evidence without the endings after which the script went on. All events keep their indices."""
@@ -169,14 +159,6 @@ class Ending:
                     return f"{node} answered no final read" + ("" if key is None else f" of {to_json(key)}")
         return ""
 
-    def _is_update(self, call: Operation) -> bool:
-        """Return whether a call is an update of the script itself."""
-        return not self._is_read(call) and not self._is_final_write(call)
-
-    def _is_final_write(self, call: Operation) -> bool:  # noqa: ARG002  # for `ServiceEnding`
-        """Return whether a call is one of `plan_writes`."""
-        return False
-
     def _is_read(self, call: Operation) -> bool:
         """Return whether a call is a standard read, or has the custom action and the argument of a final read."""
         alike = (read for read in self._campaign_reads if read.action == call.action != "txn")
@@ -234,11 +216,8 @@ class ServiceEnding(Ending):
             yield from super().plan_reads(history)
 
     def plan_writes(self) -> list[PlannedOperation]:
-        """Return each kind of write for each node, if the service must recover."""
+        """Return each kind of write for each node, if the service must recover and has a key to spare."""
         return [replace(each, client=FINAL_WRITER) for each in self.planner.plan_final_writes(self.plan)]
-
-    def _is_final_write(self, call: Operation) -> bool:
-        return client_of_session(call.session) == FINAL_WRITER
 
     def _is_known_update(self, operation: PlannedOperation) -> bool:
         workload = self.planner.model_workload

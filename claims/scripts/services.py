@@ -13,16 +13,27 @@ from ...checkers.verdict import Refuted, Undecided, Verdict
 from ...harness.plan import Plan
 from ...harness.services.definition import QUIET_SCALES
 from ...harness.services.host import sharing_servers
+from ...harness.services.nodes import FINAL_WRITER
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.plans.planner import WORKLOAD, Planner
 from ...harness.simulator.driver import Driver
 from ...harness.system import System
+from ...histories.coverage import CoverageEntry
+from ...histories.event import Event, Kind
 from ...histories.evidence import Evidence
+from ...histories.history import History
+from ...histories.session_names import client_of_session
 from ...histories.trace import LIFECYCLE
 from ..services.recovery import find_crash_loop
 
 RESTARTS: Final = "nodes-restart"
 """The name of the verdict about a crash loop."""
+
+WRITES_UNTESTED: Final = CoverageEntry(
+    kind="caveat",
+    name="finish() makes no write, which would change the script's data; a campaign tests that writes recover",
+    treatment="ignored",
+)
 
 
 def planner_of(system: System) -> Planner | None:
@@ -35,6 +46,22 @@ def targets_of(system: System) -> list[str]:
     """Return the `targets` of a service, or [] if clients may contact every node."""
     planner = planner_of(system)
     return list(planner.service.targets) if planner else []
+
+
+def without_final_writes(evidence: Evidence, system: System) -> Evidence:
+    """Return the evidence without the calls that test whether a service still serves writes. Events keep their indices.
+
+    Those calls are on a key of their own. They can show that it has not recovered, but put nothing of the script at risk.
+    """
+    history = evidence.history
+    if planner_of(system) is None or FINAL_WRITER not in history.columns.sessions:
+        return evidence
+    placeholder = Event(process="final-writes", kind=Kind.INFO, action="omitted")
+    events = [
+        replace(placeholder, time=each.time) if client_of_session(each.session or 0) == FINAL_WRITER else each
+        for each in history
+    ]
+    return replace(evidence, history=History.of_events(events, header=history.header))
 
 
 def start_service(planner: Planner, plan: Plan, *, has_timeout: bool) -> Driver:

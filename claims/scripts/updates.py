@@ -7,6 +7,7 @@ its standard name, by a model, or by its effect: the same call has returned two 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from ...checkers.effects import REGISTER_EFFECTS, ActionEffects, Effects
@@ -24,6 +25,8 @@ from ...specs.model import Model
 
 OTHER_UPDATES: Final = ("append", "create", "insert", "post", "propose", "reply", "send", "set", "transfer", "update")
 OTHER_READS: Final = ("get-local", "learn", "list", "locate", "range", "search")
+
+READ_BACK: Final = "a store that keeps no write would pass too, so write a value and let a later call return it"
 
 CALL_EFFECTS: Final = ActionEffects(
     updates=(*REGISTER_EFFECTS.updates, *OTHER_UPDATES), observations=(*REGISTER_EFFECTS.observations, *OTHER_READS)
@@ -67,7 +70,7 @@ def why_untested(model: Model[Any] | None, calls: Sequence[Operation]) -> str:
     """
     if model is not None and not _knows_all(model, calls):
         model = None
-    rules = list(rules_for(model))
+    rules = [replace(rule, remedy=READ_BACK) if rule.is_essential else rule for rule in rules_for(model)]
     evidence = ClientEvidence.of(calls, rules)
     gaps = [f"{each.reason}; {each.remedy}" for each in evidence.entries(rules) if each.kind != "action"]
     reason = evidence.why_vacuous(rules) or next(iter(gaps), "")

@@ -8,6 +8,7 @@ from typing import Any
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import History
+from ...histories.session_names import client_of_session
 from ...histories.values import Value
 from ..protocols.consistent_register import ConsistentRegister
 from ..protocols.partitioned_register import PartitionedRegister, State
@@ -89,6 +90,6 @@ def _is_experiment(history: History, nodes: Sequence[str]) -> bool:
     for operation in history.operations:
         is_during = begin.index < operation.invocation < (operation.completion or end.index) < end.index
         side = sides[operation.action == "read"]
-        if not is_during or not {operation.node, f"c{operation.session}"} <= set(side):
+        if not is_during or not {operation.node, f"c{client_of_session(operation.session)}"} <= set(side):
             return False
     return set(nodes) <= {*sides[0], *sides[1]} and sum(each.action != "read" for each in history.operations) <= 1

@@ -8,6 +8,7 @@ from script_stores import CausalStore, EagerGossip, Entry, Gossip, Update
 
 from upheld import Service
 from upheld.conformance import Implementation, Put, Result
+from upheld.impl.conformance.available import PinnedClient
 
 PORT = 7000
 GUARANTEES = ["read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"]
@@ -73,3 +74,10 @@ def perform(_, call):
 
 CAUSAL = Service(serve, perform, consistency="causal", time_scale=0.5, faults="partition", settings={"is_causal": True})
 UNORDERED = replace(CAUSAL, settings={"is_causal": False})
+
+
+class OwnClient(PinnedClient):
+    """A client of the user's, which could hold a token."""
+
+
+WITH_OWN_CLIENT = replace(KEEPING, client=OwnClient)

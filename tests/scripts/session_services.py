@@ -20,14 +20,14 @@ def start(machine):
     while True:
         data, sender = server.recvfrom(1000)
         action, key, value = json.loads(data)
-        reply = {"result": entries.get(key) if action == "get" else None}
+        reply = {"result": entries.get(key or "") if action in {"get", "read"} else None}
         if bug == "lost stream" or (bug == "read-only" and action == "put"):
             reply = {"error": "stream not found" if bug == "lost stream" else "read-only"}
         elif action == "txn":
             entries |= {key: value for kind, key, value in value if kind == "w"}
             reply = {"result": [[kind, key, entries.get(key)] for kind, key, _ in value]}
-        elif action != "get" and machine.settings.get("bug") != "keeps nothing":
-            entries[key] = value
+        elif action not in {"get", "read"} and machine.settings.get("bug") != "keeps nothing":
+            entries[key or ""] = value
             ENTRIES.write_text(json.dumps(entries))
         server.sendto(json.dumps(reply).encode(), sender)
 
@@ -67,6 +67,7 @@ RECOVERS = Service(start, perform, connect, nodes=1, time_scale=0.5, faults="cra
 LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})
 READ_ONLY = replace(RECOVERS, settings={"bug": "read-only"})
 MAY_STAY_DOWN = replace(LOST_STREAM, must_recover=False)
+REGISTER = replace(RECOVERS, model="register")
 CACHE = replace(RECOVERS, model="lossy-map", actions="get,set", must_recover=False)
 TRANSACTIONS = replace(CACHE, model="rw-register", actions=(), consistency="read-committed")
 EMPTY_CACHE = replace(CACHE, settings={"bug": "keeps nothing"})

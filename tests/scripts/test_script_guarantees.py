@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from chain_stores import KEEPING, WITH_OWN_CLIENT
 
 from upheld import SimulatedCluster
 
@@ -104,3 +105,15 @@ def test_an_undecided_model_names_claims_and_no_option() -> None:
     message = str(cluster.check("eventual"))
     assert "feed.converges" in message
     assert "--actions" not in message
+
+
+@pytest.mark.parametrize(("store", "expected"), [(KEEPING, "refuted"), (WITH_OWN_CLIENT, "undecided")])
+def test_a_timeout_ends_the_session_of_the_users_own_client(store, expected) -> None:
+    cluster = SimulatedCluster(store, suite="available-store")
+    cluster.partition("n1")
+    cluster.call("put", "x", 1, at="n1", client="ann")
+    cluster.crash("n1")
+    assert cluster.start("get", "x", client="ann").wait().outcome == "info"
+    assert cluster.call("get", "x", at="n2", client="ann") is None
+    assert cluster.check("read-your-writes").verdict == expected
+    assert "assume that a client stays with one node" in str(cluster.check())

@@ -119,3 +119,21 @@ def test_transactions_that_only_read_prove_nothing():
         cluster.call("txn", [["r", "y", None], ["w", "x", 1]])
         cluster.finish()
         assert cluster.check()
+
+
+def test_the_final_writes_are_no_evidence():
+    with cluster_of("RECOVERS") as cluster:
+        cluster.call("get", "x")
+        for _ in range(2):
+            cluster.finish()
+            for name in ("", "linearizable", "read-your-writes", "eventual", "durable"):
+                assert cluster.check(name).verdict == "undecided"
+
+
+def test_an_object_without_keys_gets_no_final_write():
+    with cluster_of("REGISTER") as cluster:
+        cluster.call("write", 3)
+        cluster.finish()
+        assert cluster.call("read") == 3
+        assert cluster.check()
+        assert "finish() makes no write" in str(cluster.check())

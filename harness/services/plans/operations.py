@@ -136,10 +136,7 @@ def draw_operations(
     if isinstance(workload_for(model, actions), BlockingQueueWorkload):
         planned += _refill(workload, clients[0], stage)
     planned += _final_reads(workload, attempts, stage, rng, has_new_clients=compares_nodes)
-    if has_final_writes:  # well after the final reads, so that they hide no lost write
-        writes_ns = stage.final_ns + stage.quiet_ns - stage.heal_ns
-        planned += _final_writes(workload, clients[0], stage.nodes, writes_ns)
-    return planned
+    return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
 
 
 def _draw_random_steps(
@@ -264,24 +261,21 @@ def plain_writes(workload: Workload) -> frozenset[str]:
     return frozenset() if isinstance(workload, LockWorkload) else frozenset(writes)
 
 
-def draw_script_writes(
-    model: Model[Any], actions: frozenset[str], plan: Plan, nodes: Sequence[str]
-) -> list[PlannedOperation]:
-    """Return the final writes for a script. If the model has keys, they leave those of the script alone."""
-    rng = SeededRng(stream(plan.seed, "final writes"))
-    offset = FIRST_PROBE_VALUE + FINAL_WRITE_STEPS * len(plan.operations)  # a script may have several endings
-    writer = _Collector(0, 1, rng, lambda call: Attempt(call, Kind.INFO), offset)
-    writes = _final_writes(_plannable_workload(model, actions), writer, nodes, 0)
-    return [each if each.key is None else replace(each, key=PROBE_KEY) for each in writes]
+def plan_spare_key_writes(workload: Workload, nodes: Sequence[str], first_value: int) -> list[PlannedOperation]:
+    """Return each kind of write for each node on a key of its own, or [] if the model has no keys or no room for one."""
+    if not isinstance(workload, CellWorkload) or "get" not in workload.model.actions or workload.size:
+        return []
+    values = map(calls_for(workload.model, plain_writes(workload)).value, count(first_value))
+    return plan_probes(workload.actions, _final_nodes(nodes), client=0, at_ns=0, key=PROBE_KEY, values=values)
 
 
-def _final_writes(workload: Workload, writer: _Collector, nodes: Sequence[str], at_ns: int) -> list[PlannedOperation]:
-    """Return each kind of write for each node."""
+def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[PlannedOperation]:
+    """Return each kind of write for each node. They come well after the final reads, so that they hide no lost write."""
     first, writes = len(writer.attempts), plain_writes(workload)
-    nodes = _final_nodes(nodes)
+    nodes, at_ns = _final_nodes(stage.nodes), stage.final_ns + stage.quiet_ns - stage.heal_ns
     if isinstance(workload, CellWorkload) and len(writes) > 1:  # one may need the state that another leaves
         key = PROBE_KEY if "get" in workload.model.actions else None
-        values = map(calls_for(workload.model, writes).value, count(max(FIRST_PROBE_VALUE, writer.unique())))
+        values = map(calls_for(workload.model, writes).value, count(FIRST_PROBE_VALUE))
         return plan_probes(workload.actions, nodes, client=writer.number, at_ns=at_ns, key=key, values=values)
     for _ in range(FINAL_WRITE_STEPS if writes else 0):
         workload.step(writer)

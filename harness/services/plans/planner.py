@@ -34,7 +34,15 @@ from ..programs import GoBuilds, find_programs
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
-from .operations import draw_calls, draw_operations, draw_script_writes, draw_write_probes, postpone_to_requests
+from .operations import (
+    FIRST_PROBE_VALUE,
+    draw_calls,
+    draw_operations,
+    draw_write_probes,
+    plain_writes,
+    plan_spare_key_writes,
+    postpone_to_requests,
+)
 from .probing import ServiceTiming
 from .turns import Request, Turns
 
@@ -73,7 +81,7 @@ class Planner:
         self._service, self._model, self._actions = service, model, actions
         self.given_workload = service.workload
         self._has_final_writes = has_final_writes
-        self._has_chains = question is not None and involves_causality(question.ids)
+        self._has_chains = question is not None and involves_causality(question.ids) and service.workload is None
         self._compares_nodes = question is not None and is_eventual(question)
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         builds = GoBuilds()
@@ -140,10 +148,17 @@ class Planner:
         return replace(plan, operations=tuple(operations))
 
     def plan_final_writes(self, script: Plan) -> list[PlannedOperation]:
-        """Return the writes that must succeed at the end of a script, if a campaign would make such writes."""
-        if not self._has_final_writes or self._model is None or self.given_workload is not None:
+        """Return the writes that must succeed at the end of a script. There are none if they would disturb its data."""
+        if not self.requires_writes or self.model_workload is None:
             return []
-        return draw_script_writes(self._model, self._actions, script, targets_among(self._service, script.node_ids))
+        first_value = FIRST_PROBE_VALUE + len(script.operations)  # above the values of an earlier ending
+        return plan_spare_key_writes(self.model_workload, targets_among(self._service, script.node_ids), first_value)
+
+    @property
+    def requires_writes(self) -> bool:
+        """Whether a campaign refutes the service if its writes fail after the recovery deadline."""
+        workload = self.model_workload if self.given_workload is None else None
+        return self._has_final_writes and workload is not None and bool(plain_writes(workload))
 
     @cached_property
     def model_workload(self) -> Workload | None:

@@ -12,7 +12,7 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so some are left
 out at random, and most turns have a new key. `operations.py` chooses the calls for the requests.
 
-If the property involves causality, some turns cut only one link. They have *chains*: a cause and its effect on two
+If the property involves causality, two turns that cut only one link come first. They have *chains*: a cause and its effect on two
 keys, of which only the effect has a direct way to the reader.
 """
 
@@ -30,6 +30,7 @@ from ..definition import Service, targets_among
 from .probing import ServiceTiming
 
 TURNS_PER_RUN: Final = 4
+CHAIN_TURNS: Final = 2
 FAILOVER_PERCENT: Final = (120, 160)
 """The time that the other nodes get to replace the victims, in percent of the time scale."""
 
@@ -71,7 +72,7 @@ class Turns:
     """Draws the outages and requests of one plan.
 
     Args:
-        has_chains: Whether some turns have chains, if there are partitions and clients contact three nodes.
+        has_chains: Whether to add turns with chains, if there are partitions and clients contact three nodes.
 
     Attributes:
         faults, requests: What was drawn. The requests are in order of time.
@@ -109,6 +110,8 @@ class Turns:
     def _add_turns(self, at_ns: int) -> int:
         """Add all turns, and return the end of the last outage."""
         rng = self._rng
+        for _ in range(CHAIN_TURNS if self._has_chains else 0):
+            at_ns = self._add_chain_turn(at_ns) + self._scale_ns // 2
         can_drop_out = [node for node in self._nodes if self._outage_weights([node])]
         order = cycle(rng.shuffled(can_drop_out or self._nodes))
         minority = max(1, (len(self._nodes) - 1) // 2)
@@ -120,10 +123,6 @@ class Turns:
             if number == 1:
                 self._write(self._contacted, at_ns)
                 at_ns += self.step_ns + 2 * self._latency_ns
-            if self._has_chains and (number == 1 or rng.happens(1, 3)):
-                end_ns = self._add_chain_turn(at_ns)
-                at_ns = end_ns + self._scale_ns // 2
-                continue
             end_ns, at_ns = self._add_turn(victims, others, at_ns, is_last=number == TURNS_PER_RUN)
             self._subject += rng.happens(5, 6)
         return end_ns
@@ -267,7 +266,7 @@ class Turns:
             self._read(victims, cut_ns + self.step_ns)
 
     def _add_late_write(self, victims: Sequence[str], end_ns: int) -> None:
-        """Add a write that a victim passes on when it returns. It has a new subject, so it hides no earlier damage."""
+        """Add a write that a victim passes on when it returns. With a new key, it hides no earlier damage."""
         subject = next(self._extra_subjects)
         client = 2 * len(self._client_places)  # the clients of the victim may still be waiting
         for node in self._choose_targets(victims)[:1]:

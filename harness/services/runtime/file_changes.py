@@ -23,7 +23,7 @@ def stamp(file: str | int) -> None:
     """Give one of the machine's own files the current time, if it has changed since it last got one."""
     if LINK.machine_revision:
         is_open = isinstance(file, int)
-        with suppress(FileNotFoundError, PermissionError):
+        with suppress(FileNotFoundError, NotADirectoryError, PermissionError):
             settle_time(file, stat(file, follow_symlinks=is_open), follow_symlinks=is_open)
 
 
