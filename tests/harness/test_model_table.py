@@ -12,16 +12,21 @@ import sys
 from collections.abc import Container
 from operator import call
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
 from model_table import DEFINITE, ROWS, RULE_ROWS, SIZES, Row
 
-from upheld import exercise, stress
+from upheld import Call, SimulatedCluster, UsageError, exercise, stress
+from upheld.histories.event import Kind
 from upheld.specs.objects import MODELS
+from upheld.specs.workloads import Attempt, Client, workload_for
 
 FOLDER = Path(__file__).resolve().parent
 VERDICTS = {0: "upheld", 1: "refuted", 3: "undecided"}
+
+SCRIPT_STEPS = 20
 
 MAELSTROM_WORKLOADS = {
     "cas-register": "lin-kv",
@@ -58,6 +63,7 @@ DEFAULT_ROWS = {
         "set misreports changes",
     },
     "service": set(),
+    "script": set(),
     "maelstrom": set(),
 }
 
@@ -82,6 +88,7 @@ SLOW_ROWS = {
         "semaphore of 10 is correct",
         "semaphore of 10 is too large",
     },
+    "script": {"lossy-map keeps nothing", "rw-register at read-committed keeps nothing"},
     "maelstrom": RULES_AND_CORRECT,
 }
 """The rows that are slow, unless they are in `DEFAULT_ROWS`. All others are long."""
@@ -108,6 +115,49 @@ def assert_verdict(row: Row, verdict: str, details: object) -> None:
     assert verdict in expected, details
 
 
+def write_service(row: Row, folder: Path) -> Path:
+    file = folder / "served_store.py"
+    file.write_text(SERVICE_FILE.format(folder=str(FOLDER), title=row.title))
+    return file
+
+
+def has_failing_action(row: Row) -> bool:
+    """Return whether a service is rejected, because it must first show that each action works."""
+    return row.behavior in {"refuses cas", "aborts writes"} or row.title == "blocking-queue loses every write"
+
+
+class ScriptClient(Client):
+    """Makes the calls of a workload in a script, one at a time."""
+
+    def __init__(self, cluster: SimulatedCluster, number: int, clients: int) -> None:
+        super().__init__(number, clients, Random(number).randrange)
+        self._cluster = cluster
+
+    def perform(self, call: Call) -> Attempt:
+        started = self._cluster.start(call.action, call.key, call.argument, client=self.number).wait()
+        if started.outcome == "ok":
+            self.attempts.append(Attempt(call, Kind.OK, started.result()))
+        else:
+            self.attempts.append(Attempt(call, Kind(started.outcome)))
+        return self.attempts[-1]
+
+
+def play_workload(row: Row, cluster: SimulatedCluster) -> None:
+    """Make the calls of the model's workload with two clients, and leave the final reads to the script."""
+    workload = workload_for(row.model, row.model.actions)
+    workload.has_few_steps = True
+    workload.may_repeat = row.consistency is None
+    clients = [ScriptClient(cluster, number, 2) for number in range(2)]
+    for turn in workload.opening(len(clients)):
+        turn.act(clients[turn.client % len(clients)])
+    for client in clients * SCRIPT_STEPS:
+        workload.step(client)
+    for client in clients:
+        workload.finish(client)
+    workload.closing(clients[0])
+    cluster.finish()
+
+
 def test_exemptions_and_selections_name_existing_rows():
     titles = {title for _, title in EXEMPT}.union(*DEFAULT_ROWS.values(), *SLOW_ROWS.values())
     assert titles <= ROWS.keys()
@@ -132,19 +182,31 @@ def test_stress(row, monkeypatch):
 @pytest.mark.usefixtures("one_process")
 @pytest.mark.parametrize("row", select_rows("service"))
 def test_service(row, upheld, tmp_path):
-    file = tmp_path / "served_store.py"
-    file.write_text(SERVICE_FILE.format(folder=str(FOLDER), title=row.title))
+    file = write_service(row, tmp_path)
     for runs in (10,) if row.is_correct else (1, 10):  # the first run refutes most stores, and needs no calibration
         result = upheld("run", file, "--runs", runs, "--keep-going", "--no-shrink", "--jobs", 1)
         if result.status in {1, 2}:
             break
-    # A service must first show that each action works.
-    if row.behavior in {"refuses cas", "aborts writes"} or row.title == "blocking-queue loses every write":
+    if has_failing_action(row):
         assert result.status == 2
         assert "never succeeded without faults" in result.err
         return
     assert result.status in VERDICTS, result.err
     assert_verdict(row, VERDICTS[result.status], result.out)
+
+
+@pytest.mark.linux("runs simulated services")
+@pytest.mark.parametrize("row", select_rows("script"))
+def test_script(row, tmp_path):
+    file = write_service(row, tmp_path)
+    if has_failing_action(row):
+        with pytest.raises(UsageError, match="never succeeded without faults"):
+            SimulatedCluster(file)
+        return
+    with SimulatedCluster(file, validate_calls=False) as cluster:
+        play_workload(row, cluster)
+    result = cluster.check()
+    assert_verdict(row, result.verdict, str(result))
 
 
 @pytest.mark.linux("runs a program in virtual time")
