@@ -16,8 +16,8 @@ from hypothesis.stateful import rule
 from property_table import ROWS, Row
 
 from upheld import RefutedError, SimulatedCluster, UndecidedError
-from upheld.harness.campaigns.run_group import RunGroup
 from upheld.harness.services.plans.opening import has_opening
+from upheld.harness.simulator.run import run_plan
 from upheld.testing import ClusterMachine, any_node
 
 FOLDER = Path(__file__).resolve().parent
@@ -122,15 +122,14 @@ def test_default_campaign(row, upheld, tmp_path):
 @pytest.mark.parametrize("row", select_rows(CORRECT))
 def test_every_style(row, upheld, tmp_path, monkeypatch):
     plans = []
-    run = RunGroup.run
 
-    def record_and_run(group, plan, **options):
+    def record_and_run(plan, system, **options):
         plans.append(plan)
-        return run(group, plan, **options)
+        return run_plan(plan, system, **options)
 
-    monkeypatch.setattr(RunGroup, "run", record_and_run)
+    monkeypatch.setattr("upheld.harness.campaigns.run_group.run_plan", record_and_run)
     seeds = ("--seed", STYLE_SEEDS.start, "--runs", len(STYLE_SEEDS))
-    report = read_report(upheld("run", write_service(row, tmp_path), *seeds, "--keep-going", "--no-shrink", "--json"))
+    report = read_report(upheld("run", write_service(row, tmp_path), *seeds, "--keep-going", "--json"))
     assert report["verdict"] == "upheld", describe_claims(report)
 
     plans = [plan for plan in plans if plan.seed in STYLE_SEEDS]
