@@ -149,7 +149,9 @@ def test_weaker_store_is_not_linearizable(row, upheld, tmp_path):
 
 
 @pytest.mark.parametrize("row", select_rows(IN_SUITE))
-def test_conform(row, upheld, tmp_path):
+def test_conform(row, upheld, tmp_path, monkeypatch):
+    # Only the verdict matters. A twin fails in several ways, and shrinking them all takes up to a minute.
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 5)
     report = read_report(upheld("conform", row.suite, write_node(row, tmp_path), "--json"))
     assert report["verdict"] == expected_verdict(row), describe_claims(report)
 
