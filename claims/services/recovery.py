@@ -21,7 +21,7 @@ from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fi
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
-from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting
+from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting, machine_of
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
 from ...histories.errors import UsageError
@@ -30,6 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
 from ...specs.workloads.cell_calls import OVERWRITES, READS
+from .lost_elements import is_lost_element, may_be_lag
 
 CRASHES_MIN: Final = 3
 """The number of consecutive crashes with one exception after which a node counts as unable to run."""
@@ -65,13 +66,14 @@ def later_deadline_ns(evidence: Evidence) -> int:
 
 def wait_for_convergence(verdict: Refuted, evidence: Evidence) -> Verdict:
     """Return the refutation, unless it is about convergence and the replicas had less time than the deadline allows."""
-    if not (verdict.consistency or "").startswith("eventual.") or verdict.anomaly.kind not in LAG_ANOMALIES:
+    is_unconverged = (verdict.consistency or "").startswith("eventual.") and verdict.anomaly.kind in LAG_ANOMALIES
+    if not is_unconverged and not is_lost_element(verdict):
         return verdict
     if until_ns := later_deadline_ns(evidence):
         reason = "the replicas had not converged, but the final reads came before the deadline"
         return Undecided(reason, until_ns=until_ns, **finding_fields(verdict))
     timeline = Timeline(evidence)
-    if timeline.heal_ns is None or timeline.heal_ns >= timeline.ended_ns:
+    if timeline.heal_ns is None or timeline.heal_ns >= timeline.ended_ns or may_be_lag(verdict, evidence.history):
         return Undecided(
             "the run ended before the replicas had to converge", is_vacuous=True, **finding_fields(verdict)
         )
@@ -137,10 +139,10 @@ def check_recovery(
         return None
     timeline, retries = deadline.timeline, list[Operation]()
     for unserved in groups:
-        session = unserved[0].session
-        needed = max(ATTEMPTS_MIN, 1 + count_pooled(session, evidence, before_ns=deadline.at_ns))
+        client = machine_of(unserved[0])
+        needed = max(ATTEMPTS_MIN, 1 + count_pooled(client, evidence, before_ns=deadline.at_ns))
         recovery = Recovery(timeline, bound_ns=deadline.period_ns, attempts=needed)
-        own = [each for each in unserved if each.session == session]
+        own = [each for each in unserved if machine_of(each) == client]
         missing = [each for sent in find_unserved(own).values() for each in recovery.check(sent, nodes).retries]
         if not missing:
             return _refute_recovery(recovery.check(own).failed, deadline, evidence)
@@ -246,7 +248,7 @@ def describe_silent(sent: Sequence[Operation]) -> str:
 
 
 def _explain_operation(headline: str, operation: Operation, evidence: Evidence) -> tuple[str, ...]:
-    outcome = f"{operation.action} of c{operation.session} on {operation.node} ended with {operation.error}"
+    outcome = f"{operation.action} of {machine_of(operation)} on {operation.node} ended with {operation.error}"
     lines = (outcome, *describe_waiting(operation, evidence))
     return headline, *(f"  {each}" for each in lines), f"{RECOVERY_ADVICE}."
 
