@@ -109,7 +109,7 @@ def test_exemptions_name_existing_twins():
 
 
 @needs_services
-@pytest.mark.parametrize("row", select_rows(ROWS))
+@pytest.mark.parametrize("row", select_rows(ROWS, slow=["causal ignores dependencies", "eventual never resends"]))
 def test_default_campaign(row, upheld, tmp_path):
     report = read_report(upheld("run", write_service(row, tmp_path), "--json"))
     assert report["verdict"] == expected_verdict(row), describe_claims(report)
@@ -119,7 +119,7 @@ def test_default_campaign(row, upheld, tmp_path):
 
 
 @needs_services
-@pytest.mark.parametrize("row", select_rows(CORRECT))
+@pytest.mark.parametrize("row", select_rows(CORRECT, slow=["causal is correct", "causal,eventual is correct"]))
 def test_every_style(row, upheld, tmp_path, monkeypatch):
     plans = []
 
@@ -227,7 +227,7 @@ def play(cluster: SimulatedCluster, *scenes) -> None:
 
 
 @needs_services
-@pytest.mark.parametrize("row", select_rows(ROWS))
+@pytest.mark.parametrize("row", select_rows(ROWS, slow=CORRECT))
 def test_script_on_service(row, tmp_path):
     with SimulatedCluster(write_service(row, tmp_path)) as cluster:
         play(cluster, overtake_causes, write_on_both_sides, move_to_stale_node)
@@ -238,7 +238,7 @@ def test_script_on_service(row, tmp_path):
         assert cluster.check("linearizable").verdict == "refuted"
 
 
-@pytest.mark.parametrize("row", select_rows(IN_SUITE))
+@pytest.mark.parametrize("row", select_rows(IN_SUITE, default=IN_SUITE))
 def test_script_in_suite(row, tmp_path):
     cluster = SimulatedCluster(write_node(row, tmp_path), suite=row.suite)
     play(cluster, overtake_causes, write_on_both_sides)
@@ -248,7 +248,7 @@ def test_script_in_suite(row, tmp_path):
         assert cluster.check("linearizable").verdict == "refuted"
 
 
-@pytest.mark.parametrize("row", select_rows(PINNED))
+@pytest.mark.parametrize("row", select_rows(PINNED, default=PINNED))
 def test_moving_client_does_not_refute_suite(row, tmp_path):
     cluster = SimulatedCluster(write_node(row, tmp_path), suite=row.suite)
     play(cluster, overtake_causes, move_to_stale_node)
@@ -297,7 +297,7 @@ def test_machine_on_service(row, tmp_path, monkeypatch):
     assert verdict == expected_verdict(row), error
 
 
-@pytest.mark.parametrize("row", select_rows(IN_SUITE))
+@pytest.mark.parametrize("row", select_rows(IN_SUITE, slow=["causal only gossips"]))
 def test_machine_in_suite(row, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     # The suite has only maps, so its own claims must decide a guarantee about writes.
