@@ -47,6 +47,7 @@ SEARCHED: Final = _WITH_READINGS | {"causal.memory"}
 """The models that `visibility` decides by search if their own checker cannot match reads with writes."""
 _ARBITRATION_CYCLES: Final = frozenset({"cyclic-arbitration", "cyclic-time", "session-guarantee-cycle"})
 _NEEDS_REGISTERS: Final = "not applicable to transactions on lists or with queries; pass --consistency isolation"
+_NO_REGISTER: Final = "not applicable: the reads are not those of a register"
 _NEEDS_SINGLE_VALUES: Final = (
     "not applicable: this model needs reads of single values, not of arrays of siblings or of whole maps; "
     "pass --consistency causal.convergence, session or eventual"
@@ -266,6 +267,8 @@ class ConsistencyCheck:
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, _NEEDS_REGISTERS, checker="consistency")))
         elif self.problem and not all(name.startswith("eventual.") for name in ids):
             self.found.update(dict.fromkeys(ids, undecided_on(self.history, self.problem, checker="consistency")))
+        elif self._reads_no_register and not all(name.startswith("eventual.") for name in ids):
+            self.found.update(dict.fromkeys(ids, undecided_on(self.history, _NO_REGISTER, checker="consistency")))
         elif ids and checker:
             module = import_module(f".{checker}", __package__)
             limits = {"steps_max": self.steps_max} if checker == MODELS["sequential"].checker else {}
@@ -282,6 +285,13 @@ class ConsistencyCheck:
         initial = getattr(self.model, "cells_start", None)  # a model's own initial value overrides the header's
         history = self.history if initial is None else with_initial_value(self.history, initial)
         return IsolationCheck(history, self.outside, self.engine, self.steps_max)
+
+    @cached_property
+    def _reads_no_register(self) -> bool:
+        """Whether the history has only reads, which look like those of a register although the model is another."""
+        if self.model is None or not {*WRITES, "txn"}.isdisjoint(self.model.actions):
+            return False
+        return actions_of(self.history) <= READS
 
     @property
     def _has_lists_or_queries(self) -> bool:
@@ -350,6 +360,7 @@ class ConsistencyCheck:
             self.model,
             coverage=self.coverage,
             problem=self.problem,
+            may_be_register=not self._reads_no_register,
             outside=self.outside,
             steps_max=self.steps_max,
         )

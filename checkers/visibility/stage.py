@@ -29,7 +29,10 @@ _UNKNOWN_ARRAYS: Final = (
 
 
 class SearchStage:
-    """The searches on one history. The arguments are those of `ConsistencyCheck`."""
+    """The searches on one history. `may_be_register` is false if the model rules that out.
+
+    The other arguments are those of `ConsistencyCheck`.
+    """
 
     def __init__(
         self,
@@ -38,6 +41,7 @@ class SearchStage:
         *,
         coverage: Sequence[CoverageEntry],
         problem: str,
+        may_be_register: bool,
         outside: Outside,
         steps_max: int | None,
     ) -> None:
@@ -45,7 +49,7 @@ class SearchStage:
         self._search: VisibilitySearch | None = None
         self._too_large = ""
         self._was_brief: dict[str, bool] = {}
-        self._is_needed = not problem and not has_reads_from(history, outside)
+        self._is_needed = not problem and not (may_be_register and has_reads_from(history, outside))
         try:
             self._search = VisibilitySearch(
                 history, model, outside=outside, set_aside=Coverage().with_entries(coverage)
