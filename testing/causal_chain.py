@@ -7,7 +7,8 @@ never make. A *chain* makes them:
 2. Only the link between the relay and the reader is healed. The effect is written at the relay, on another key.
 3. The reader reads the effect, and then the cause.
 
-If the source is also the relay, one session makes both writes, which tests monotonic writes.
+If the source is also the relay, one session makes both writes, which tests monotonic writes. Otherwise, if the
+user's clients move between nodes, the writer of the cause also asks the reader for it after step 1.
 
 The calls come from the system's workloads, so their keys and values are valid. A chain follows the user's steps. It can
 therefore avoid their keys and values, and no assertion of a rule sees its writes.
@@ -30,6 +31,7 @@ from ..claims.registry import Registry
 from ..claims.scripts.actions import sample_operations, stage_of
 from ..claims.scripts.caching import memoize
 from ..claims.scripts.calls import CallFailed
+from ..claims.scripts.claim_checks import find_move
 from ..claims.scripts.cluster import SimulatedCluster
 from ..claims.scripts.consistency import consistency_named
 from ..claims.scripts.ending import ending_of
@@ -119,6 +121,7 @@ def run_chain(cluster: SimulatedCluster, route: tuple[str, str, str], *, may_los
         return
     cause, effect = writes
     source, relay, reader = route
+    may_move = bool(find_move(cluster.plan))  # otherwise the store may assume that a client stays with its node
     cluster.heal()
     cluster.resume()
     cluster.restart()
@@ -126,6 +129,9 @@ def run_chain(cluster: SimulatedCluster, route: tuple[str, str, str], *, may_los
     with suppress(CallFailed):  # a causal store may refuse or delay a call during a partition
         if not _write_and_wait(cluster, cause, source, relay, may_lose=False):
             return
+        if may_move and source != relay:
+            with suppress(CallFailed):
+                _call(cluster, cause.read, reader, home=source)
         cluster.heal(cuts[relay])
         if _write_and_wait(cluster, effect, relay, reader, may_lose=may_lose):
             _call(cluster, cause.read, reader)
@@ -149,12 +155,12 @@ def _write_and_wait(cluster: SimulatedCluster, write: _Write, writer: str, reade
     return True
 
 
-def _call(cluster: SimulatedCluster, call: Call, node: str) -> object:
-    if call.argument is not None:
-        return cluster.call(call.action, call.key, call.argument, at=node)
-    if call.key is not None:
-        return cluster.call(call.action, call.key, at=node)
-    return cluster.call(call.action, at=node)
+def _call(cluster: SimulatedCluster, call: Call, node: str, *, home: str = "") -> object:
+    """Make a call at a node, with the chain's client for that node, or with the one for `home`."""
+    arguments = [call.key, call.argument]
+    while arguments and arguments[-1] is None:
+        arguments.pop()
+    return cluster.call(call.action, *arguments, at=node, client=f"causal chain at {home or node}")
 
 
 def _choose_writes(plan: Plan, variant: Variant) -> tuple[_Write, _Write] | None:

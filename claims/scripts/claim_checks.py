@@ -40,7 +40,7 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     assert isinstance(claim.by, Trials)
     if remedy := why_not_applicable(claim):
         return _vacuous(claim, f"it does not apply: {remedy}")
-    if system.clients_pinned and (move := _find_move(plan)):
+    if system.clients_pinned and (move := find_move(plan)):
         reason = (
             f"the claims of {system.name} assume that a client stays with one node, but one moves {move}; "
             "use another client at each node"
@@ -102,7 +102,7 @@ def model_of(system: System, evidence: Evidence) -> Model[Any] | None:
         return None
 
 
-def _find_move(plan: Plan) -> str:
+def find_move(plan: Plan) -> str:
     """Return the first move of a client, as in "from n1 to n2", or ""."""
     homes: dict[int, str] = {}
     for operation in plan.operations:
