@@ -82,6 +82,7 @@ def test_a_history_says_where_it_came_from_and_for_which_model_it_is(path: Path)
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("path", PLANS, ids=name_of)
+@pytest.mark.determinism
 def test_a_kept_plan_gives_the_same_run_with_the_same_anomaly(path: Path, registry: Registry) -> None:
     replayed = replay(path, registry)
     run, plan = replayed.run, replayed.run.plan

@@ -39,6 +39,8 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
       - run: python -m pip install tox
+      - run: tox -e types
+        if: runner.os == 'Linux'
       - run: tox
       - run: tox -e slow
         if: runner.os == 'Linux'

@@ -95,6 +95,7 @@ def test_a_minimal_failure_of_every_mutant_is_kept(system: str) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_every_group_gives_the_same_run_in_a_fresh_process() -> None:
     groups = [group for variant in ("reference", "as-written", "as-meant") for group in groups_of(variant)]
     assert len(check_digests([(group.plan(0), f"{group.origin}:SYSTEM") for group in groups])) == len(groups)

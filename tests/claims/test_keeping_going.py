@@ -78,6 +78,7 @@ def test_the_file_is_the_same_whoever_works_the_seeds_off(
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_what_is_gone_on_with_gives_the_same_file_and_the_same_rows(
     campaign: dict[str, Any], expected: bytes, registry: Registry, tmp_path: Path
 ) -> None:

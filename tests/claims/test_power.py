@@ -42,6 +42,7 @@ def test_a_claim_judges_every_mutant_and_whoever_refutes_none_is_named() -> None
 
 @pytest.mark.parametrize(("system", "mutant"), [("chat", "no-deduplication"), ("directory", "forgets-too-early")])
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_recomputed_sample_equals_the_stored_results(system: str, mutant: str) -> None:
     jobs = [job for job in kill_jobs(REGISTRY, [system]) if f"+{mutant} " in job.key]
     recomputed = {claim: seeds for job in jobs for claim, seeds in job.work(job.seeds[0])[1].items()}

@@ -74,6 +74,7 @@ def test_a_varied_run_is_its_parent_up_to_the_moment_and_another_one_afterwards(
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_variations_do_not_depend_on_which_run_was_done_first() -> None:
     forwards, backwards = (
         [group.plan(seed) for group, seed in guided("chat", "chat.no_duplicates", 8, is_backwards=is_backwards)]

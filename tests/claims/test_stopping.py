@@ -82,6 +82,7 @@ def short_slices(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("short_slices")
 @pytest.mark.parametrize("forgets", [False, True], ids=["same worker", "another worker"])
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_slices_do_not_change_the_result(uninterrupted: ClaimResult, tmp_path: Path, *, forgets: bool) -> None:
     slices: list[str] = []
 
@@ -98,6 +99,7 @@ def test_slices_do_not_change_the_result(uninterrupted: ClaimResult, tmp_path: P
 @pytest.mark.slow
 @pytest.mark.usefixtures("short_slices")
 @pytest.mark.parametrize(("error", "stopped_by"), [(KeyboardInterrupt, "interrupt"), (TimeUp, "time-limit")])
+@pytest.mark.determinism
 def test_a_stop_keeps_the_progress_of_shrinking(
     uninterrupted: ClaimResult, tmp_path: Path, error: type[BaseException], stopped_by: str
 ) -> None:
@@ -160,6 +162,7 @@ def test_workers_return_no_original_of_a_failure_that_has_been_found(tmp_path: P
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_results_file_is_the_same_with_a_store_and_its_failures_are_saved_on_resuming(tmp_path: Path) -> None:
     options = {"keeps_going": True, "runs": 2}
     run(tmp_path / "unused", results=tmp_path / "bare.jsonl", shrinks=False, **options)

@@ -113,6 +113,7 @@ def test_a_derived_claim_is_replayed_as_the_one_that_refuted_it(rows: dict[tuple
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_result_does_not_depend_on_the_number_of_processes(counters: Registry) -> None:
     def worked_off_by(engine: Executor) -> list[ClaimResult]:
         claims = counters.select(["counter.counts"])

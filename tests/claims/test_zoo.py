@@ -198,6 +198,7 @@ def test_what_a_claim_must_refute_are_mutants_of_its_reference_and_one_run_can(c
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_minimal_failure_of_each_mutant_and_variant_is_kept_with_its_history(
     registry: Registry, corpus: tuple[Path, list[Path], list[Path]]
 ) -> None:

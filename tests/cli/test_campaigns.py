@@ -48,6 +48,7 @@ def test_without_it_a_campaign_stops_at_the_first_failure_and_says_so_much(uphel
 
 @pytest.mark.slow
 @pytest.mark.posix("kills a process group")
+@pytest.mark.determinism
 def test_a_campaign_that_is_killed_goes_on_where_it_stopped(
     upheld: Callable[..., Any], start: Callable[..., subprocess.Popen[bytes]], tmp_path: Path
 ) -> None:

@@ -81,6 +81,7 @@ def test_check_agrees_with_the_campaign_on_each_of_50_runs(upheld):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("executor", ["local", pytest.param("dask", marks=needs_dask)])
+@pytest.mark.determinism
 def test_files_do_not_depend_on_the_executor(executor, upheld, start):
     process = start(*FORGETFUL, "--histories", "other", "--executor", executor, "--jobs", 2)
     _, error = process.communicate()

@@ -76,6 +76,7 @@ def test_a_failure_at_the_end_is_shrunk_and_saved(upheld, monkeypatch, clock, co
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_each_search_has_other_seeds_and_can_be_repeated(upheld):
     result, row = search(upheld, "run", "--search-for 3s")
     seed = row["evidence"]["first_seed"]
@@ -92,6 +93,7 @@ def test_invalid_options_are_refused(upheld, options, message):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_marker_takes_the_keyword_and_workers_change_nothing(tmp_path):
     alone, parallel = (
         run_campaign(MarkerArguments(system=CELL, runs=2, search_for="12s", jobs=jobs), seed=0, store=tmp_path)

@@ -279,6 +279,7 @@ def launch(tmp_path):
 
 @pytest.mark.slow
 @for_each(lambda each: "--jobs" not in each.refuses and each.shrinks)
+@pytest.mark.determinism
 def test_the_result_does_not_depend_on_the_number_of_jobs(launch, command):
     reports = []
     for jobs in (1, 2):

@@ -43,6 +43,7 @@ def unshrunk(upheld, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_an_interrupted_failure_is_shrunk_into_a_new_run(upheld, unshrunk):
     before = contents(unshrunk)
     result = upheld("shrink", unshrunk, "--json")
@@ -91,6 +92,7 @@ def test_the_time_limit_and_the_budget_name_the_command(upheld, unshrunk, monkey
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_it_goes_on_where_the_budget_of_work_ended(upheld, monkeypatch):
     monkeypatch.setenv("SUBJECT", "broken")
     monkeypatch.setattr("upheld.harness.campaigns.reproduction.WORK_MAX", 1)

@@ -24,6 +24,7 @@ def test_a_lost_addition_is_told_with_who_ran_when(upheld: Callable[..., Any]) -
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_line_below_a_failure_shows_it_again_from_another_folder(
     upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch, tmp_path_factory: pytest.TempPathFactory
 ) -> None:

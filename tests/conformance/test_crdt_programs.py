@@ -55,6 +55,7 @@ def counter(name: str, **hello: Any) -> Any:
         pytest.param("map", f"{HERE}/crdt_libraries.py:NanosecondMap", (), id="clock", marks=pytest.mark.slow),
     ],
 )
+@pytest.mark.determinism
 def test_a_program_makes_the_same_runs_as_its_adapter_in_python(kind: str, source: str, mutants: tuple[str]) -> None:
     hosted = suite_module(origin_of(kind, source))
     system, claims = suite_named(f"crdt-{kind}").build(hosted.SYSTEM.name, load_object(source))
@@ -75,6 +76,7 @@ def test_a_program_makes_the_same_runs_as_its_adapter_in_python(kind: str, sourc
         pytest.param("ExitingCounter", "exit: the program exited with status 7 (hosted_crdts)", marks=pytest.mark.slow),
     ],
 )
+@pytest.mark.determinism
 def test_an_error_is_refuted_with_its_event_and_standard_error(name: str, error: str) -> None:
     suite = counter(name)
     plan = generate_plan(suite.SYSTEM, workload="rounds", seed=0)

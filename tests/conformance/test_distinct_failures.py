@@ -166,6 +166,7 @@ def test_runs_with_a_known_failure_count_for_no_claim(conform):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--seed", 0)])
+@pytest.mark.determinism
 def test_a_temporary_bug_does_not_replace_the_saved_plan_of_another(conform, options):
     rare = "assert not self.context.stored"
     (first,) = conform("-x", on_put=rare)["failures"]
@@ -260,6 +261,7 @@ def test_known_failures_in_pytest(request, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_failures_do_not_depend_on_the_number_of_workers(tmp_path):
     (tmp_path / "kv.py").write_text(STORE.format(on_put=RARELY_RAISES, sync="pass", settings="{}"))
 

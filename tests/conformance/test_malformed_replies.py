@@ -75,6 +75,7 @@ def assert_refuted_with_replay(upheld, *arguments: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("suite", "source", "options"), list(list_cases()))
+@pytest.mark.determinism
 def test_a_malformed_reply_is_refuted(upheld, suite: str, source: str, options: tuple[str, ...]) -> None:
     Path("malformed.py").write_text(source)
     assert_refuted_with_replay(upheld, suite, "malformed.py", *options)
@@ -82,6 +83,7 @@ def test_a_malformed_reply_is_refuted(upheld, suite: str, source: str, options: 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("reply", [7, {"type": "put_ok"}, {"type": "result", "in_reply_to": "1"}], ids=str)
+@pytest.mark.determinism
 def test_a_malformed_reply_of_a_program_is_refuted(upheld, request, reply: object) -> None:
     request.addfinalizer(forget_programs)
     Path("program.py").write_text(PROGRAM.format(reply))

@@ -52,6 +52,7 @@ def end_programs() -> Iterator[None]:
 @pytest.mark.parametrize(
     ("name", "source"), [CASES[1], *(pytest.param(*case, marks=pytest.mark.slow) for case in (CASES[0], *CASES[2:]))]
 )
+@pytest.mark.determinism
 def test_a_program_makes_the_same_run_as_its_nodes_in_python(name: str, source: str) -> None:
     suite, implementation = suite_named(name), load_object(source)
     notes = None if source == suite.reference else suite.notes  # the references record plain notes

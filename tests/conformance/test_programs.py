@@ -320,6 +320,7 @@ def test_a_violation_of_the_protocol_can_be_replayed(upheld: Command) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_workers_give_the_result_of_one_process(upheld: Command) -> None:
     arguments = [
         "conform",

@@ -124,6 +124,7 @@ def test_a_worker_with_another_executable_is_refused(programs, tmp_path):
         pytest.param("grep -q absent", "system calls with the checksum", id="only in the calls"),
     ],
 )
+@pytest.mark.determinism
 def test_a_difference_that_reaches_no_client_is_found(programs, tmp_path, monkeypatch, program, difference):
     data = tmp_path / "data.txt"
     data.write_text("a")

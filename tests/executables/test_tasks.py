@@ -24,6 +24,7 @@ def test_behaviors_on_linux(programs, program, tmp_path):
 
 @pytest.mark.parametrize("traps_cpuid", ["0", "1"])
 @pytest.mark.parametrize("seed", range(2))
+@pytest.mark.determinism
 def test_behaviors_are_simulated_and_repeat(programs, program, seed, traps_cpuid, monkeypatch):
     monkeypatch.setenv("UPHELD_TRAP_CPUID", traps_cpuid)
     first, second = (programs.run(program, until_s=5, seed=seed) for _ in range(2))

@@ -411,6 +411,7 @@ ROLLS = [
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("source", ROLLS)
+@pytest.mark.determinism
 def test_virtual_dice_fall_the_same_in_every_run_and_differently_for_each_node_and_seed(source: str) -> None:
     system = doing(source)
     first = noted(system, VIRTUAL, "n1")
@@ -477,6 +478,7 @@ def test_a_virtual_uuid_is_one() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_virtual_run_is_the_same_in_a_fresh_process() -> None:
     with pytest.raises(NondeterministicRun, match=r"time.time is called at .*strays.py:"):
         check_determinism(PLAN, "strays:OUTSIDE")

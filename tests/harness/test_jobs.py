@@ -87,6 +87,7 @@ def delivered(monkeypatch):
         ),
     ],
 )
+@pytest.mark.determinism
 def test_two_jobs_give_the_result_of_one(upheld, delivered, command, verdict):
     words = command.split()
     if words[0] == "maelstrom":

@@ -114,6 +114,7 @@ def test_sends_that_no_final_poll_returns_are_counted_and_do_not_refute(tmp_path
 @pytest.mark.slow
 @pytest.mark.parametrize("limit", [0, 3, 100])
 @pytest.mark.sampled
+@pytest.mark.determinism
 def test_the_report_has_the_first_messages_and_the_escaped_logs(upheld, flood, tmp_path, monkeypatch, limit):
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(runs, "TRACED_MESSAGES_MAX", limit)

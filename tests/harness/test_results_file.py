@@ -63,6 +63,7 @@ def test_what_is_read_is_what_was_written(path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_it_can_be_left_and_gone_on_with_at_every_byte(path: Path) -> None:
     write(path, RUNS)
     whole = path.read_bytes()

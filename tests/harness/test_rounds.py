@@ -374,6 +374,7 @@ def test_an_exception_in_the_short_ending_is_reported(error: type, *, is_fatal: 
 
 
 @pytest.mark.parametrize("drops_late", [False, True])
+@pytest.mark.determinism
 def test_both_endings_repeat_the_short_run_and_no_update(size: Any, *, drops_late: bool) -> None:
     group = group_of(LeasedStore)
     variant = dataclasses.replace(group.system.variant("reference"), drops_late=drops_late)

@@ -542,6 +542,7 @@ def test_ten_calls_include_the_mutated_code_more_often_than_chance(monkeypatch: 
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_bytes_do_not_depend_on_the_hash_seed_or_the_folder(tmp_path: Path) -> None:
     plan, files = CORPUS / "raft-kv" / "refuted" / "log-not-persisted.plan.json", []
     for seed in "12":

@@ -39,6 +39,7 @@ BROKEN = [
 
 @pytest.mark.parametrize(("factory", "model", "kind", "operations"), BROKEN)
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_what_is_wrong_is_found_made_small_and_shown_again(
     factory: Callable[[], Any], model: str, kind: str, operations: int, tmp_path: Path
 ) -> None:
@@ -101,6 +102,7 @@ def test_a_thread_that_waits_for_what_nobody_sees_holds_up_no_other_and_is_told(
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_same_seed_finds_the_same(tmp_path: Path) -> None:
     plans = {stress(objects.HastyQueue, "queue", seed=seed, store=tmp_path).folder for seed in (3, 3)}
     assert len(plans) == 1

@@ -212,6 +212,7 @@ def test_a_recording_that_is_refuted_can_be_checked_again(section: Callable[[str
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_what_threads_did_wrong_can_be_shown_again(section: Callable[[str], str]) -> None:
     told = section("test_of_threads")
     assert "✗ refuted    Tally" in told

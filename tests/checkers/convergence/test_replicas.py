@@ -102,6 +102,7 @@ def test_it_is_the_comparison_of_each_two_states(told: list[tuple[str, str, int]
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_sums_are_the_same_in_every_process() -> None:
     program = (
         "from upheld.checkers.convergence.states import UpdateTracker; from upheld.histories.trace import Note; "

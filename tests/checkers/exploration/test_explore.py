@@ -267,6 +267,7 @@ print(*explore(rules_of(CountsOldVotes())).run.steps)
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_run_is_the_same_in_every_process() -> None:
     def told(seed: str) -> str:
         environment = {**os.environ, "PYTHONHASHSEED": seed}

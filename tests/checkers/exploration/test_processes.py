@@ -42,6 +42,7 @@ def asking(holds: Callable[[Any], bool]) -> Rules:
     ],
 )
 @pytest.mark.sampled
+@pytest.mark.determinism
 def test_counts_and_counter_example_are_the_same(name: str, variant: str, how: dict[str, Any]) -> None:
     rules = rules_of(specification(name).build(variant))
     assert explore(rules, jobs=3, **how) == explore(rules, **how)

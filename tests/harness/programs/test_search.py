@@ -36,6 +36,7 @@ def search(workload, **options):
 
 @pytest.mark.sampled
 @pytest.mark.parametrize("workload", WORKLOADS)
+@pytest.mark.determinism
 def test_plans_are_valid_in_every_style_and_can_be_drawn_again(workload):
     setup = search(workload)
     plans = [replace(setup.plan(seed), expect=setup.expectation(seed)) for seed in range(2 * len(ROTATION))]
@@ -74,6 +75,7 @@ def test_faults_are_kinds_or_profiles():
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_search_finds_a_message_that_is_not_sent_again(maelstrom, program, replayed):
     single = maelstrom("g-set", program("flood.py"))
     assert single["verdict"] == "upheld"
@@ -119,6 +121,7 @@ def test_an_action_that_succeeds_in_no_run_is_undecided(maelstrom, script):
         pytest.param("--availability majority", "refuted", id="a majority must serve", marks=pytest.mark.slow),
     ],
 )
+@pytest.mark.determinism
 def test_a_cluster_that_stops_serving(options, expected, maelstrom, script, replayed):
     result = maelstrom("unique-ids", script(f"reply['id'] = message['id']\n        {STOPS}"), options)
     assert result["verdict"] == expected
@@ -221,6 +224,7 @@ def test_a_search_in_which_every_run_is_vacuous_is_undecided(maelstrom, script):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("faults", "expected"), [("partition", "refuted"), ("loss", "upheld")])
+@pytest.mark.determinism
 def test_an_exit_while_the_timeout_is_measured(faults, expected, maelstrom, script, replayed):
     exits = "if body['type'] == 'echo' and message['src'] == 'c7' and time.monotonic() - began < 0.002: sys.exit(1)"
     command = script(f"{exits}\n    else: began = time.monotonic()")
@@ -245,6 +249,7 @@ def test_a_stall_that_does_not_repeat_is_undecided(maelstrom, script, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_stall_is_shrunk_with_its_whole_calm_period(maelstrom, script, replayed, upheld):
     stops_after_restart = "if os.path.exists('served') and 'served' not in globals(): continue"
     serves = "reply['id'] = message['id']; served = open('served', 'w')"
@@ -258,6 +263,7 @@ def test_a_stall_is_shrunk_with_its_whole_calm_period(maelstrom, script, replaye
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_search_finds_a_node_that_gives_up_after_many_timeouts(maelstrom, script, replayed):
     remembers = "last = globals().get('last') or time.monotonic()"
     gives_up = "if time.monotonic() - last > 5: reply['echo'] = 'too late'"

@@ -43,6 +43,7 @@ def test_a_script_may_start_the_node(maelstrom, program):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_of_a_static_program_the_kernel_is_asked(maelstrom, program, replayed):
     told = maelstrom("unique-ids", program("ids.c", "-static"))
     assert (told["verdict"], told["time"], replayed(told)) == ("upheld", "kernel", told["digest"])
@@ -102,6 +103,7 @@ for line in sys.stdin:
 
 @pytest.mark.parametrize("poll", ["time.monotonic()", "requests.empty()", "lock.acquire(); lock.release()"])
 @pytest.mark.sampled
+@pytest.mark.determinism
 def test_polling_thread_gives_way(poll, maelstrom, program, replayed, tmp_path):
     (tmp_path / "polling.py").write_text(POLLING_THREADS % poll)
     options = "--node-count 1 --time-limit 1 --rate 3 --time preload --step-timeout 5"

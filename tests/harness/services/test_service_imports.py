@@ -83,6 +83,7 @@ def test_uname_counts_unless_the_host_name_is_discarded(statement, expected, tem
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_numpy_is_shared_and_each_machine_has_its_own_random_numbers(install):
     file = install(library=DRAWS_FROM_NUMPY)
     first = run_clients(file)

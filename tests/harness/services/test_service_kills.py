@@ -97,6 +97,7 @@ def test_a_simulated_kill(behavior):
         pytest.param("exception", [], ("EOF", 2), id="an exception closes"),
     ],
 )
+@pytest.mark.determinism
 def test_a_connection_under_crashes(behavior, faults, expected):
     result = run(behavior, *faults)
     assert results(result) == [expected]

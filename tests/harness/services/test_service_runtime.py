@@ -21,6 +21,7 @@ def test_all_clocks_are_virtual():
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_every_random_value_depends_on_the_seed():
     (one,), (other,) = (results(run("randomness", seed=seed)) for seed in range(2))
     assert all(a != b for a, b in zip(one, other, strict=True))
@@ -61,6 +62,7 @@ def test_an_exception_in_a_thread_is_recorded():
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_a_run_repeats_in_another_process_with_the_hash_seed_of_its_plan():
     actions = "strings", "objects", "callables", "sockets", "randomness", "threads", "tasks"
     first = run(*actions)

@@ -63,6 +63,7 @@ def test_a_failure_in_a_short_run_replays_and_shrinks():
         pytest.param(f"{FILE.parents[3]}/conformance/service_stores.py:SERVICE@linearizable-store", id="suite"),
     ],
 )
+@pytest.mark.determinism
 def test_a_worker_draws_the_same_plan_without_measuring_again(origin, monkeypatch):
     registry = open_registry([origin])
     group, *_ = run_groups([each for each in load(origin).claims if isinstance(each.by, Trials)], registry, Options())
