@@ -13,7 +13,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from types import FunctionType
 from typing import Any
+from weakref import WeakSet
 
 import msgspec
 import pytest
@@ -156,6 +158,47 @@ def pytest_collection_finish() -> None:
     gc.freeze()  # all modules and tests stay for ever; whoever collects garbage need not look at them each time
 
 
+class UserFunctions:
+    """Finds the user's functions as `line_recording._all_functions` does, but looks at each object only once.
+
+    The original scans the whole heap for each system that a campaign loads. In a process that has collected all tests,
+    this takes longer than most campaigns. Both freeze the objects that they have scanned.
+    """
+
+    def __init__(self, scan_heap: Callable[[], list[FunctionType]]) -> None:
+        self._scan_heap = scan_heap
+        self._functions: WeakSet[FunctionType] = WeakSet()
+        self._sentinel: list[None] | None = None
+
+    def __call__(self) -> list[FunctionType]:
+        from upheld.usercode.ownership import owner
+
+        unfrozen = gc.get_objects()
+        if any(each is self._sentinel for each in unfrozen):
+            found = [each for each in unfrozen if type(each) is FunctionType]
+            gc.freeze()
+        else:  # this is the first call, or other code has frozen objects since the last one
+            found = self._scan_heap()
+        self._sentinel = []
+        self._functions.update(each for each in found if owner(each.__code__.co_filename) == "user")
+        return list(self._functions)
+
+
+@pytest.fixture(scope="session")
+def user_functions() -> UserFunctions:
+    from upheld.usercode import line_recording
+
+    return UserFunctions(line_recording._all_functions)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def incremental_heap_scan(user_functions: UserFunctions) -> Iterator[None]:
+    """Use `UserFunctions` in this process. The commands that tests start as processes use the original."""
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr("upheld.usercode.line_recording._all_functions", user_functions)
+        yield
+
+
 STDERR = pytest.StashKey[int]()
 
 
@@ -253,6 +296,13 @@ def no_detours() -> Iterator[None]:
         patched.setattr("upheld.harness.shrinking.shrink.DEAD_ENDS_MAX", 0)
         patched.setattr("upheld.harness.shrinking.shrink.REDUCTION_REPLAYS_MAX", 0)
         yield
+
+
+@pytest.fixture
+def few_replays(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Stop shrinking early, in campaigns and in `stress`. For tests that do not depend on the size of a failure."""
+    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
+    monkeypatch.setattr("upheld.harness.threads.search.shrink.STEPS_MAX", 1_000)
 
 
 @dataclass(frozen=True)

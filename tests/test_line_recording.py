@@ -63,6 +63,11 @@ class Machine:
 '''
 
 
+@pytest.fixture(scope="module")
+def incremental_heap_scan():
+    """These tests use upheld's own scan of the heap."""
+
+
 @pytest.fixture
 def file(tmp_path):
     path = tmp_path / "machine.py"

@@ -44,11 +44,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     forget_programs()
 
 
-@pytest.fixture
-def few_replays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
-
-
 def faulty(mistake: str) -> str:
     return shell.join([*PYTHON, "faulty_program.py", mistake])
 
