@@ -136,12 +136,12 @@ def test_a_step_of_four_cpu_seconds_passes_on_a_busy_core(tmp_path, plug_in):
     ("plug_in", "expected_status", "message"),
     [
         ("driver", 1, "the implementation did not answer"),
-        ("program", 2, "did not answer within 2 s"),
-        ("cooperative node", 2, 'did not print {"done": true} within 2 s'),
+        ("program", 2, "did not answer within 0.5 s"),
+        ("cooperative node", 2, 'did not print {"done": true} within 0.5 s'),
         ("node", 1, "0 of 1 operations succeeded"),
     ],
 )
 def test_a_hang_is_reported(tmp_path, plug_in, step, expected_status, message):
-    status, output = run_upheld(tmp_path, plug_in, step, limit_s=2)
+    status, output = run_upheld(tmp_path, plug_in, step, limit_s=0.5)
     assert status == expected_status
     assert message in output

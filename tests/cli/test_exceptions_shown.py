@@ -45,15 +45,14 @@ def store(tmp_path):
         pytest.param("def on_timer", "async def on_timer", ["Election.on_timer:", "remove `async`"], id="async"),
     ],
 )
-def test_the_first_screen_explains_a_mistake_in_the_tutorial(tmp_path, old, new, expected):
+def test_the_first_screen_explains_a_mistake_in_the_tutorial(upheld, tmp_path, old, new, expected):
     (tmp_path / "election.py").write_text(ELECTION.replace(old, new))
     line = ELECTION[: ELECTION.index(old)].count("\n") + 1
-    command = [sys.executable, "-m", "upheld", "conform", "raft", "election.py", "--claim", "election_safety", "-x"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8", check=False)
-    assert done.returncode == 3
-    assert sum(1 + len(each) // 80 for each in done.stdout.splitlines()) <= 24
+    done = upheld("conform", "raft", "election.py", "--claim", "election_safety", "-x")
+    assert done.status == 3
+    assert sum(1 + len(each) // 80 for each in done.out.splitlines()) <= 24
     for text in expected:
-        assert text.format(line=f"election.py:{line} ") in done.stdout
+        assert text.format(line=f"election.py:{line} ") in done.out
 
 
 @pytest.mark.usefixtures("store")

@@ -199,6 +199,7 @@ def test_an_older_id_that_calls_an_exception_a_panic_still_matches(failure, patt
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_another_file_of_the_same_name_keeps_its_own_failure(upheld):
     options = ("-x", "--faults", "crash", "--claim", "no_exceptions", "--json")
     plans = []
@@ -248,6 +249,7 @@ def test_a_known_failure_in_every_run_is_no_pass(conform):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_known_failures_in_pytest(request, tmp_path):
     from upheld.testing.conforming import Conform
 

@@ -177,6 +177,7 @@ def test_only_a_pinned_hash_seed_reaches_the_fresh_process(upheld, monkeypatch, 
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_notes_do_not_call_the_implementation_reference(upheld):
     result = upheld("conform", "linearizable-store", "store.py", "--claim", "linearizable", "--nodes", "3")
     assert "store.linearizable was refuted" in result.err

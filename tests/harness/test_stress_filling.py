@@ -243,11 +243,13 @@ class CorruptsWhenRefusing:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("kind", "model"), [(Corrupts, "lru-cache"), (CorruptsWhenRefusing, "queue")])
+@pytest.mark.usefixtures("few_replays")
 def test_wrong_value_is_not_excused_by_a_capacity(kind, model):
     assert isinstance(stress_briefly(kind, model).verdict, Refuted)
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_saved_race_passes_once_it_is_fixed():
     result = stress_briefly(ReadsUnlocked, "lru-cache", runs=60)
     assert isinstance(result.verdict, Refuted)
@@ -255,6 +257,7 @@ def test_saved_race_passes_once_it_is_fixed():
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_wrong_eviction_is_replayed_with_its_capacity(tmp_path):
     located = stress_briefly(Cache, LARGER_MODEL, store=tmp_path)
     assert located.plan.model.endswith(":LARGER_MODEL")
@@ -287,6 +290,7 @@ def test_class_from_before_a_reload_is_no_pass(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_cache_that_fails_as_kv_is_pointed_to_lossy_map():
     verdict = stress_briefly(Cache, "kv").verdict
     assert isinstance(verdict, Refuted)

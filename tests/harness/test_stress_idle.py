@@ -104,6 +104,7 @@ class SlowRequest:
         pytest.param(SlowRequest, {"cancel": False}, Refuted, id="token expires during a request"),
     ],
 )
+@pytest.mark.usefixtures("few_replays")
 def test_verdicts_with_idle_time(factory: type, options: dict[str, Any], expected: type) -> None:
     runs = 1000 if expected is Refuted else 40
     assert isinstance(stress(factory, runs=runs, **options).verdict, expected)

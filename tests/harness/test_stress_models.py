@@ -274,6 +274,7 @@ def test_a_plan_that_names_no_results_does_not_check_them():
         (partial(Queue, 11), "blocking-queue", {"enqueue": "put", "dequeue": "get"}),
     ],
 )
+@pytest.mark.usefixtures("few_replays")
 def test_the_opening_finds_a_fault_at_the_capacity(factory, model, calls):
     verdict = stress(factory, model_named(model, initial=10), calls=calls, runs=1).verdict
     assert isinstance(verdict, Refuted), verdict

@@ -265,6 +265,7 @@ def test_assertion_that_is_caught_by_name_passes(factory):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("evicts", "expected"), [(True, Upheld), (False, Refuted)])
+@pytest.mark.usefixtures("few_replays")
 def test_invariant_is_checked_on_a_full_object(evicts, expected):
     class Bounded:
         def __init__(self):
@@ -302,6 +303,7 @@ def test_long_sequence_ends_before_the_object_uses_all_memory():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("preconditions", "expected"), [((), Refuted), (("is full",), Upheld)])
+@pytest.mark.usefixtures("few_replays")
 def test_assertion_in_a_long_sequence_counts(preconditions, expected):
     class Small:
         def __init__(self):

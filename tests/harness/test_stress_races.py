@@ -16,6 +16,7 @@ races = import_module("races")
 
 @pytest.mark.parametrize("name", races.PAIRS)
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_a_race_is_found_and_is_not_found_where_there_is_none(name: str) -> None:
     wrong, right, model = races.PAIRS[name]
     assert isinstance(stress(wrong, model).verdict, Refuted)

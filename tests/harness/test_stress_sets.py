@@ -77,6 +77,7 @@ class UnlockedAdd(LockedMultiset):
     ],
 )
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_a_set_is_checked_with_shared_elements(factory, model, expected):
     verdict = stress(factory, model, runs=100).verdict
     assert isinstance(verdict, expected), verdict

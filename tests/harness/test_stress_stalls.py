@@ -267,6 +267,7 @@ def test_a_lease_expires_in_the_middle_of_a_call(tmp_path: Path) -> None:
         pytest.param(Reaped, {}, Upheld, id="locked entry with a reaper"),
     ],
 )
+@pytest.mark.usefixtures("few_replays")
 def test_verdicts_with_stalls(factory: type, options: dict[str, Any], expected: type) -> None:
     runs = 1000 if expected is Refuted else 100
     assert isinstance(stress(factory, runs=runs, **options).verdict, expected)
