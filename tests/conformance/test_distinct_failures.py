@@ -166,6 +166,7 @@ def test_runs_with_a_known_failure_count_for_no_claim(conform):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--seed", 0)])
+@pytest.mark.determinism
 def test_a_temporary_bug_does_not_replace_the_saved_plan_of_another(conform, options):
     rare = "assert not self.context.stored"
     (first,) = conform("-x", on_put=rare)["failures"]
@@ -198,6 +199,7 @@ def test_an_older_id_that_calls_an_exception_a_panic_still_matches(failure, patt
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_another_file_of_the_same_name_keeps_its_own_failure(upheld):
     options = ("-x", "--faults", "crash", "--claim", "no_exceptions", "--json")
     plans = []
@@ -247,6 +249,7 @@ def test_a_known_failure_in_every_run_is_no_pass(conform):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_replays")
 def test_known_failures_in_pytest(request, tmp_path):
     from upheld.testing.conforming import Conform
 
@@ -260,6 +263,7 @@ def test_known_failures_in_pytest(request, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_the_failures_do_not_depend_on_the_number_of_workers(tmp_path):
     (tmp_path / "kv.py").write_text(STORE.format(on_put=RARELY_RAISES, sync="pass", settings="{}"))
 

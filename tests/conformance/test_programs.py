@@ -44,11 +44,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     forget_programs()
 
 
-@pytest.fixture
-def few_replays(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("upheld.harness.campaigns.reproduction.REPLAYS_MAX", 10)
-
-
 def faulty(mistake: str) -> str:
     return shell.join([*PYTHON, "faulty_program.py", mistake])
 
@@ -320,6 +315,7 @@ def test_a_violation_of_the_protocol_can_be_replayed(upheld: Command) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.determinism
 def test_workers_give_the_result_of_one_process(upheld: Command) -> None:
     arguments = [
         "conform",
