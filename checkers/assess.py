@@ -185,7 +185,8 @@ def check_consistency(
 ) -> Verdict:
     """Check a history against consistency models, and return the verdict of `upheld check --consistency`.
 
-    For several models, that is the first refuted one, else the first undecided one, else the last.
+    The verdict is `Upheld`, `Refuted` or `Undecided`. For several models, it is the first refuted one, else the first
+    undecided one, else the last.
 
     Args:
         history: The recorded client operations.

@@ -40,6 +40,7 @@ from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
+from ..cited_operations import asked_node
 from ..sessions import account_for_ended_sessions
 from .exceptions import find_violation
 from .recovery import (
@@ -205,6 +206,13 @@ class ServiceChecker:
         return _unless_any_succeeded(writes) or find_unserved_writes(writes, final)
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
+        must_converge = isinstance(verdict, Upheld) and self.question is not None and is_eventual(self.question)
+        if must_converge and (bypassed := _find_bypassed(evidence)):
+            reason = (
+                f"{bypassed[0]} answered no final read, so its state is unknown; "
+                "let the client ask the node that it is given, or list the nodes that serve reads in `targets`"
+            )
+            return Undecided(reason, **finding_fields(verdict))
         if self.service.invariant and (unchecked := _find_unchecked(evidence)):
             node, deadline = min(unchecked, key=unchecked.__getitem__), recovery_deadline(evidence)
             reason = (
@@ -214,6 +222,14 @@ class ServiceChecker:
             is_brief = deadline is None or deadline.timeline.ended_ns - unchecked[node] < deadline.period_ns
             return Undecided(reason, is_vacuous=is_brief, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
+
+
+def _find_bypassed(evidence: Evidence) -> list[str]:
+    """Return the nodes that were asked for final reads, but whose reads all failed or were answered by other nodes."""
+    history = split_probes(evidence)[0].history
+    final = _split_at(history, "final")[1]
+    asked = {node for each in final if (node := asked_node(each, history))}
+    return sorted(asked - {each.node for each in final if each.outcome is Kind.OK})
 
 
 def _find_unchecked(evidence: Evidence) -> dict[str, int]:

@@ -177,11 +177,6 @@ class OpenRun:
         """Return the context in which its nodes can handle events."""
         return _as_current(self._run)
 
-    def responder_to(self, client: int) -> str | None:
-        """Return the last node that sent data to a client during its latest call, or None."""
-        machine = self._run.machines.get(f"c{client}")
-        return machine.responder if isinstance(machine, ServiceClient) else None
-
     def close(self) -> None:
         """End its processes between two steps. Within `sharing_servers`, leave the fork server to the next run."""
         has_room = self._key not in _STATE.servers and len(_STATE.servers) < SERVERS_MAX

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
 
@@ -67,8 +66,6 @@ class Processes(Protocol):
     is_closed: bool
 
     def stepping(self) -> AbstractContextManager[None]: ...
-
-    def responder_to(self, client: int) -> str | None: ...
 
     def close(self) -> None: ...
 
@@ -186,14 +183,8 @@ class Driver:
         check_plan(replace(self._empty, operations=(operation,), faults=tuple(self._joins)), self._system)
         with self._input() as at_ns:
             self._operations.append(replace(operation, at_ns=at_ns))
-            self._history.waiting[operation.client] = partial(self._complete, operation.client, on_completion)
+            self._history.waiting[operation.client] = on_completion
             self._simulation.schedule_operation(self._operations[-1])
-
-    def _complete(self, client: int, on_completion: OnCompletion, outcome: Kind, fields: dict[str, Any]) -> None:
-        """Report a completion with the node that answered. The history of a service has only the one that was asked."""
-        if self.processes and fields["error"] != "timeout":
-            fields = {**fields, "node": self.processes.responder_to(client)}
-        on_completion(outcome, fields)
 
     def begin_fault(self, fault: Fault) -> int:
         """Begin a fault now, and return its index in the plan."""

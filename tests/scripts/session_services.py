@@ -62,6 +62,7 @@ async def perform_async(memory, call):
 
 
 KILLED = Service(start, perform, connect, nodes=2, consistency="causal", time_scale=0.5, faults="pause")
+ALWAYS_N1 = replace(KILLED, connect=lambda _: {"home": "n1"}, consistency="eventual")
 CANCELLED = replace(KILLED, perform=perform_async)
 RECOVERS = Service(start, perform, connect, nodes=1, time_scale=0.5, faults="crash", must_recover=True)
 LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})

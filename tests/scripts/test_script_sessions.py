@@ -137,3 +137,14 @@ def test_an_object_without_keys_gets_no_final_write():
         assert cluster.call("read") == 3
         assert cluster.check()
         assert "finish() makes no write" in str(cluster.check())
+
+
+def test_a_final_read_counts_for_the_node_that_answered():
+    with cluster_of("ALWAYS_N1") as cluster:
+        cluster.call("put", "x", 1, at="n2")
+        cluster.finish()
+    assert {each.node for each in cluster.history.operations} == {"n1"}
+    for name in ("", "eventual", "durable"):
+        result = cluster.check(name)
+        assert result.verdict == "undecided"
+        assert "n2 answered no final read" in str(result)
