@@ -40,7 +40,6 @@ from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
-from ..cited_operations import asked_node
 from ..sessions import account_for_ended_sessions
 from .exceptions import find_violation
 from .recovery import (
@@ -58,6 +57,7 @@ from .recovery import (
     unless_unsent,
     wait_for_convergence,
 )
+from .responders import why_bypassed, with_all_responders
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -111,7 +111,8 @@ class ServiceChecker:
 
     def _check_history(self, evidence: Evidence, probes: Sequence[Operation], whole: History) -> Verdict:
         """Check a run, given the two results of `split_probes` and its whole history."""
-        history = evidence.history
+        must_converge = self.question is not None and is_eventual(self.question)
+        history = (with_all_responders(evidence, self.service) if must_converge else evidence).history
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
@@ -122,7 +123,7 @@ class ServiceChecker:
         if not probes:
             entries += _failed_writes(history, self.workload)
 
-        if is_eventual(self.question) or all(each.action in OVERWRITES for each in probes):
+        if must_converge or all(each.action in OVERWRITES for each in probes):
             histories = [history]
         elif self.question.ids == (LINEARIZABLE,):  # every prefix of a linearizable history is linearizable
             histories = [whole]
@@ -138,7 +139,14 @@ class ServiceChecker:
                 return verdict
             verdicts.append(verdict)
         undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
-        return account_for_ended_sessions(next(undecided, verdicts[0]), history, self.question.ids)
+        verdict = next(undecided, verdicts[0])
+        if (
+            must_converge
+            and not is_vacuous(verdict)
+            and (reason := why_bypassed(_split_at(history, "final")[1], history))
+        ):
+            return Undecided(reason, **finding_fields(verdict))
+        return account_for_ended_sessions(verdict, history, self.question.ids)
 
     def _check_final_phase(
         self, evidence: Evidence, probes: Sequence[Operation], fields: dict[str, Any]
@@ -206,13 +214,6 @@ class ServiceChecker:
         return _unless_any_succeeded(writes) or find_unserved_writes(writes, final)
 
     def _unless_untested(self, verdict: Verdict, evidence: Evidence) -> Verdict:
-        must_converge = isinstance(verdict, Upheld) and self.question is not None and is_eventual(self.question)
-        if must_converge and (bypassed := _find_bypassed(evidence)):
-            reason = (
-                f"{bypassed[0]} answered no final read, so its state is unknown; "
-                "let the client ask the node that it is given, or list the nodes that serve reads in `targets`"
-            )
-            return Undecided(reason, **finding_fields(verdict))
         if self.service.invariant and (unchecked := _find_unchecked(evidence)):
             node, deadline = min(unchecked, key=unchecked.__getitem__), recovery_deadline(evidence)
             reason = (
@@ -222,14 +223,6 @@ class ServiceChecker:
             is_brief = deadline is None or deadline.timeline.ended_ns - unchecked[node] < deadline.period_ns
             return Undecided(reason, is_vacuous=is_brief, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
-
-
-def _find_bypassed(evidence: Evidence) -> list[str]:
-    """Return the nodes that were asked for final reads, but whose reads all failed or were answered by other nodes."""
-    history = split_probes(evidence)[0].history
-    final = _split_at(history, "final")[1]
-    asked = {node for each in final if (node := asked_node(each, history))}
-    return sorted(asked - {each.node for each in final if each.outcome is Kind.OK})
 
 
 def _find_unchecked(evidence: Evidence) -> dict[str, int]:

@@ -19,6 +19,9 @@ ATTEMPTED: Final = "attempted"
 HEARD_PEER: Final = "heard-peer"
 """A node received its first data from another node. The fact is the sender."""
 
+RESPONDERS: Final = "responders"
+"""A client's operation succeeded after several nodes had sent it data. The facts are those nodes, in order."""
+
 WAITING: Final = "waiting"
 """The facts are the lines at which a machine waited when an operation timed out."""
 

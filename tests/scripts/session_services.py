@@ -55,6 +55,12 @@ def perform(memory, call):
         return result_of(client.recv(1000))
 
 
+def perform_with_peer(_, call):
+    """Read n1 as well as the given node, and return what either has."""
+    first = perform({"home": "n1"}, call) if call.action == "get" else None
+    return perform({}, call) or first
+
+
 async def perform_async(memory, call):
     with send(memory, call) as client:
         client.setblocking(False)
@@ -63,6 +69,7 @@ async def perform_async(memory, call):
 
 KILLED = Service(start, perform, connect, nodes=2, consistency="causal", time_scale=0.5, faults="pause")
 ALWAYS_N1 = replace(KILLED, connect=lambda _: {"home": "n1"}, consistency="eventual")
+MERGES = replace(ALWAYS_N1, perform=perform_with_peer)
 CANCELLED = replace(KILLED, perform=perform_async)
 RECOVERS = Service(start, perform, connect, nodes=1, time_scale=0.5, faults="crash", must_recover=True)
 LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})

@@ -139,11 +139,11 @@ def test_an_object_without_keys_gets_no_final_write():
         assert "finish() makes no write" in str(cluster.check())
 
 
-def test_a_final_read_counts_for_the_node_that_answered():
-    with cluster_of("ALWAYS_N1") as cluster:
-        cluster.call("put", "x", 1, at="n2")
+@pytest.mark.parametrize("service", ["ALWAYS_N1", "MERGES"])
+def test_a_replica_must_answer_a_final_read_by_itself(service):
+    with cluster_of(service) as cluster:
+        cluster.call("put", "x", 1, at="n1")
         cluster.finish()
-    assert {each.node for each in cluster.history.operations} == {"n1"}
     for name in ("", "eventual", "durable"):
         result = cluster.check(name)
         assert result.verdict == "undecided"
