@@ -93,10 +93,18 @@ class ServiceChecker:
         may_block = isinstance(self.workload, LockWorkload | ContainerWorkload | None)
         if (hang := check_calls_finish(self.service, evidence, may_block=may_block)) is not None:
             return hang
-        if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
+        is_undecided = not (isinstance(verdict, Upheld) or is_vacuous(verdict))
+        if is_undecided and not self._must_converge:
             return verdict
+        # A failed final read leaves convergence undecided, but may show that the service has not recovered.
         unrecovered = self._check_final_phase(before_probes, probes, fields)
-        return self._unless_untested(verdict, evidence) if unrecovered is None else unless_unsent(unrecovered, evidence)
+        if unrecovered is not None:
+            return unless_unsent(unrecovered, evidence)
+        return verdict if is_undecided else self._unless_untested(verdict, evidence)
+
+    @property
+    def _must_converge(self) -> bool:
+        return self.question is not None and is_eventual(self.question)
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""
@@ -111,8 +119,7 @@ class ServiceChecker:
 
     def _check_history(self, evidence: Evidence, probes: Sequence[Operation], whole: History) -> Verdict:
         """Check a run, given the two results of `split_probes` and its whole history."""
-        must_converge = self.question is not None and is_eventual(self.question)
-        history = (with_all_responders(evidence, self.service) if must_converge else evidence).history
+        history = (with_all_responders(evidence, self.service) if self._must_converge else evidence).history
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
@@ -123,7 +130,7 @@ class ServiceChecker:
         if not probes:
             entries += _failed_writes(history, self.workload)
 
-        if must_converge or all(each.action in OVERWRITES for each in probes):
+        if self._must_converge or all(each.action in OVERWRITES for each in probes):
             histories = [history]
         elif self.question.ids == (LINEARIZABLE,):  # every prefix of a linearizable history is linearizable
             histories = [whole]
@@ -140,11 +147,8 @@ class ServiceChecker:
             verdicts.append(verdict)
         undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
         verdict = next(undecided, verdicts[0])
-        if (
-            must_converge
-            and not is_vacuous(verdict)
-            and (reason := why_bypassed(_split_at(history, "final")[1], history))
-        ):
+        compares_nodes = self._must_converge and not is_vacuous(verdict)
+        if compares_nodes and (reason := why_bypassed(_split_at(history, "final")[1], history)):
             return Undecided(reason, **finding_fields(verdict))
         return account_for_ended_sessions(verdict, history, self.question.ids)
 

@@ -75,6 +75,7 @@ def test_a_cancelled_client_keeps_its_session_and_names_the_node_that_answered()
     [
         ("RECOVERS", "upheld", ""),
         ("LOST_STREAM", "refuted", "stream not found"),
+        ("LOST_EVENTUAL_STREAM", "refuted", "stream not found"),
         ("READ_ONLY", "refuted", "read-only"),
         ("MAY_STAY_DOWN", "undecided", "must_recover=True"),
     ],
