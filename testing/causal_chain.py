@@ -31,7 +31,6 @@ from ..claims.registry import Registry
 from ..claims.scripts.actions import sample_operations, stage_of
 from ..claims.scripts.caching import memoize
 from ..claims.scripts.calls import CallFailed
-from ..claims.scripts.claim_checks import find_move
 from ..claims.scripts.cluster import SimulatedCluster
 from ..claims.scripts.consistency import consistency_named
 from ..claims.scripts.ending import ending_of
@@ -110,18 +109,17 @@ def cut_link(one: str, other: str) -> list[str]:
     return [f"{one}>{other}", f"{other}>{one}"]
 
 
-def run_chain(cluster: SimulatedCluster, route: tuple[str, str, str], *, may_lose: bool) -> None:
+def run_chain(cluster: SimulatedCluster, route: tuple[str, str, str], *, may_lose: bool, may_move: bool) -> None:
     """End all faults, and make the calls of a chain. Stop early if one fails, or if a write does not arrive.
 
     With `may_lose`, the reader also loses messages while it waits. That exposes a store that sends all its keys at once,
-    but each in its own message.
+    but each in its own message. Without `may_move`, each client stays with its node, as the store may assume.
     """
     writes = _choose_writes(cluster.plan, cluster.system.variant(cluster.plan.variant))
     if writes is None:
         return
     cause, effect = writes
     source, relay, reader = route
-    may_move = bool(find_move(cluster.plan))  # otherwise the store may assume that a client stays with its node
     cluster.heal()
     cluster.resume()
     cluster.restart()

@@ -24,6 +24,7 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.checking import ClusterCheckResult
+from ..claims.scripts.claim_checks import find_move
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
 from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
@@ -313,12 +314,13 @@ class ClusterMachine(RuleBasedStateMachine):
             raise
 
     def _check(self) -> None:
+        may_move = bool(find_move(self.cluster.plan))  # before `finish`, whose clients may move too
         result = self._check_run()
         if result.needs_finish and result.verdict != "refuted":
             self.cluster.finish()
             result = self._check_run()
         if self._route is not None and result.verdict != "refuted":
-            run_chain(self.cluster, self._route, may_lose=self._may_lose)
+            run_chain(self.cluster, self._route, may_lose=self._may_lose, may_move=may_move)
             # Only a refutation counts. Otherwise the chain would make up for rules that test nothing.
             if (with_chain := self._check_run()).verdict == "refuted":
                 result = with_chain

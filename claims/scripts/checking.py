@@ -49,7 +49,7 @@ from .durability import DURABLE, check_durable
 from .ending import FINISH_FIRST, Ending, ServiceEnding, ending_of
 from .guarantees import check_by_claim
 from .selection import select_claims, suggest_claims, untested_settings
-from .services import RESTARTS, WRITES_UNTESTED, check_restarts, for_convergence, planner_of, without_final_writes
+from .services import RESTARTS, WRITES_UNTESTED, check_restarts, planner_of, without_final_writes
 from .updates import calls_of, why_no_update, why_untested, writes_of
 
 NO_EXCEPTIONS: Final = "no-exceptions"
@@ -235,7 +235,7 @@ def _check_model(name: str, model: str, evidence: Evidence, ending: Ending, regi
     """Return the verdict on a consistency model. If its checker cannot decide, use or name the system's claims."""
     evidence = without_final_writes(evidence, ending.system)
     if name.startswith("eventual"):
-        verdict = check_convergence(name, model, for_convergence(evidence, ending.system), ending)
+        verdict = check_convergence(name, model, evidence, ending)
     else:
         verdict = check_consistency(name, model, evidence, ending.system)
     if not isinstance(verdict, Undecided) or verdict.is_vacuous:
@@ -253,8 +253,7 @@ def _check_claims(
     """Return the verdicts on the claims with this name, or on the default claims for ""."""
     system = registry.system(plan.system)
     if name == DURABLE and isinstance(ending := ending_of(plan, system), ServiceEnding):
-        own = without_final_writes(evidence, system)
-        return {DURABLE: check_durable(for_convergence(own, system), ending)}
+        return {DURABLE: check_durable(without_final_writes(evidence, system), ending)}
     calls = calls_of(evidence)
     claims = select_claims(name, plan, registry)
     if name:

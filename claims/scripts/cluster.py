@@ -433,8 +433,8 @@ class SimulatedCluster:
         End all faults, restart the crashed nodes, wait for the started calls and the system's recovery time, and read each
         updated key at each node. A read that fails raises nothing. After another fault or update, finish again.
 
-        A service with `must_recover` then gets each kind of write on the key "probe", if it is a map. Its failed
-        calls are repeated until they succeed, or show that it does not recover.
+        A service with `must_recover` then gets each kind of write on the key "upheld_probe", if it is a map. Its
+        failed calls are repeated until they succeed, or show that it does not recover.
         """
         driver = self._step()
         for number in list(driver.active):

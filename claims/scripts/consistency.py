@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -22,6 +23,7 @@ from ...impl.node import SECOND
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
 from ...specs.model import Model
+from ..services.responders import check_by_replica
 from ..sessions import account_for_ended_sessions
 from .ending import FINISH_FIRST, Ending
 from .services import planner_of
@@ -74,12 +76,17 @@ def check_consistency(name: str, model: str, evidence: Evidence, system: System)
 
 def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending) -> Verdict:
     """Check a model of convergence on the final reads: those of `finish`, or else those that came late enough."""
-    history = evidence.history
     is_finished = ending.is_reached(evidence)
     if not is_finished:
-        history = ending.mark_settled(history)
-    verdict = check_consistency(name, model, replace(evidence, history=history), ending.system)
-    unread = ending.describe_unread(history)
+        evidence = replace(evidence, history=ending.mark_settled(evidence.history))
+    check = partial(_check_final_reads, name, model, ending=ending, is_finished=is_finished)
+    planner = planner_of(ending.system)
+    return check_by_replica(check, evidence, planner.service) if planner else check(evidence)
+
+
+def _check_final_reads(name: str, model: str, evidence: Evidence, ending: Ending, *, is_finished: bool) -> Verdict:
+    verdict = check_consistency(name, model, evidence, ending.system)
+    unread = ending.describe_unread(evidence.history)
     if isinstance(verdict, Refuted) or not unread:
         return verdict
     if reason := why_no_update(calls_of(evidence)):

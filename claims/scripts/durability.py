@@ -7,6 +7,7 @@ The convergence checkers find a key that has lost all its values, and a lost upd
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from ...checkers.convergence.registers import FinalValues, NewestWins, RegisterRecord
@@ -18,6 +19,7 @@ from ...histories.values import identities, identity
 from ...specs.objects.base import BuiltinModel
 from ..conformance.available.final_reads import check_overwrites
 from ..services.checker import with_service_coverage
+from ..services.responders import check_by_replica
 from .consistency import check_convergence
 from .ending import FINISH_FIRST, ServiceEnding
 from .updates import calls_of, why_no_update
@@ -28,7 +30,8 @@ USE_A_MODEL: Final = 'if reads must not be stale, use check("linearizable")'
 
 def check_durable(evidence: Evidence, ending: ServiceEnding) -> Verdict:
     """Return the verdict on whether the final reads of a service have lost an acknowledged update."""
-    verdict = with_service_coverage(_decide(evidence, ending), evidence)
+    verdict = check_by_replica(partial(_decide, ending=ending), evidence, ending.planner.service)
+    verdict = with_service_coverage(verdict, evidence)
     return replace(verdict, checker=DURABLE, consistency="", notes=())
 
 

@@ -25,7 +25,6 @@ from ...histories.history import History
 from ...histories.session_names import client_of_session
 from ...histories.trace import LIFECYCLE
 from ..services.recovery import find_crash_loop
-from ..services.responders import with_all_responders
 
 RESTARTS: Final = "nodes-restart"
 """The name of the verdict about a crash loop."""
@@ -63,12 +62,6 @@ def without_final_writes(evidence: Evidence, system: System) -> Evidence:
         for each in history
     ]
     return replace(evidence, history=History.of_events(events, header=history.header))
-
-
-def for_convergence(evidence: Evidence, system: System) -> Evidence:
-    """Return the evidence that a check of convergence or durability sees."""
-    planner = planner_of(system)
-    return with_all_responders(evidence, planner.service) if planner else evidence
 
 
 def start_service(planner: Planner, plan: Plan, *, has_timeout: bool) -> Driver:

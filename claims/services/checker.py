@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Final
 
 from ...checkers.assess import assess
@@ -11,6 +12,7 @@ from ...checkers.assessment import Question, is_eventual
 from ...checkers.consistency import LINEARIZABLE
 from ...checkers.coverage import add_entries
 from ...checkers.grouping import group_by
+from ...checkers.runs.deadline import as_sent
 from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
@@ -57,7 +59,7 @@ from .recovery import (
     unless_unsent,
     wait_for_convergence,
 )
-from .responders import why_bypassed, with_all_responders
+from .responders import check_by_replica
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -77,7 +79,8 @@ class ServiceChecker:
         if error := first_programming_error(error for _, error in evidence.raised):
             return Undecided(f"{error.node} raised {error.site}")  # it ends the command, so shrinking must avoid it
         before_probes, probes = split_probes(evidence)
-        verdict = self._check_history(before_probes, probes, evidence.history)
+        check = partial(self._check_history, probes=probes, whole=evidence.history)
+        verdict = check_by_replica(check, before_probes, self.service) if self._must_converge else check(before_probes)
         if isinstance(verdict, Refuted):
             verdict = wait_for_convergence(verdict, evidence)
         if isinstance(verdict, Refuted):
@@ -93,14 +96,13 @@ class ServiceChecker:
         may_block = isinstance(self.workload, LockWorkload | ContainerWorkload | None)
         if (hang := check_calls_finish(self.service, evidence, may_block=may_block)) is not None:
             return hang
-        is_undecided = not (isinstance(verdict, Upheld) or is_vacuous(verdict))
-        if is_undecided and not self._must_converge:
-            return verdict
         # A failed final read leaves convergence undecided, but may show that the service has not recovered.
         unrecovered = self._check_final_phase(before_probes, probes, fields)
         if unrecovered is not None:
             return unless_unsent(unrecovered, evidence)
-        return verdict if is_undecided else self._unless_untested(verdict, evidence)
+        if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
+            return verdict
+        return self._unless_untested(verdict, evidence)
 
     @property
     def _must_converge(self) -> bool:
@@ -119,7 +121,7 @@ class ServiceChecker:
 
     def _check_history(self, evidence: Evidence, probes: Sequence[Operation], whole: History) -> Verdict:
         """Check a run, given the two results of `split_probes` and its whole history."""
-        history = (with_all_responders(evidence, self.service) if self._must_converge else evidence).history
+        history = evidence.history
         if not history.operations:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
@@ -146,24 +148,22 @@ class ServiceChecker:
                 return verdict
             verdicts.append(verdict)
         undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
-        verdict = next(undecided, verdicts[0])
-        compares_nodes = self._must_converge and not is_vacuous(verdict)
-        if compares_nodes and (reason := why_bypassed(_split_at(history, "final")[1], history)):
-            return Undecided(reason, **finding_fields(verdict))
-        return account_for_ended_sessions(verdict, history, self.question.ids)
+        return account_for_ended_sessions(next(undecided, verdicts[0]), history, self.question.ids)
 
     def _check_final_phase(
         self, evidence: Evidence, probes: Sequence[Operation], fields: dict[str, Any]
     ) -> Verdict | None:
         """Return the verdict for a service that does not serve its final operations, or None if it does."""
         final = _split_at(evidence.history, "final")[1]
+        # A node that has redirected a call is not silent, although the result names another.
+        redirected = [as_sent(each, evidence) for each in final if each.outcome is Kind.OK]
         groups, nodes = self._find_unserved_clients(final), self.service.targets or evidence.trace.nodes
         if unserved := self._find_unserved(evidence, final):
             problem, groups = describe_unread(unserved), {**groups, machine_of(unserved[0]): unserved}
         elif groups:
             client, unserved = next(iter(groups.items()))
             problem = f"for {client}, {describe_unread(unserved)}"
-        elif unserved := find_silent(final):
+        elif unserved := find_silent([*final, *redirected]):
             problem, groups, nodes = describe_silent(unserved), {None: unserved}, [str(unserved[0].node)]
         elif unserved := find_unserved_probe(probes):
             problem = describe_unread(unserved)

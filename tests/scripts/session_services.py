@@ -6,7 +6,7 @@ import socket
 from dataclasses import replace
 from pathlib import Path
 
-from upheld import Service
+from upheld.services import Service, ServiceCall
 
 PORT = 7000
 ENTRIES = Path("entries")
@@ -61,6 +61,23 @@ def perform_with_peer(_, call):
     return perform({}, call) or first
 
 
+def greet_all(machine):
+    for node in machine.nodes:
+        perform({"home": node}, ServiceCall("get", "greeting", None, node))
+
+
+def perform_everywhere(_, call):
+    """Read only the given node, but write to both, so that they agree."""
+    if call.action == "put":
+        perform({"home": "n2" if call.node == "n1" else "n1"}, call)
+    return perform({}, call)
+
+
+def perform_through_directory(_, call):
+    perform({}, ServiceCall("get", "primary", None, call.node))
+    return perform({"home": "n1"}, call)
+
+
 async def perform_async(memory, call):
     with send(memory, call) as client:
         client.setblocking(False)
@@ -70,6 +87,8 @@ async def perform_async(memory, call):
 KILLED = Service(start, perform, connect, nodes=2, consistency="causal", time_scale=0.5, faults="pause")
 ALWAYS_N1 = replace(KILLED, connect=lambda _: {"home": "n1"}, consistency="eventual")
 MERGES = replace(ALWAYS_N1, perform=perform_with_peer)
+GREETS = replace(ALWAYS_N1, connect=greet_all, perform=perform_everywhere)
+DIRECTORY = replace(ALWAYS_N1, perform=perform_through_directory, nodes=3, targets="n2,n3")
 CANCELLED = replace(KILLED, perform=perform_async)
 RECOVERS = Service(start, perform, connect, nodes=1, time_scale=0.5, faults="crash", must_recover=True)
 LOST_STREAM = replace(RECOVERS, settings={"bug": "lost stream"})

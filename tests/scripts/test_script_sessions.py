@@ -148,4 +148,12 @@ def test_a_replica_must_answer_a_final_read_by_itself(service):
     for name in ("", "eventual", "durable"):
         result = cluster.check(name)
         assert result.verdict == "undecided"
-        assert "n2 answered no final read" in str(result)
+        assert "n2 did not answer every final read by itself" in str(result)
+
+
+@pytest.mark.parametrize("service", ["GREETS", "DIRECTORY"])
+def test_a_client_may_talk_to_other_nodes_than_the_replica_that_it_reads(service):
+    with cluster_of(service) as cluster:
+        cluster.call("put", "x", 1, at="n2")
+        cluster.finish()
+    assert cluster.check("", "eventual", "durable")

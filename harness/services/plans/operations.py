@@ -53,7 +53,8 @@ RECENT_WRITES: Final = 3
 FIRST_PROBE_VALUE: Final = 1_000_001
 """Larger than the values of the random operations."""
 
-PROBE_KEY: Final = "probe"
+SCRIPT_PROBE_KEY: Final = "upheld_probe"
+"""A key that no script is expected to use."""
 
 FINAL_READS_MAX: Final = 500
 """A limit for workloads that read until they see a certain result."""
@@ -266,7 +267,7 @@ def plan_spare_key_writes(workload: Workload, nodes: Sequence[str], first_value:
     if not isinstance(workload, CellWorkload) or "get" not in workload.model.actions or workload.size:
         return []
     values = map(calls_for(workload.model, plain_writes(workload)).value, count(first_value))
-    return plan_probes(workload.actions, _final_nodes(nodes), client=0, at_ns=0, key=PROBE_KEY, values=values)
+    return plan_probes(workload.actions, _final_nodes(nodes), client=0, at_ns=0, key=SCRIPT_PROBE_KEY, values=values)
 
 
 def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[PlannedOperation]:
@@ -274,7 +275,7 @@ def _final_writes(workload: Workload, writer: _Collector, stage: Stage) -> list[
     first, writes = len(writer.attempts), plain_writes(workload)
     nodes, at_ns = _final_nodes(stage.nodes), stage.final_ns + stage.quiet_ns - stage.heal_ns
     if isinstance(workload, CellWorkload) and len(writes) > 1:  # one may need the state that another leaves
-        key = PROBE_KEY if "get" in workload.model.actions else None
+        key = "probe" if "get" in workload.model.actions else None
         values = map(calls_for(workload.model, writes).value, count(FIRST_PROBE_VALUE))
         return plan_probes(workload.actions, nodes, client=writer.number, at_ns=at_ns, key=key, values=values)
     for _ in range(FINAL_WRITE_STEPS if writes else 0):

@@ -139,6 +139,8 @@ class _Client:
                 self._connections.append(
                     await self._awaited(connection) if inspect.iscoroutine(connection) else connection
                 )
+                if LINK.machine_revision >= 2:
+                    LINK.emit("handshake_done")
             result = service.perform(self._connections[0], call)
             result = await self._awaited(result) if inspect.isawaitable(result) else result
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001  # it is part of the history
