@@ -71,7 +71,11 @@ def discard_unwritten(file: int, *, is_append_only: bool) -> int:
             lost += size - data[0].start
         elif data:
             # Written zeros would allocate the blocks, which could then not be lost again.
-            offset, length = ctypes.c_int64(unwritten.start), ctypes.c_int64(len(unwritten))
+            # The hole covers the whole last block, because a block that is zeroed only in part stays dirty.
+            stop = unwritten.stop
+            if stop == size:
+                stop += -size % os.fstat(file).st_blksize
+            offset, length = ctypes.c_int64(unwritten.start), ctypes.c_int64(stop - unwritten.start)
             if ctypes.CDLL(None).fallocate(file, PUNCH_HOLE_AND_KEEP_SIZE, offset, length) == 0:
                 lost += sum(map(len, data))
     return lost
