@@ -242,9 +242,11 @@ def test_crash_and_kill_are_the_same_fault(run, command):
 
 LAUNCHER = f"""
 from upheld.cli import main
+from upheld.harness.campaigns import runner
 from upheld.harness.sql.sqlite import SqliteSession
 from upheld.usercode.loading import load_object
 SqliteSession.execute = load_object({str(FILE) + ":affecting_sqlite"!r})(SqliteSession.execute)
+runner.DRAFT_GRACE_FACTOR = 1  # after a stop, a subject that hangs would use up all this time
 main()
 """
 
