@@ -1,7 +1,7 @@
 """Tells which session guarantees a history has put at risk, and what was lost when the sessions of its clients ended.
 
-A client that is killed after a timeout forgets its token or its node, so its next call begins a new session. A guarantee
-says nothing about two calls in different sessions.
+A client that is killed after a timeout forgets its token or its node, so its next call begins a new session.
+A guarantee says nothing about two calls in different sessions.
 """
 
 from __future__ import annotations

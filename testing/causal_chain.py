@@ -112,8 +112,8 @@ def cut_link(one: str, other: str) -> list[str]:
 def run_chain(cluster: SimulatedCluster, route: tuple[str, str, str], *, may_lose: bool, may_move: bool) -> None:
     """End all faults, and make the calls of a chain. Stop early if one fails, or if a write does not arrive.
 
-    With `may_lose`, the reader also loses messages while it waits. That exposes a store that sends all its keys at once,
-    but each in its own message. Without `may_move`, each client stays with its node, as the store may assume.
+    With `may_lose`, the reader also loses messages while it waits. That exposes a store that sends all its keys at
+    once, but each in its own message. Without `may_move`, each client stays with its node, as the store may assume.
     """
     writes = _choose_writes(cluster.plan, cluster.system.variant(cluster.plan.variant))
     if writes is None:

@@ -51,7 +51,8 @@ def targets_of(system: System) -> list[str]:
 def without_final_writes(evidence: Evidence, system: System) -> Evidence:
     """Return the evidence without the calls that test whether a service still serves writes. Events keep their indices.
 
-    Those calls are on a key of their own. They can show that it has not recovered, but put nothing of the script at risk.
+    Those calls are on a key of their own. They can show that the service has not recovered, but they put nothing of the
+    script at risk.
     """
     history = evidence.history
     if planner_of(system) is None or FINAL_WRITER not in history.columns.sessions:

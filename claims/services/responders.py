@@ -5,7 +5,8 @@ node that answered each call. That is not enough in three cases:
 
 - Several targets answered one call, so it is unknown which of them had the result.
 - Another target answered the final reads of a target, whose state was therefore never seen.
-- A target is a directory, such as Sentinel, and sent the client on to a node outside `targets`. It stands for that node.
+- A target is a directory, such as Sentinel, and sent the client on to a node outside `targets`. The directory then
+  stands for that node.
 """
 
 from __future__ import annotations

@@ -263,7 +263,7 @@ def plain_writes(workload: Workload) -> frozenset[str]:
 
 
 def plan_spare_key_writes(workload: Workload, nodes: Sequence[str], first_value: int) -> list[PlannedOperation]:
-    """Return each kind of write for each node on a key of its own, or [] if the model has no keys or no room for one."""
+    """Return each kind of write for each node on a spare key, or [] if the model has no keys or has a capacity."""
     if not isinstance(workload, CellWorkload) or "get" not in workload.model.actions or workload.size:
         return []
     values = map(calls_for(workload.model, plain_writes(workload)).value, count(first_value))

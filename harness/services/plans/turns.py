@@ -12,8 +12,8 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 Every node is a victim in some turn, so the leader need not be known. A write can hide earlier damage, so some are left
 out at random, and most turns have a new key. `operations.py` chooses the calls for the requests.
 
-If the property involves causality, two turns that cut only one link come first. They have *chains*: a cause and its effect on two
-keys, of which only the effect has a direct way to the reader.
+If the property involves causality, two turns that cut only one link come first. They have *chains*: a cause and
+its effect on two keys, of which only the effect has a direct way to the reader.
 """
 
 from __future__ import annotations

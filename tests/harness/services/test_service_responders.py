@@ -12,7 +12,7 @@ SERVICE = Service(lambda _: None, lambda *_: None, nodes=2)
 
 
 def decide(calls, finals, *, shared_call):
-    """Check calls of (action, argument, result, node). Both nodes have sent data during the one numbered `shared_call`."""
+    """Check calls of (action, argument, result, node). Both nodes have answered the one numbered `shared_call`."""
     events = []
     for number, (action, argument, result, node) in enumerate([*calls, *finals]):
         if number == len(calls):
