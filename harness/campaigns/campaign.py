@@ -17,7 +17,6 @@ from typing import Final
 
 from ...histories.errors import UsageError
 from ..plan import parse_plan
-from ..styles import style_of
 from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job
 from .failures import FailingRun
@@ -217,8 +216,6 @@ class Campaign(CampaignState):
         if not self._submitted:
             if self.group.is_guided:
                 return min(self.policy.first_round, UNGUIDED_RUNS)
-            if self.group.measurer and not style_of(self.seeds[0]):
-                return 1  # It need not wait for the calibration, which takes several slow runs.
             return self.policy.first_round
         if self.policy.runs_all_seeds:
             return min(ROUND_MAX, max(ROUND_MIN, self._submitted))

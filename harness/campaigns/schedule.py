@@ -10,7 +10,7 @@ The corpus runs first, then the saved failures, the probes of services, and the 
 - in lockstep, for `run --keep-going` and its results file;
 - by turns, for `--search-for`.
 
-A campaign is calibrated just before the first seed that needs it. The plans that fail there are repeated in full after that
+A campaign without probes is calibrated just before the first seed that needs it. The plans that fail there are repeated in full after that
 round of seeds.
 """
 
@@ -197,7 +197,7 @@ class Schedule:
         for campaign, seeds in next_seeds.items():
             group = campaign.group
             seed = next(filter(style_of, seeds), None)
-            if seed is None or not group.has_styles or campaign in self._calibrated:
+            if seed is None or not group.has_styles or campaign in self._calibrated or has_probes(group):
                 continue
             key = f"calibrating {group.label}"
             activity = f"calibrating the fault schedules for {group.subject}"

@@ -132,6 +132,7 @@ class ClientSession(Session):
         self._pending = PendingOperation(planned.action, key, kernel.active_faults > 0 or follows_fault)
         self._session_number += self._has_session_ended
         self._has_session_ended = False
+        kernel.invoked.append(planned)
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
         self._deadline = kernel.now + (planned.timeout_ns or kernel.plan.client_timeout_ns)
         self._has_own_timeout = planned.timeout_ns > 0

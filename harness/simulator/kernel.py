@@ -21,7 +21,7 @@ from ...histories.trace import NO_FIELDS, Note
 from ...histories.values import Map, Value
 from ...impl.node import Clock, Context
 from ...usercode.ownership import owner
-from ..plan import Plan
+from ..plan import Plan, PlannedOperation
 from ..randomness import SeededRng, stream
 from ..system import Variant
 from .node_errors import DETAILS_SEPARATOR, SAVED_LOCATIONS, ReportedError, describe_error
@@ -59,7 +59,7 @@ class Kernel:
         observers: For the name of an input or effect, a `triggers.Observer` of that event on all nodes.
         probe: The observer that records the steps, or None.
         raised, diagnostics: As in `Evidence`.
-        history, notes, findings, errors, fired, busy, order, stopped, is_cut_off: The recorded results; see `run.Run`.
+        history, invoked, notes, findings, errors, fired, busy, order, stopped, is_cut_off: The results; see `run.Run`.
     """
 
     def __init__(
@@ -80,6 +80,7 @@ class Kernel:
         self.sequence = count().__next__
         self.order = array("q")
         self.history = history
+        self.invoked: list[PlannedOperation] = []
         self.notes: list[Note] = []
         self.findings: list[str] = []
         self.errors: dict[str, NodeError] = {}

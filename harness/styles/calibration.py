@@ -5,6 +5,8 @@ never by time, so the result is the same on every machine.
 
 A command makes these runs once, and hands the results to its other processes with each pickled `RunGroup`. The probe
 runs of labs and services travel in the same way; see `measure_once`.
+
+A service needs no such runs, which would be slow. Its events are counted in its probes (`MeasuredWorkload`).
 """
 
 from __future__ import annotations
@@ -15,7 +17,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 from statistics import median_high
-from typing import Any, Final, TypeAlias, TypeVar
+from typing import Any, Final, Protocol, TypeAlias, TypeVar, runtime_checkable
 from weakref import finalize
 
 from msgspec.structs import replace
@@ -80,6 +82,15 @@ class Calibration:
         return {kind: count for kind, count in sent.items() if f"message:{kind}" in self.counts}
 
 
+@runtime_checkable
+class MeasuredWorkload(Protocol):
+    """A workload that has counted the events of its system in runs that it needs anyway."""
+
+    def calibration(self, plan: Plan, /) -> Calibration:
+        """Return the calibration for the size and the settings of this plan."""
+        ...
+
+
 CODE_MEASUREMENTS: Final[dict[str, Any]] = {}
 """The measurements from which systems are built, by a key that identifies the code. Add to it before loading a system."""
 
@@ -125,17 +136,20 @@ def calibrate(
     """
     known = known_calibrations(system)
     if on_run or key not in known:
-        run = partial(_run, system, on_run)
-        unit_ns = _measure_unit(system, default(), run)
-        known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
+        plan = default()
+        workload = system.variant(plan.variant).workloads[plan.workload]
+        if isinstance(workload, MeasuredWorkload):
+            known[key] = workload.calibration(plan)
+        else:
+            run = partial(_run, system, on_run)
+            unit_ns = UNIT_NS if isinstance(workload, PlanningWorkload) else _measure_unit(plan, run)
+            known[key] = count_events(lambda plan, observers: run(plan, **observers), unit_ns, dense)
     calibration: Calibration = known[key]
     return calibration
 
 
-def _measure_unit(system: System, plan: Plan, run: Callable[..., None]) -> int:
+def _measure_unit(plan: Plan, run: Callable[..., None]) -> int:
     """Return the length of the longest timer that expired in the fault phase, or else of the shortest that was set."""
-    if isinstance(system.variant(plan.variant).workloads[plan.workload], PlanningWorkload):
-        return UNIT_NS
     delays_ns: dict[str, list[int]] = defaultdict(list)
     expired: Counter[str] = Counter()
     run(
@@ -159,18 +173,23 @@ def count_events(
 ) -> Calibration:
     """Return the calibration with the events of these names. `run` runs a plan from `dense` with the given observers."""
     counts: Counter[str] = Counter()
-
-    def count(name: str, kind: str, _: tuple[Any, ...]) -> None:
-        counts[f"{name}:{kind}" if kind else name] += 1
-
     node_runs = 0
     plans = filter(None, (dense(seed, Calibration(unit_ns, counts)) for seed in SEEDS))
     for runs, plan in enumerate(islice(plans, RUNS_MAX), 1):
-        run(plan, {name: partial(count, name) for name in names})
+        run(plan, counting_observers(counts, names))
         node_runs += plan.nodes
         if runs >= max(RUNS_MIN, len(counts) // KINDS_PER_RUN):
             break
     return Calibration(unit_ns, dict(sorted(counts.items())), max(1, node_runs))
+
+
+def counting_observers(counts: Counter[str], names: Sequence[str] = COUNTED) -> dict[str, Observer]:
+    """Return observers that add each event of these names to `counts`, by its name and kind."""
+
+    def count(name: str, kind: str, _: tuple[Any, ...]) -> None:
+        counts[f"{name}:{kind}" if kind else name] += 1
+
+    return {name: partial(count, name) for name in names}
 
 
 def _run(system: System, on_run: OnRun | None, plan: Plan, **observers: Any) -> None:

@@ -7,6 +7,7 @@ probes are made only if a verdict depends on them: the calm run that shows all p
 from __future__ import annotations
 
 import dataclasses
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -23,18 +24,22 @@ from ...commands.addresses import parse_addresses
 from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import SeededRng
 from ...simulator.run import Run
-from ...styles.calibration import known_calibrations, measure_once
+from ...styles.calibration import Calibration, known_calibrations, measure_once
 from ...system import System
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, targets_among
 from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
 from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
 from ..versions import versions_of
+from .polling import PolledRun
 from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
 from .samples import can_repeat_freely, choose_samples
 
 RECOVERY_BOUND: Final = "recovery_bound_ns"
 """The setting that holds the time from the heal to the recovery deadline, if the phases of the plan give too little."""
+
+PROBES_PER_RUN: Final = 3
+"""The fault phase of a drawn plan has about as many events as this many probes."""
 
 
 class _Measurement(NamedTuple):
@@ -42,6 +47,7 @@ class _Measurement(NamedTuple):
 
     Attributes:
         plan: The plan without operations that has the measured size and settings.
+        calibration: The events of the probes, scaled to a drawn plan.
         ports: The notes about ports in the probes without faults.
         has_all_ports: Whether they are from the long calm run, and not only from the start.
         is_complete: False if the probes ended early, because one had failed.
@@ -50,6 +56,7 @@ class _Measurement(NamedTuple):
     plan: Plan
     timing: ServiceTiming
     packages: frozenset[str]
+    calibration: Calibration
     ports: Sequence[Note]
     has_all_ports: bool
     is_complete: bool
@@ -129,6 +136,10 @@ class Measurer:
         self._host.packages.update(measured.packages)
         return measured.timing
 
+    def calibration(self, plan: Plan) -> Calibration:
+        """Return the events of the probes for a drawn plan."""
+        return self._measurement_for(plan).calibration
+
     def calm_ports(self, run: Run) -> Sequence[Note]:
         """Return the notes about ports without faults that are needed to interpret those of this run."""
         measured = self._measurement_for(run.plan)
@@ -168,19 +179,27 @@ class Measurer:
         has_failed = self._has_failed(probe, probe.polled)
         if self._check and not has_failed and probe.startup is not probe.polled:
             has_failed = self._check(probe.startup, is_valid_workload=False)  # it repeats values
+        polled = [probe.polled]
         for node in probe.nodes_to_restart():
             if not has_failed:
                 run, recovery_ns = probe.measure_recovery(node, startup, is_patient=is_patient)
+                polled.append(run)
                 timing = timing._replace(scale_ns=max(timing.scale_ns, recovery_ns))
                 has_failed = self._has_failed(probe, run)
         ports = _port_notes(probe.startup)
         may_misdial = has_dialed_in_vain(ports, empty.node_ids) or not _are_connected(probe.startup)
         if empty.nodes > 1 and may_misdial:
-            run = probe.stay_calm(timing)
-            ports = _port_notes(run)
-            has_failed = has_failed or self._has_failed(probe, run)
+            calm = probe.stay_calm(timing)
+            ports = _port_notes(calm)
+            has_failed = has_failed or self._has_failed(probe, calm)
         return _Measurement(
-            empty, timing, frozenset(self._host.packages), ports, has_all_ports=may_misdial, is_complete=not has_failed
+            plan=empty,
+            timing=timing,
+            packages=frozenset(self._host.packages),
+            calibration=_calibrate(polled),
+            ports=ports,
+            has_all_ports=may_misdial,
+            is_complete=not has_failed,
         )
 
     def _has_failed(self, probe: Probe, run: Run) -> bool:
@@ -229,6 +248,12 @@ class Measurer:
 
 def _key(name: str, empty: Plan) -> str:
     return f"{name}: {write_plan(empty).decode()}"
+
+
+def _calibrate(probes: Sequence[PolledRun]) -> Calibration:
+    total = sum((each.counts for each in probes), Counter[str]())
+    counts = {event: PROBES_PER_RUN * count for event, count in sorted(total.items())}
+    return Calibration(counts=counts, node_runs=sum(each.plan.nodes for each in probes))
 
 
 def _port_notes(run: Run) -> list[Note]:

@@ -22,6 +22,7 @@ from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...styles import TURNS
+from ...styles.calibration import Calibration
 from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
@@ -164,6 +165,9 @@ class Planner:
     def model_workload(self) -> Workload | None:
         """The workload of the service's model, or None if it has no model."""
         return None if self._model is None else workload_for(self._model, self._actions)
+
+    def calibration(self, plan: Plan, /) -> Calibration:
+        return self.measurer.calibration(plan)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:  # noqa: ARG002  # `adjust` adds them
         return ()

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any
 
 from msgspec.structs import replace
@@ -14,7 +16,15 @@ from ....histories.trace import Note
 from ...plan import Phases, Plan
 from ...simulator.kernel import Kernel
 from ...simulator.run import Run, Simulator, evidence_of
+from ...styles.calibration import counting_observers
 from ...system import System
+
+
+@dataclass(frozen=True, kw_only=True)
+class PolledRun(Run):
+    """A run with the counts of its events, as in `Calibration.counts`."""
+
+    counts: Counter[str]
 
 
 class _WatchedHistory(HistoryBuilder):
@@ -43,10 +53,13 @@ class _WatchedHistory(HistoryBuilder):
         return self._is_done(evidence_of(self._kernel, self._kernel.plan))
 
 
-def run_until(plan: Plan, system: System, is_done: Callable[[Evidence], bool]) -> Run:
+def run_until(plan: Plan, system: System, is_done: Callable[[Evidence], bool]) -> PolledRun:
     """Run a plan, and stop it once `is_done` holds after an operation, or after a crash during the start."""
     history = _WatchedHistory(is_done)
-    return Simulator(system, watch=history.stops_at, history=history, on_begin=history.attach).run(plan)
+    counts = Counter[str]()
+    observers = counting_observers(counts)
+    simulator = Simulator(system, watch=history.stops_at, history=history, observers=observers, on_begin=history.attach)
+    return PolledRun(**vars(simulator.run(plan)), counts=counts)
 
 
 def ending_at(plan: Plan, last_ns: int) -> Plan:

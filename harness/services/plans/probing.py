@@ -31,7 +31,7 @@ from ...system import System
 from ..diagnostics import NO_ANSWER, describe_unreachable, describe_waiting
 from ..output import quote_first_process
 from ..transport import splits_writes
-from .polling import ending_at, run_until
+from .polling import PolledRun, ending_at, run_until
 from .samples import with_unique_values
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
@@ -99,7 +99,7 @@ class Probe:
     scale_ns: int
     advice: str
     quotes_output: bool
-    polled: Run = field(init=False)
+    polled: PolledRun = field(init=False)
     startup: Run = field(init=False)
 
     def start(self) -> Self:
@@ -157,7 +157,7 @@ class Probe:
             nodes += self._serving.intersection(self.crashable)
         return list(dict.fromkeys(nodes))
 
-    def measure_recovery(self, restarted: str, timing: ServiceTiming, *, is_patient: bool) -> tuple[Run, int]:
+    def measure_recovery(self, restarted: str, timing: ServiceTiming, *, is_patient: bool) -> tuple[PolledRun, int]:
         """Return a run with a restart, and the time until a write succeeds and the node answers, even with a refusal.
 
         With `is_patient`, also wait until all nodes that accepted writes do so again. A former leader never does, so
@@ -228,7 +228,7 @@ class Probe:
 
     def _poll(
         self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
-    ) -> Run:
+    ) -> PolledRun:
         """Run until `is_done`, and return the run with a plan that repeats it."""
         if self.renews_values:
             polls = with_unique_values(polls)

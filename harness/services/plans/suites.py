@@ -13,6 +13,7 @@ from ....impl.node import SECOND, Rng
 from ....specs.model import Model
 from ...plan import Plan, PlannedOperation
 from ...randomness import SeededRng
+from ...styles.calibration import Calibration
 from ...system import Stage, Variant
 from ...timing import PlanningWorkload
 from ..definition import Service
@@ -105,6 +106,10 @@ class SuiteWorkload:
     def actions(self) -> Sequence[str]:
         """The actions that must succeed in some run."""
         return getattr(self.given_workload, "actions", ())
+
+    def calibration(self, plan: Plan, /) -> Calibration:
+        """Return the events that the probes have counted."""
+        return self.planner.calibration(plan)
 
     def operations(self, stage: Stage, rng: Rng) -> Sequence[PlannedOperation]:
         """Return the operations of the suite."""
