@@ -417,8 +417,9 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             killed, a file has the time of its last change, and a refused connection is definite by default only if the
             call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time when it is next
             looked at, and what the call has sent does not matter. With 2, which generated plans have, a client that is
-            killed or replaced begins a new session, every result names the node that sent it, and a client's first
-            operation follows the faults and the phase that begin at the same instant.
+            killed or replaced begins a new session, every result names the node that sent it, a client's first
+            operation follows the faults and the phase that begin at the same instant, and an executable that sleeps
+            for a duration does so for at least 1 ms.
             The script of a suite has 2 if its client is the user's.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
