@@ -28,6 +28,7 @@ class PendingOperation(msgspec.Struct, frozen=True):
     action: str
     key: Value
     during_fault: bool
+    attempt_of: int = 0
 
 
 class ClientSession(Session):
@@ -108,7 +109,8 @@ class ClientSession(Session):
         kernel = self._kernel
         planned = self._operations.popleft()
         is_early = kernel.why_not_ready and kernel.now < kernel.plan.phases.heal_ns
-        if is_early or (planned.probe and not self._begin_probe(planned)):
+        is_needless = planned.attempt_of in kernel.acknowledged
+        if is_early or is_needless or (planned.probe and not self._begin_probe(planned)):
             self._advance()
             return
         if (
@@ -129,7 +131,8 @@ class ClientSession(Session):
         argument = resolve(planned.argument, self._observed.get(identity(key)))
         follows_fault = self._instant_faults < kernel.instant_faults and kernel.now < kernel.plan.phases.heal_ns
         self._instant_faults = kernel.instant_faults
-        self._pending = PendingOperation(planned.action, key, kernel.active_faults > 0 or follows_fault)
+        during_fault = kernel.active_faults > 0 or follows_fault
+        self._pending = PendingOperation(planned.action, key, during_fault, planned.attempt_of)
         self._session_number += self._has_session_ended
         self._has_session_ended = False
         self._record(INVOKE, MISSING if argument is None else argument, planned.node or None)
@@ -187,6 +190,8 @@ class ClientSession(Session):
             self._observed[identity(self._pending.key)] = result
         self._has_unserved_probe = False
         self._successes[self._pending.action] += result is not False
+        if self._pending.attempt_of and result is not False:
+            self._kernel.acknowledged.add(self._pending.attempt_of)
         if self._pending.during_fault:
             self._kernel.busy[self._pending.action] += 1
 

@@ -56,6 +56,7 @@ class Kernel:
         why_not_ready: Why the cluster is still being formed, or "". Until it is ready, no fault starts, and clients skip
             their operations of the fault phase.
         on_ready: The functions to call when it becomes ready.
+        acknowledged: The values of `PlannedOperation.attempt_of` with which an operation has succeeded.
         observers: For the name of an input or effect, a `triggers.Observer` of that event on all nodes.
         probe: The observer that records the steps, or None.
         raised, diagnostics: As in `Evidence`.
@@ -88,6 +89,7 @@ class Kernel:
         self.observers: Mapping[str, Callable[[str, tuple[Any, ...]], None]] = {}
         self.why_not_ready = ""
         self.on_ready: list[Callable[[], None]] = []
+        self.acknowledged: set[int] = set()
         self.probe: Probe | None = None
         self.fired: Counter[str] = Counter()
         self.busy: Counter[str] = Counter()

@@ -95,6 +95,14 @@ def _plannable_workload(model: Model[Any], actions: frozenset[str]) -> Workload:
     return workload
 
 
+def allows_retries(workload: Workload) -> bool:
+    """Return whether a plan may have writes that are skipped.
+
+    The final reads of a container or a log grow with each planned write, and a lock needs a release after each success.
+    """
+    return not isinstance(workload, ContainerWorkload | LockWorkload | LogWorkload)
+
+
 def draw_operations(
     model: Model[Any],
     actions: frozenset[str],
@@ -176,13 +184,17 @@ def _draw_requested_steps(
         if reads[request.subject] and not request.is_write:
             calls = [client.choice(reads[request.subject][-RECENT_WRITES:])]
         else:
-            calls = _draw_step(workload, client, is_write=request.is_write or _is_drained(workload, planned))
+            must_write = request.is_write or _is_drained(workload, planned)
+            calls = _draw_step(workload, client, is_write=must_write, is_plain=request.is_plain)
         for call in calls:
             is_write = call.action in workload.write_actions
             is_preparation = request.is_write and not is_write
             operation = plan_call(request.client, request.at_ns, call, request.node)
+            # A first attempt that begins with a read is always made, so that it can race with those at other nodes.
+            if is_write and (len(calls) == 1 or request.is_retry):
+                operation = replace(operation, attempt_of=request.attempt_of)
             planned.append(replace(operation, timeout_ns=brief_ns if is_preparation else request.timeout_ns))
-            if is_write and has_reads:
+            if is_write and has_reads and not request.is_retry:
                 reads[request.subject] += workload.reads_of(call)
     return planned
 
@@ -205,11 +217,15 @@ def _requested_lock_steps(workload: Workload, requests: Sequence[Request], hold_
                 yield replace(each, timeout_ns=request.timeout_ns)
 
 
-def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> list[Call]:
-    """Return a step up to its last write, or one without a write. If the workload has no such step, return any."""
+def _draw_step(workload: Workload, client: _Collector, *, is_write: bool, is_plain: bool) -> list[Call]:
+    """Return a step up to its last write, or one without a write. If the workload has no such step, return any.
+
+    With `is_plain`, first look for a step that begins by writing a value.
+    """
     first = len(client.attempts)
     estimates = vars(workload).copy()
-    for _ in range(STEP_DRAWS_MAX):
+    plain_draws = STEP_DRAWS_MAX if is_plain else 0
+    for number in range(plain_draws + STEP_DRAWS_MAX):
         del client.attempts[first:]
         vars(workload).update(estimates)  # a discarded append must not count toward the length of a log
         workload.step(client)
@@ -217,6 +233,8 @@ def _draw_step(workload: Workload, client: _Collector, *, is_write: bool) -> lis
         has_write = any(map(workload.may_have_written, attempts))
         # A write that needs a read first, as a `cas` does, often misses its moment.
         is_late = has_write and not workload.may_have_written(attempts[0])
+        if number < plain_draws and has_write and (is_late or attempts[0].call.argument is None):
+            continue
         if has_write == is_write and not (is_late and client.below(3)):
             break
     while has_write and not workload.may_have_written(attempts[-1]):

@@ -36,6 +36,7 @@ from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import (
     FIRST_PROBE_VALUE,
+    allows_retries,
     draw_calls,
     draw_operations,
     draw_write_probes,
@@ -248,13 +249,15 @@ class Planner:
         self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
     ) -> Plan:
         """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
-        turns = Turns(self._service, plan, kinds, timing, has_chains=self._has_chains)
+        workload = self.model_workload if self.given_workload is None else None
+        has_retries = workload is not None and allows_retries(workload)
+        turns = Turns(self._service, plan, kinds, timing, has_chains=self._has_chains, has_retries=has_retries)
         plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
         begin_ns = timing.startup_ns
         is_patient = partial(must_finish, self._service)  # with a timeout, such a call would count as cancelled
-        if self._model is None or self.given_workload is not None:
+        if workload is None:
             operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns)
             operations = postpone_to_requests(operations, turns.requests, turns.heal_ns, is_patient)
         else:

@@ -4,8 +4,9 @@ Most bugs of replication need a complete failover, and a few requests at the rig
 
 1. The *victims*, a minority, drop out during a write. Its client waits until they are back.
 2. Once the other nodes have had time to replace them, clients read there, which shows a lost write.
-3. Clients write at those nodes and then read at the victims, which shows stale state. In some turns, the outage goes on
-   while that read waits, because a node may answer alone only after its requests to its peers have timed out.
+3. Clients write at those nodes and then read at the victims, which shows stale state. The write is repeated until
+   it is acknowledged, since only then is an older value stale. In some turns, the outage goes on while that read waits,
+   because a node may answer alone only after its requests to its peers have timed out.
 4. The victims return, sometimes just after another write, which their peers must reject or order. The next turn
    follows at once, while they are still behind, or after a rest.
 
@@ -47,8 +48,10 @@ REREAD_MAX: Final = 3
 """The most subjects of earlier turns that a turn reads again."""
 
 CONTACTED_MAX: Final = 3
-"""The most nodes on each side of an outage that get requests. Each needs two clients, and a client is a process."""
+"""The most nodes on each side of an outage that get requests. Each needs up to three client processes."""
 
+RETRIES_MAX: Final = 4
+"""How often a write is repeated at each node, at most."""
 
 EXTRA_SUBJECT_MIN: Final = 2 * TURNS_PER_RUN + 1
 """The first subject of the chains and late writes. A turn uses up to two of the lower ones."""
@@ -58,7 +61,14 @@ GOSSIP_PERCENT: Final = (40, 120)
 
 
 class Request(NamedTuple):
-    """The place for a read or a write. Those with the same `subject` concern the same key or elements."""
+    """The place for a read or a write.
+
+    Attributes:
+        subject: Requests with the same one concern the same key or elements.
+        attempt_of: As in `PlannedOperation`.
+        is_retry: Whether it follows an earlier attempt, and so is usually skipped.
+        is_plain: Whether a write should be one call with a value, and not a `cas` or a `delete`, for example.
+    """
 
     at_ns: int
     client: int
@@ -66,6 +76,9 @@ class Request(NamedTuple):
     is_write: bool
     subject: int
     timeout_ns: int
+    attempt_of: int = 0
+    is_retry: bool = False
+    is_plain: bool = False
 
 
 class Turns:
@@ -73,6 +86,7 @@ class Turns:
 
     Args:
         has_chains: Whether to add turns with chains, if there are partitions and clients contact three nodes.
+        has_retries: Whether the workload allows writes that may be skipped.
 
     Attributes:
         faults, requests: What was drawn. The requests are in order of time.
@@ -82,7 +96,14 @@ class Turns:
     """
 
     def __init__(
-        self, service: Service, plan: Plan, kinds: Sequence[str], timing: ServiceTiming, *, has_chains: bool = False
+        self,
+        service: Service,
+        plan: Plan,
+        kinds: Sequence[str],
+        timing: ServiceTiming,
+        *,
+        has_chains: bool = False,
+        has_retries: bool = False,
     ) -> None:
         self._rng = rng = SeededRng(stream(plan.seed, "turns"))
         self._late_rng = SeededRng(stream(plan.seed, "turns", "late writes"))
@@ -90,6 +111,8 @@ class Turns:
         self._nodes = plan.node_ids
         self._targets = targets_among(service, plan.node_ids)
         self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3
+        self._has_retries = has_retries
+        self._minority = max(1, (len(self._nodes) - 1) // 2)
         self._crashable = [node for node in self._nodes if "crash" in kinds and node not in service.never_crash]
         if service.crashed_max != "all":
             self._crashable = rng.shuffled(self._crashable)[: (len(self._crashable) - 1) // 2]
@@ -104,6 +127,7 @@ class Turns:
         self._victims: tuple[str, ...] = ()
         self._subject = 0
         self._extra_subjects = count(EXTRA_SUBJECT_MIN)
+        self._write_numbers = count(1)
         self.heal_ns = self._add_turns(timing.startup_ns + timing.scale_ns // 4)  # this start may take longer
         self.requests.sort()
 
@@ -114,18 +138,22 @@ class Turns:
             at_ns = self._add_chain_turn(at_ns) + self._scale_ns // 2
         can_drop_out = [node for node in self._nodes if self._outage_weights([node])]
         order = cycle(rng.shuffled(can_drop_out or self._nodes))
-        minority = max(1, (len(self._nodes) - 1) // 2)
         for number in range(1, TURNS_PER_RUN + 1):
-            victims = tuple(dict.fromkeys(islice(order, minority)))
-            others = tuple(node for node in rng.shuffled(self._nodes) if node not in victims)
-            self._victims = victims
-            self._contacted = [*self._choose_targets(victims), *self._choose_targets(others)]
+            victims = tuple(dict.fromkeys(islice(order, self._minority)))
+            others = self._begin_turn(victims)
             if number == 1:
                 self._write(self._contacted, at_ns)
                 at_ns += self.step_ns + 2 * self._latency_ns
             end_ns, at_ns = self._add_turn(victims, others, at_ns, is_last=number == TURNS_PER_RUN)
             self._subject += rng.happens(5, 6)
         return end_ns
+
+    def _begin_turn(self, victims: tuple[str, ...]) -> tuple[str, ...]:
+        """Choose the nodes that get requests while these are the victims, and return all other nodes."""
+        others = tuple(node for node in self._rng.shuffled(self._nodes) if node not in victims)
+        self._victims = victims
+        self._contacted = [*self._choose_targets(victims), *self._choose_targets(others)]
+        return others
 
     def _add_turn(
         self, victims: tuple[str, ...], others: tuple[str, ...], cut_ns: int, *, is_last: bool
@@ -136,7 +164,7 @@ class Turns:
         first_subject = self._subject
         replaced_ns = cut_ns + 2 * self._latency_ns + self._scale_ns * rng.between(*FAILOVER_PERCENT) // 100
         wait_ns = replaced_ns - cut_ns if rng.happens(1, TURNS_PER_RUN) else 0
-        end_ns = replaced_ns + 3 * step_ns + wait_ns
+        end_ns = replaced_ns + 4 * step_ns + wait_ns
         shape = self._add_outage(victims, others, cut_ns, end_ns)
         rest_ns = 0
         if is_last:
@@ -148,13 +176,13 @@ class Turns:
         if shape == "complete" and rng.happens(2, 3):  # the two sides change different data
             self._read(others, replaced_ns + step_ns)
             self._subject += 1
-            self._write(others, replaced_ns, until_ns=end_ns)
+            self._write_until_acknowledged(others, replaced_ns, end_ns - step_ns, until_ns=end_ns)
         else:
             self._read(others, replaced_ns)
             if rng.happens(5, 6):
-                self._write(others, replaced_ns + step_ns, until_ns=end_ns)
+                self._write_until_acknowledged(others, replaced_ns + step_ns, end_ns - step_ns, until_ns=end_ns)
         if wait_ns:
-            self._request(victims, replaced_ns + 2 * step_ns, timeout_ns=wait_ns)
+            self._request(victims, replaced_ns + 3 * step_ns, timeout_ns=wait_ns)
             self._request(others, end_ns - step_ns, subject=first_subject)
         self._read(victims, end_ns - step_ns)
         for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
@@ -309,6 +337,23 @@ class Turns:
 
     def _write(self, nodes: Sequence[str], at_ns: int, until_ns: int = 0) -> None:
         self._request(nodes, at_ns, is_write=True, until_ns=until_ns)
+
+    def _write_until_acknowledged(self, nodes: Sequence[str], at_ns: int, due_ns: int, until_ns: int = 0) -> None:
+        """Add a write at each node, and retries that end by `due_ns`. The first success at any node ends them all."""
+        first = len(self.requests)
+        self._write(nodes, at_ns, until_ns)
+        retries = min(RETRIES_MAX, (due_ns - at_ns) // self.step_ns - 1)
+        if not self._has_retries or retries < 1:
+            return
+        number = next(self._write_numbers)
+        attempts = [each._replace(attempt_of=number) for each in self.requests[first:]]
+        self.requests[first:] = attempts
+        gap_ns = (due_ns - at_ns) // (retries + 1)
+        for attempt in attempts:
+            # The other clients of the node may still be waiting. The one after theirs makes the late writes.
+            client = 2 * len(self._client_places) + 1 + self._client_places.index(attempt.node)
+            retry = attempt._replace(client=client, timeout_ns=gap_ns, is_retry=True, is_plain=True)
+            self.requests += [retry._replace(at_ns=at_ns + gaps * gap_ns) for gaps in range(1, retries + 1)]
 
     def _request(
         self,
