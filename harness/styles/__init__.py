@@ -21,7 +21,9 @@ The fault phase of a short run lasts 10 to 20 times the system's timeout. The st
 In a store, the `STORE_STYLES` take some turns of the other short styles, from the second rotation on.
 `long-isolation` gets one seed in eleven, and `last-restart` two.
 
-A `TurnTakingWorkload`, which is that of a service, draws the style `turns` itself, for up to four seeds in eleven.
+A `TurnTakingWorkload`, which is that of a service, draws two styles itself: `turns` for up to three seeds in eleven, and
+`classic-outages` for three. The latter are evenly spaced, so that a campaign soon gets one from any first seed. They
+need no calibration.
 
 The style `rounds` has no turn in the rotation. It accompanies some seeds instead (`has_rounds`): from seed 22 on, one
 seed in eleven, or three if the workload has independent requests. In that case, to save time, each such plan is first
@@ -40,11 +42,13 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, Final, Protocol, runtime_checkable
 
+from ..faults.crash_causes import with_crash_causes
 from ..faults.service_partitions import SERVICE_PARTITION
 from ..plan import Plan
 from ..randomness import SeededRng, stream
 from ..swarm import ROUNDS, Outline, generate_plan, kinds_within
 from ..system import System, has_independent_requests
+from ..timing import UNIT_NS
 from . import schedules, stores
 from .after_restart import add_delivery_after_restart
 from .background import QUIET_STYLES, draw_background
@@ -54,7 +58,16 @@ from .file_changes import add_crashes_after_file_changes
 from .rounds import rounds
 from .syncs_in_flight import add_crashes_during_syncs
 
-__all__ = ["ROTATION", "STYLES", "TURNS", "draw_plan", "has_rounds", "style_of"]
+__all__ = [
+    "CLASSIC_OUTAGES",
+    "ROTATION",
+    "STYLES",
+    "TURNS",
+    "count_classic_seeds",
+    "draw_plan",
+    "has_rounds",
+    "style_of",
+]
 
 STYLES: Final[Mapping[str, Callable[[Draft], None]]] = {
     "dense": schedules.dense,
@@ -80,10 +93,14 @@ They belong to the styles that found no mutant of their own in `benchmarks/mecha
 """
 
 TURNS: Final = "turns"
-TURNS_POSITIONS: Final = (2, 6, 7)
-"""The positions that `turns` takes: `dense`, whose outages other styles have too, `message-kinds`, and one of the two
-of `rare-events`. A service has no notes, and its only kinds of message are those of the transport.
+TURNS_POSITIONS: Final = (2, 6)
+"""The positions that `turns` takes: `dense`, whose outages other styles have too, and `message-kinds`. A service has no
+notes, and its only kinds of message are those of the transport.
 """
+
+CLASSIC_OUTAGES: Final = "classic-outages"
+CLASSIC_POSITIONS: Final = (0, 4, 7)
+"""The positions that `classic-outages` takes. Each belongs to a style that has another one."""
 
 ROTATION: Final = (
     "",
@@ -114,7 +131,7 @@ UNITS: Final = (10, 20)
 
 @runtime_checkable
 class TurnTakingWorkload(Protocol):
-    """A `PlanningWorkload` whose `adjust` draws the faults of the style `turns`, because its operations follow them."""
+    """A `PlanningWorkload` whose `adjust` draws all of `turns` and `classic-outages`, where operations follow faults."""
 
     def finish_styled(self, plan: Plan, /) -> Plan:
         """Return the plan to run, given one that has all the faults of its style."""
@@ -154,6 +171,10 @@ def draw_plan(
         style = _style_of_store(seed, kinds) if implementation.is_read else style_of(seed)
     if not style or {"partition", "crash"}.isdisjoint(kinds):
         return generate(seed=seed, mutants=mutants)
+    if turn_taker and style == CLASSIC_OUTAGES:  # it gets no further faults
+        outline = Outline(style=style, unit_ns=UNIT_NS, units=UNITS[0])
+        plan = generate(seed=seed, mutants=mutants, outline=outline, faults_of=lambda _: ())
+        return turn_taker.finish_styled(with_crash_causes(plan))
 
     def styled(
         style: str, seed: int, calibration: Calibration, mutants: Sequence[str] = (), *, crosses_restarts: bool = True
@@ -196,10 +217,18 @@ def style_of(seed: int) -> str:
 
 
 def _style_with_turns(seed: int, kinds: Sequence[str]) -> str:
+    if seed % len(ROTATION) in CLASSIC_POSITIONS:
+        return CLASSIC_OUTAGES
     style = style_of(seed)
     if style == "replayed-messages" and "duplication" not in kinds:  # it would only repeat `late-messages`
         return TURNS
     return TURNS if seed % len(ROTATION) in TURNS_POSITIONS else style
+
+
+def count_classic_seeds(seed: int) -> int:
+    """Return how many of the earlier seeds of a service have the style `classic-outages`."""
+    periods, position = divmod(seed, len(ROTATION))
+    return periods * len(CLASSIC_POSITIONS) + sum(each < position for each in CLASSIC_POSITIONS)
 
 
 def _style_of_store(seed: int, kinds: Sequence[str]) -> str:

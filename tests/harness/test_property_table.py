@@ -25,7 +25,7 @@ FAILURE_OPERATIONS_MAX = 8
 
 STYLE_SEEDS = range(111, 120)
 """Seeds that a default campaign does not reach. Their plans have the opening and each of `STYLES`."""
-STYLES = {"", "between-syncs", "late-messages", "rare-events", "rounds", "slow-input", "turns"}
+STYLES = {"", "between-syncs", "classic-outages", "late-messages", "rare-events", "rounds", "slow-input", "turns"}
 
 SERVICE_FILE = """
 import sys

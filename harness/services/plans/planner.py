@@ -21,7 +21,7 @@ from ....specs.workloads.planning import PlannedOpening, planned_opening
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
-from ...styles import TURNS
+from ...styles import CLASSIC_OUTAGES, TURNS
 from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
@@ -31,6 +31,7 @@ from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
+from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
@@ -53,6 +54,9 @@ RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5)
 TIMEOUTS_PER_SCALE: Final = 4
 """The time scale of a service in the timeouts by which plan styles measure their faults."""
 BURSTS: Final = 8
+
+SCHEDULES: Final[Mapping[str, type[Turns]]] = {TURNS: Turns, CLASSIC_OUTAGES: ClassicOutages}
+"""The styles whose operations are timed by their outages."""
 
 
 class Planner:
@@ -176,7 +180,7 @@ class Planner:
         if self._opening_of(plan):
             plan = prepare_for_opening(plan)
         timeout_min_ns = 4 * timing.latency_ns + 20 * _median_delay_ns(plan)
-        if plan.style == TURNS:
+        if plan.style in SCHEDULES:
             plan = self._with_turns(plan, kinds, rng, timing, timeout_min_ns)
         else:
             plan = self._with_random_schedule(plan, kinds, rng, timing, timeout_min_ns)
@@ -248,17 +252,19 @@ class Planner:
     def _with_turns(
         self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
     ) -> Plan:
-        """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
+        """Return the plan with the outages of its style, and operations that are timed by them."""
         workload = self.model_workload if self.given_workload is None else None
         has_retries = workload is not None and allows_retries(workload)
-        turns = Turns(self._service, plan, kinds, timing, has_chains=self._has_chains, has_retries=has_retries)
+        schedule = SCHEDULES[plan.style]
+        turns = schedule(self._service, plan, kinds, timing, has_chains=self._has_chains, has_retries=has_retries)
         plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
         begin_ns = timing.startup_ns
         is_patient = partial(must_finish, self._service)  # with a timeout, such a call would count as cancelled
         if workload is None:
-            operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns)
+            steps = len(turns.requests) if plan.style == CLASSIC_OUTAGES else 0
+            operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns, steps=steps)
             operations = postpone_to_requests(operations, turns.requests, turns.heal_ns, is_patient)
         else:
             clients = 1 + max(each.client for each in turns.requests)
@@ -300,6 +306,7 @@ class Planner:
         begin_ns: int = 0,
         moments: Sequence[int] = (),
         requests: Sequence[Request] = (),
+        steps: int = 0,
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=targets_among(self._service, plan.node_ids),
@@ -309,7 +316,7 @@ class Planner:
             quiet_ns=plan.phases.quiet_ns,
             final_ns=plan.phases.final_ns,
             settings=plan.settings,
-            intensity=rng.logarithmic(20, 60) // clients,
+            intensity=max(1, (steps or rng.logarithmic(20, 60)) // clients),
         )
         service, model = self._service, self._model
         if service.workload is not None:

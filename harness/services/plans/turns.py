@@ -21,7 +21,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import count, cycle, islice
-from typing import Final, NamedTuple
+from typing import ClassVar, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -93,7 +93,10 @@ class Turns:
         link: The link for the plan. It has the delays with which the latency was measured.
         step_ns: The time in which a healthy node answers, with a margin.
         heal_ns: The end of the last outage.
+        has_few_writes: Whether all writes are plain, and the attempts at one go to one node after another.
     """
+
+    has_few_writes: ClassVar[bool] = False
 
     def __init__(
         self,
@@ -107,6 +110,7 @@ class Turns:
     ) -> None:
         self._rng = rng = SeededRng(stream(plan.seed, "turns"))
         self._late_rng = SeededRng(stream(plan.seed, "turns", "late writes"))
+        self._seed = plan.seed
         self._kinds = kinds
         self._nodes = plan.node_ids
         self._targets = targets_among(service, plan.node_ids)
@@ -339,21 +343,24 @@ class Turns:
         self._request(nodes, at_ns, is_write=True, until_ns=until_ns)
 
     def _write_until_acknowledged(self, nodes: Sequence[str], at_ns: int, due_ns: int, until_ns: int = 0) -> None:
-        """Add a write at each node, and retries that end by `due_ns`. The first success at any node ends them all."""
+        """Add a write at each node, and retries until `due_ns`. The first success at any node ends them all."""
         first = len(self.requests)
         self._write(nodes, at_ns, until_ns)
         retries = min(RETRIES_MAX, (due_ns - at_ns) // self.step_ns - 1)
         if not self._has_retries or retries < 1:
             return
         number = next(self._write_numbers)
-        attempts = [each._replace(attempt_of=number) for each in self.requests[first:]]
-        self.requests[first:] = attempts
         gap_ns = (due_ns - at_ns) // (retries + 1)
-        for attempt in attempts:
+        writes = self.requests[first:]
+        del self.requests[first:]
+        for place, write in enumerate(writes):
+            delay_ns = place * gap_ns // len(writes) if self.has_few_writes else 0
+            attempt = write._replace(at_ns=at_ns + delay_ns, attempt_of=number)
+            self.requests.append(attempt)
             # The other clients of the node may still be waiting. The one after theirs makes the late writes.
             client = 2 * len(self._client_places) + 1 + self._client_places.index(attempt.node)
             retry = attempt._replace(client=client, timeout_ns=gap_ns, is_retry=True, is_plain=True)
-            self.requests += [retry._replace(at_ns=at_ns + gaps * gap_ns) for gaps in range(1, retries + 1)]
+            self.requests += [retry._replace(at_ns=attempt.at_ns + gaps * gap_ns) for gaps in range(1, retries + 1)]
 
     def _request(
         self,
@@ -374,4 +381,5 @@ class Turns:
         # If clients contact none of the nodes, they may reach them through a front end.
         for node in [node for node in self._contacted if node in nodes] or self._contacted[:1]:
             client = 2 * self._client_places.index(node) + bool(until_ns)
-            self.requests.append(Request(at_ns, client, node, is_write, subject, timeout_ns))
+            is_plain = is_write and self.has_few_writes
+            self.requests.append(Request(at_ns, client, node, is_write, subject, timeout_ns, is_plain=is_plain))

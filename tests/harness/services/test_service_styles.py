@@ -35,7 +35,8 @@ def test_styles_spare_protected_nodes_and_send_requests_only_to_targets():
     seeds = range(len(ROTATION))
     plans = [draw_plan(system, workload="service", profile="crash,partition", seed=seed) for seed in seeds]
     plans.append(draw_plan(system, workload="service", profile="crash,partition", seed=0, style="rounds"))
-    assert {plan.style for plan in plans} == {"", "turns", *STYLES} - {"dense", "message-kinds", "replayed-messages"}
+    replaced = {"dense", "message-kinds", "replayed-messages"}
+    assert {plan.style for plan in plans} == {"", "turns", "classic-outages", *STYLES} - replaced
     for plan in (plan for plan in plans if plan.style):
         crashed = {node for fault in plan.faults if fault.fault == "crash" for node in fault.nodes}
         assert len(crashed) <= 1

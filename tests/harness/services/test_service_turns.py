@@ -146,8 +146,8 @@ def test_postponed_operations_keep_their_order_and_their_own_timeouts():
 
 
 def test_a_seed_with_the_opening_keeps_its_style(draw):
-    plans = draw(style=None, seeds=(9, 29))
-    assert [plan.style for plan in plans] == ["late-messages", "turns"]
+    plans = draw(style=None, seeds=(9, 29, 39))
+    assert [plan.style for plan in plans] == ["late-messages", "classic-outages", "turns"]
     for plan in plans:
         filled_ns = max(
             each.at_ns for each in plan.operations if each.key == "f1" and each.at_ns < plan.phases.final_ns

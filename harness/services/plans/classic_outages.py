@@ -1,0 +1,150 @@
+"""The schedule of the style `classic-outages`: small plans for the outages that most published bugs need.
+
+A plan has one of these outages. Consecutive plans of the style rotate among those that the service allows.
+
+- A node sleeps through a failover, and wakes up to a read.
+- A node gets a write that it cannot replicate, and is read before and after the failover.
+- A node loses power after a write, and then forms a majority with nodes that missed that write.
+
+Most plans end with a *blackout*, in which all nodes are killed or lose power right after a write. It takes almost no
+time, because the recovery phase follows in any case. If the service allows only crashes, that is the whole plan.
+
+The leader is unknown, so the first two outages happen twice, to different victims. The first node is always among the
+first victims, because it is the first leader of many systems. `turns` finds deeper bugs, at a higher cost.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import Final
+
+from ...plan import Fault
+from ...styles import count_classic_seeds
+from .turns import FAILOVER_PERCENT, Turns
+
+LONG_SLEEP_PERCENT: Final = (300, 400)
+"""The length of the first sleep, in percent of the time scale.
+
+A node that sleeps closes no connection. So its peers may elect a successor, and still wait for it before they turn to
+that one.
+"""
+
+
+class ClassicOutages(Turns):
+    """Draws the outages and requests of one small plan. The arguments and attributes are those of `Turns`."""
+
+    has_few_writes = True
+
+    def _add_turns(self, at_ns: int) -> int:
+        at_ns += self._rng.below(self._scale_ns // 2)  # or all plans would meet a periodic timer in the same phase
+        outages = self._list_outages()
+        if outages:
+            add_outage = outages[count_classic_seeds(self._seed) % len(outages)]
+            at_ns = add_outage(at_ns)
+        elif not self._crashable:  # a single node can still lose its clients
+            victims = self._nodes[:1]
+            at_ns, _ = self._add_turn(victims, self._begin_turn(victims), at_ns, is_last=True)
+        if self._crashable and (not outages or self._rng.happens(2, 3)):
+            at_ns = self._add_blackout(at_ns)
+        return at_ns
+
+    def _list_outages(self) -> list[Callable[[int], int]]:
+        """Return a method for each outage that the service allows. It takes the start, and returns the end."""
+        outages: list[Callable[[int], int]] = []
+        if len(self._nodes) > 1 and "pause" in self._kinds:
+            outages.append(self._add_sleeps)
+        if len(self._nodes) > 1 and "partition" in self._kinds:
+            outages.append(self._add_unreplicated_writes)
+        if len(self._nodes) > 2 and "partition" in self._kinds and self._crashable:
+            outages.append(self._add_amnesia)
+        return outages
+
+    def _add_sleeps(self, at_ns: int) -> int:
+        step_ns = self.step_ns
+        for number, victims in enumerate(self._draw_victims()):
+            others = self._begin_turn(victims)
+            percent = FAILOVER_PERCENT
+            if number == 0:
+                percent = LONG_SLEEP_PERCENT
+                at_ns = self._add_first_write(at_ns)
+                self._read(victims, at_ns)  # a cache or a lease may need an earlier read
+            cut_ns = at_ns + step_ns
+            read_ns = cut_ns + self._draw_duration_ns(percent) + 2 * step_ns
+            at_ns = read_ns + step_ns
+            write_ns = cut_ns + self._scale_ns * FAILOVER_PERCENT[0] // 100
+            self._write_until_acknowledged(others, write_ns, read_ns, until_ns=read_ns)
+            self._read(victims, read_ns)
+            self._add(Fault(fault="pause", nodes=victims), cut_ns, read_ns + step_ns // 3)
+            if "partition" in self._kinds:  # otherwise they may hear of their successor before they get to the read
+                self._cut_off(victims, cut_ns, at_ns)
+        return at_ns
+
+    def _add_unreplicated_writes(self, at_ns: int) -> int:
+        step_ns = self.step_ns
+        for number, victims in enumerate(self._draw_victims()):
+            others = self._begin_turn(victims)
+            if number == 0:
+                at_ns = self._add_first_write(at_ns)
+            cut_ns = at_ns
+            replaced_ns = cut_ns + self._draw_duration_ns(FAILOVER_PERCENT)
+            end_ns = replaced_ns + 2 * step_ns
+            self._cut_off(victims, cut_ns, end_ns)
+            self._write(victims, cut_ns, until_ns=end_ns)
+            self._read(victims, cut_ns + step_ns)
+            self._read(others, replaced_ns)
+            self._read(victims, replaced_ns + step_ns)
+            at_ns = end_ns + step_ns
+            self._subject += 1  # the next write must not hide what becomes of this one
+        return end_ns
+
+    def _add_amnesia(self, at_ns: int) -> int:
+        """Let a bare majority acknowledge a write. Those of it that do not crash then drop out."""
+        step_ns = self.step_ns
+        nodes = sorted(self._rng.shuffled(self._nodes), key=self._crashable.__contains__)
+        lagging = tuple(nodes[: self._minority])
+        witnesses = tuple(nodes[self._minority : 2 * self._minority])
+        crashed = nodes[2 * self._minority :]
+
+        majority = self._begin_turn(lagging)
+        write_ns = at_ns + self._draw_duration_ns(FAILOVER_PERCENT)  # the leader may be among those that lag
+        crash_ns = write_ns + 2 * step_ns
+        self._cut_off(lagging, at_ns, crash_ns)
+        self._write_until_acknowledged(majority, write_ns, crash_ns)
+        self._crash(crashed, crash_ns, crash_ns)
+
+        majority = self._begin_turn(witnesses)
+        read_ns = crash_ns + self._draw_duration_ns(FAILOVER_PERCENT)
+        end_ns = read_ns + 2 * step_ns
+        self._cut_off(witnesses, crash_ns, end_ns)
+        self._read(majority, read_ns)
+        self._subject += 1
+        self._write(majority, read_ns + step_ns)  # it may take the place of the lost one in a log
+        return end_ns
+
+    def _add_blackout(self, at_ns: int) -> int:
+        self._begin_turn(())
+        self._subject += 1
+        at_ns = self._add_first_write(at_ns)
+        self._write(self._contacted, at_ns)
+        crash_ns = at_ns + 2 * self._latency_ns
+        self._crash(self._nodes, crash_ns, crash_ns)
+        return crash_ns + 1
+
+    def _add_first_write(self, at_ns: int) -> int:
+        """Add a write while all nodes are up, and return the time by which it should be acknowledged."""
+        due_ns = at_ns + 2 * self.step_ns
+        self._write_until_acknowledged(self._contacted, at_ns, due_ns)
+        return due_ns
+
+    def _draw_victims(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        """Return two minorities that have no node in common."""
+        first, *rest = self._nodes
+        order = (first, *self._rng.shuffled(rest))
+        return order[: self._minority], order[self._minority : 2 * self._minority]
+
+    def _draw_duration_ns(self, percent: tuple[int, int]) -> int:
+        return self._scale_ns * self._rng.between(*percent) // 100
+
+    def _cut_off(self, nodes: Sequence[str], at_ns: int, end_ns: int) -> None:
+        others = tuple(node for node in self._nodes if node not in nodes)
+        self._add(Fault(fault="partition", sides=(others, tuple(nodes))), at_ns, end_ns)
