@@ -1,4 +1,4 @@
-"""Properties of the plans of the style `turns`. The timing is given, so no service runs."""
+"""Properties of the plans of `turns` and `classic-outages`. The timing is given, so no service runs."""
 
 from dataclasses import replace
 from itertools import pairwise, product
@@ -20,6 +20,21 @@ from upheld.impl.node import MS, SECOND
 
 TIMING = ServiceTiming(startup_ns=SECOND, latency_ns=10 * MS, scale_ns=2 * SECOND)
 STORE = Service(lambda _: None, lambda *_: None)
+CLASSIC = "classic-outages"
+
+SERVICES = [
+    pytest.param({}, id="kv"),
+    *(
+        pytest.param({"model": name}, id=name)
+        for name in ("register", "set", "queue", "log", "mutex", "counter", "list-append", "multi-register")
+    ),
+    pytest.param({"consistency": "eventual"}, id="eventual"),
+    pytest.param({"actions": "put"}, id="no reads"),
+    pytest.param({"nodes": 1}, id="one node"),
+    pytest.param({"nodes": 2, "targets": "n2"}, id="front end"),
+    pytest.param({"workload": GetsAndPuts()}, id="own workload"),
+    pytest.param({"model": None, "actions": "work", "invariant": lambda _: True}, id="no model"),
+]
 
 
 @pytest.fixture
@@ -50,22 +65,7 @@ def test_every_node_is_out_for_longer_than_the_time_scale(draw, nodes):
         assert all(len(each.nodes) == max(1, (nodes - 1) // 2) for each in outages)
 
 
-@pytest.mark.parametrize(
-    "options",
-    [
-        pytest.param({}, id="kv"),
-        *(
-            pytest.param({"model": name}, id=name)
-            for name in ("register", "set", "queue", "log", "mutex", "counter", "list-append", "multi-register")
-        ),
-        pytest.param({"consistency": "eventual"}, id="eventual"),
-        pytest.param({"actions": "put"}, id="no reads"),
-        pytest.param({"nodes": 1}, id="one node"),
-        pytest.param({"nodes": 2, "targets": "n2"}, id="front end"),
-        pytest.param({"workload": GetsAndPuts()}, id="own workload"),
-        pytest.param({"model": None, "actions": "work", "invariant": lambda _: True}, id="no model"),
-    ],
-)
+@pytest.mark.parametrize("options", SERVICES)
 def test_some_requests_wait_out_an_outage_and_others_follow_the_failover(draw, options):
     waiting = following = 0
     for plan in draw(**options):
@@ -100,17 +100,20 @@ def test_some_isolated_nodes_get_only_reads(draw):
     assert {"get"} in [actions_at_victims(plan, each) for plan in plans for each in long_outages(plan) if each.sides]
 
 
-def test_written_values_are_unique_and_the_final_reads_cover_them(draw):
-    for plan in draw():
+@pytest.mark.parametrize("style", ["turns", CLASSIC])
+def test_written_values_are_unique_and_the_final_reads_cover_them(draw, style):
+    for plan in draw(style=style):
         puts = [each for each in plan.operations if each.action == "put" and not each.probe]
         assert len({each.argument for each in puts}) == len(puts)
         final = [each for each in plan.operations if each.action == "get" and each.at_ns >= plan.phases.final_ns]
         assert {each.key for each in puts} == {each.key for each in final}
 
 
+@pytest.mark.parametrize("style", ["turns", CLASSIC])
 @pytest.mark.parametrize("faults", ["crash", "partition", "crash,pause", "crash,partition"])
-def test_faults_and_requests_stay_within_what_the_service_allows(draw, faults):
-    for plan in draw(nodes=5, targets="n1,n2", never_crash="n1", crashed_max="minority", faults=faults):
+def test_faults_and_requests_stay_within_what_the_service_allows(draw, faults, style):
+    limits = {"targets": "n1,n2", "never_crash": "n1", "crashed_max": "minority"}
+    for plan in draw(style=style, nodes=5, faults=faults, **limits):
         assert plan.faults
         assert {each.fault for each in plan.faults} <= set(faults.split(","))
         crashed = {node for each in plan.faults if each.fault == "crash" for node in each.nodes}
@@ -228,3 +231,96 @@ def test_replicas_are_compared_by_clients_that_have_used_no_other_node(draw):
         calls = [each for each in plan.operations if not each.probe]
         for reader in {each.client for each in calls if each.at_ns >= plan.phases.final_ns}:
             assert len({each.node for each in calls if each.client == reader}) == 1
+
+
+def list_repeated_writes(plan):
+    """Return the attempts at each write that has several."""
+    numbers = sorted({each.attempt_of for each in plan.operations} - {0})
+    return [[each for each in plan.operations if each.attempt_of == number] for number in numbers]
+
+
+def drop_retries(plan):
+    """Return the operations of the fault phase if each first attempt succeeds."""
+    retries = [each for attempts in list_repeated_writes(plan) for each in attempts[1:]]
+    return [each for each in plan.operations if each.at_ns < plan.phases.heal_ns and each not in retries]
+
+
+@pytest.mark.parametrize("style", ["turns", CLASSIC])
+def test_a_write_is_repeated_during_an_outage_before_a_read_at_its_victim(draw, style):
+    count = 0
+    for plan in draw(style=style, actions="get,put", faults="crash,pause"):
+        for outage, attempts in product(long_outages(plan), list_repeated_writes(plan)):
+            span = range(outage.at_ns, outage.at_ns + outage.undo_after_ns)
+            if attempts[0].at_ns not in span:
+                continue
+            count += 1
+            assert len({each.at_ns for each in attempts}) > 1
+            assert len({each.argument for each in attempts}) == len(attempts)
+            assert {each.node for each in attempts} == set(plan.node_ids) - set(outage.nodes)
+            later = [each for each in plan.operations if each.at_ns in span and each.at_ns > attempts[-1].at_ns]
+            assert ("get", attempts[0].key, *outage.nodes) in {(each.action, each.key, each.node) for each in later}
+    assert count >= 12
+
+
+@pytest.mark.parametrize("model", ["queue", "log", "mutex"])
+def test_no_write_is_skipped_if_later_calls_depend_on_it(draw, model):
+    for plan in draw(style=None, seeds=(0, 2), model=model):
+        assert not list_repeated_writes(plan)
+
+
+@pytest.mark.parametrize("options", SERVICES)
+def test_classic_outages_are_small(draw, options):
+    for plan in draw(style=CLASSIC, seeds=(0, 4, 7), **options):
+        assert 1 <= len(plan.faults) <= 5
+        assert 2 <= len(drop_retries(plan)) <= 30
+        assert plan.phases.heal_ns < 9 * TIMING.scale_ns
+
+
+@pytest.mark.parametrize("first_seed", [0, 1, 5, 48611])
+def test_every_rotation_has_each_classic_outage_and_the_first_comes_soon(draw, first_seed):
+    plans = [plan for plan in draw(style=None, seeds=range(first_seed, first_seed + 11)) if plan.style == CLASSIC]
+    assert plans[0].seed < first_seed + 4
+    kinds = [[each.fault for each in plan.faults if len(each.nodes) < plan.nodes] for plan in plans]
+    assert sorted(kinds) == [["partition", "crash", "partition"], ["partition"] * 2, ["pause", "partition"] * 2]
+
+
+def test_a_classic_outage_needs_no_calibration(draw, monkeypatch):
+    monkeypatch.setattr("upheld.harness.styles.Draft", None)
+    monkeypatch.setattr("upheld.harness.styles.calibrate", None)
+    system = _build(STORE, "store", f"{__file__}:STORE")["SYSTEM"]
+    (plan,) = draw(style=CLASSIC, seeds=[0])
+    assert draw_plan(system, workload="service", profile=plan.profile, seed=0) == plan
+
+
+@pytest.mark.parametrize("nodes", [2, 3, 5])
+def test_two_minorities_drop_out_and_the_first_has_the_first_node(draw, nodes):
+    for plan in draw(style=CLASSIC, nodes=nodes, faults="partition"):
+        first, second = (set(each.sides[1]) for each in long_outages(plan))
+        assert "n1" in first
+        assert first.isdisjoint(second)
+        assert len(first) == len(second) == max(1, (nodes - 1) // 2)
+
+
+@pytest.mark.parametrize("nodes", [3, 4, 5])
+def test_only_nodes_that_crash_carry_a_write_into_the_next_majority(draw, nodes):
+    for plan in draw(style=CLASSIC, seeds=(7, 18), nodes=nodes):
+        before, crash, after = plan.faults[:3]
+        assert len(before.sides[0]) == len(after.sides[0]) > nodes / 2
+        assert set(before.sides[0]) & set(after.sides[0]) == set(crash.nodes)
+        assert before.at_ns + before.undo_after_ns == crash.at_ns == after.at_ns
+        assert before.at_ns < plan.operations[0].at_ns < crash.at_ns
+        assert plan.operations[0].action in {"put", "append"}
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_all_nodes_crash_right_after_a_write_if_no_other_fault_is_allowed(draw, nodes):
+    for plan in draw(style=CLASSIC, nodes=nodes, faults="power-loss"):
+        (crash,) = plan.faults
+        assert crash.nodes == plan.node_ids
+        assert crash.cause in {"kill", "power-loss"}
+        assert TIMING.latency_ns < crash.at_ns - drop_retries(plan)[-1].at_ns < 5 * TIMING.latency_ns
+
+
+def test_a_single_node_that_may_not_crash_loses_a_client(draw):
+    for plan in draw(style=CLASSIC, nodes=1, faults="partition"):
+        assert [each.sides for each in plan.faults] == [(("n1",), ("c1",))]
