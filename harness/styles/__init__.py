@@ -21,7 +21,7 @@ The fault phase of a short run lasts 10 to 20 times the system's timeout. The st
 In a store, the `STORE_STYLES` take some turns of the other short styles, from the second rotation on.
 `long-isolation` gets one seed in eleven, and `last-restart` two.
 
-A `TurnTakingWorkload`, which is that of a service, draws two styles itself: `turns` for up to three seeds in eleven, and
+A `TurnTakingWorkload`, which is that of a service, draws two styles itself: `turns` for up to four seeds in eleven, and
 `classic-outages` for three. The latter are evenly spaced, so that a campaign soon gets one from any first seed. They
 need no calibration.
 
@@ -93,14 +93,17 @@ They belong to the styles that found no mutant of their own in `benchmarks/mecha
 """
 
 TURNS: Final = "turns"
-TURNS_POSITIONS: Final = (2, 6)
-"""The positions that `turns` takes: `dense`, whose outages other styles have too, and `message-kinds`. A service has no
-notes, and its only kinds of message are those of the transport.
+TURNS_POSITIONS: Final = (2, 6, 7)
+"""The positions that `turns` takes: `dense`, whose outages other styles have too, `message-kinds`, and one of the two
+of `rare-events`. A service has no notes, and its only kinds of message are those of the transport.
 """
 
 CLASSIC_OUTAGES: Final = "classic-outages"
-CLASSIC_POSITIONS: Final = (0, 4, 7)
-"""The positions that `classic-outages` takes. Each belongs to a style that has another one."""
+CLASSIC_POSITIONS: Final = (0, 4, 8)
+"""The positions that `classic-outages` takes: one of the default style, and both of `between-syncs`.
+
+That style moves to the other position of `rare-events`, which in turn shares that of `late-messages`.
+"""
 
 ROTATION: Final = (
     "",
@@ -217,12 +220,19 @@ def style_of(seed: int) -> str:
 
 
 def _style_with_turns(seed: int, kinds: Sequence[str]) -> str:
-    if seed % len(ROTATION) in CLASSIC_POSITIONS:
+    rotations, position = divmod(seed, len(ROTATION))
+    if position in CLASSIC_POSITIONS:
         return CLASSIC_OUTAGES
+    if position in TURNS_POSITIONS:
+        return TURNS
     style = style_of(seed)
+    if style == "rare-events":
+        return "between-syncs"
+    if style == "late-messages" and rotations % 2:
+        return "rare-events"
     if style == "replayed-messages" and "duplication" not in kinds:  # it would only repeat `late-messages`
         return TURNS
-    return TURNS if seed % len(ROTATION) in TURNS_POSITIONS else style
+    return style
 
 
 def count_classic_seeds(seed: int) -> int:

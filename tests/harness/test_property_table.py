@@ -23,7 +23,7 @@ from upheld.testing import ClusterMachine, any_node
 FOLDER = Path(__file__).resolve().parent
 FAILURE_OPERATIONS_MAX = 8
 
-STYLE_SEEDS = range(111, 120)
+STYLE_SEEDS = range(119, 131)
 """Seeds that a default campaign does not reach. Their plans have the opening and each of `STYLES`."""
 STYLES = {"", "between-syncs", "classic-outages", "late-messages", "rare-events", "rounds", "slow-input", "turns"}
 

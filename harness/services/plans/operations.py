@@ -177,7 +177,8 @@ def _draw_requested_steps(
     has_reads = type(workload).reads_of is not Workload.reads_of
     reads: defaultdict[int, list[Call]] = defaultdict(list)
     planned: list[PlannedOperation] = []
-    for request in requests:
+    # Retries are usually skipped. They are drawn last, so that no other step depends on them.
+    for request in sorted(requests, key=attrgetter("is_retry")):
         client = clients[request.client]
         if not isinstance(workload, TransactionWorkload):  # a transaction needs several keys
             client.round_key = f"k{request.subject}"
@@ -194,7 +195,7 @@ def _draw_requested_steps(
             if is_write and (len(calls) == 1 or request.is_retry):
                 operation = replace(operation, attempt_of=request.attempt_of)
             planned.append(replace(operation, timeout_ns=brief_ns if is_preparation else request.timeout_ns))
-            if is_write and has_reads and not request.is_retry:
+            if is_write and has_reads:
                 reads[request.subject] += workload.reads_of(call)
     return planned
 

@@ -263,7 +263,8 @@ class Planner:
         begin_ns = timing.startup_ns
         is_patient = partial(must_finish, self._service)  # with a timeout, such a call would count as cancelled
         if workload is None:
-            steps = len(turns.requests) if plan.style == CLASSIC_OUTAGES else 0
+            # A run that misses the workload's minimum would not count toward a pass.
+            steps = len(turns.requests) if plan.style == CLASSIC_OUTAGES and not self.minimum else 0
             operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns, steps=steps)
             operations = postpone_to_requests(operations, turns.requests, turns.heal_ns, is_patient)
         else:

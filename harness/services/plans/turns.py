@@ -168,7 +168,7 @@ class Turns:
         first_subject = self._subject
         replaced_ns = cut_ns + 2 * self._latency_ns + self._scale_ns * rng.between(*FAILOVER_PERCENT) // 100
         wait_ns = replaced_ns - cut_ns if rng.happens(1, TURNS_PER_RUN) else 0
-        end_ns = replaced_ns + 4 * step_ns + wait_ns
+        end_ns = replaced_ns + 3 * step_ns + wait_ns
         shape = self._add_outage(victims, others, cut_ns, end_ns)
         rest_ns = 0
         if is_last:
@@ -186,7 +186,7 @@ class Turns:
             if rng.happens(5, 6):
                 self._write_until_acknowledged(others, replaced_ns + step_ns, end_ns - step_ns, until_ns=end_ns)
         if wait_ns:
-            self._request(victims, replaced_ns + 3 * step_ns, timeout_ns=wait_ns)
+            self._request(victims, replaced_ns + 2 * step_ns, timeout_ns=wait_ns)
             self._request(others, end_ns - step_ns, subject=first_subject)
         self._read(victims, end_ns - step_ns)
         for subject in rng.shuffled(range(first_subject))[:REREAD_MAX]:  # a new leader may reveal earlier damage
@@ -346,10 +346,11 @@ class Turns:
         """Add a write at each node, and retries until `due_ns`. The first success at any node ends them all."""
         first = len(self.requests)
         self._write(nodes, at_ns, until_ns)
-        retries = min(RETRIES_MAX, (due_ns - at_ns) // self.step_ns - 1)
-        if not self._has_retries or retries < 1:
+        if not self._has_retries:
             return
         number = next(self._write_numbers)
+        steps = (due_ns - at_ns) // self.step_ns
+        retries = min(RETRIES_MAX, max(1, steps - 1))
         gap_ns = (due_ns - at_ns) // (retries + 1)
         writes = self.requests[first:]
         del self.requests[first:]
@@ -359,7 +360,7 @@ class Turns:
             self.requests.append(attempt)
             # The other clients of the node may still be waiting. The one after theirs makes the late writes.
             client = 2 * len(self._client_places) + 1 + self._client_places.index(attempt.node)
-            retry = attempt._replace(client=client, timeout_ns=gap_ns, is_retry=True, is_plain=True)
+            retry = attempt._replace(client=client, timeout_ns=max(gap_ns, self.step_ns), is_retry=True, is_plain=True)
             self.requests += [retry._replace(at_ns=attempt.at_ns + gaps * gap_ns) for gaps in range(1, retries + 1)]
 
     def _request(

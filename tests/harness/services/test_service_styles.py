@@ -32,7 +32,7 @@ def test_the_budget_of_a_service_allows_every_supported_fault():
 
 def test_styles_spare_protected_nodes_and_send_requests_only_to_targets():
     system = load(f"{FILE}:PROTECTED").system
-    seeds = range(len(ROTATION))
+    seeds = range(2 * len(ROTATION))
     plans = [draw_plan(system, workload="service", profile="crash,partition", seed=seed) for seed in seeds]
     plans.append(draw_plan(system, workload="service", profile="crash,partition", seed=0, style="rounds"))
     replaced = {"dense", "message-kinds", "replayed-messages"}

@@ -32,7 +32,7 @@ SERVICES = [
     pytest.param({"actions": "put"}, id="no reads"),
     pytest.param({"nodes": 1}, id="one node"),
     pytest.param({"nodes": 2, "targets": "n2"}, id="front end"),
-    pytest.param({"workload": GetsAndPuts()}, id="own workload"),
+    pytest.param({"workload": GetsAndPuts(minimum={})}, id="own workload"),
     pytest.param({"model": None, "actions": "work", "invariant": lambda _: True}, id="no model"),
 ]
 
@@ -149,7 +149,7 @@ def test_postponed_operations_keep_their_order_and_their_own_timeouts():
 
 
 def test_a_seed_with_the_opening_keeps_its_style(draw):
-    plans = draw(style=None, seeds=(9, 29, 39))
+    plans = draw(style=None, seeds=(9, 19, 29))
     assert [plan.style for plan in plans] == ["late-messages", "classic-outages", "turns"]
     for plan in plans:
         filled_ns = max(
@@ -270,10 +270,15 @@ def test_no_write_is_skipped_if_later_calls_depend_on_it(draw, model):
 
 @pytest.mark.parametrize("options", SERVICES)
 def test_classic_outages_are_small(draw, options):
-    for plan in draw(style=CLASSIC, seeds=(0, 4, 7), **options):
+    for plan in draw(style=CLASSIC, seeds=(0, 4, 8), **options):
         assert 1 <= len(plan.faults) <= 5
         assert 2 <= len(drop_retries(plan)) <= 30
         assert plan.phases.heal_ns < 9 * TIMING.scale_ns
+
+
+def test_a_workload_with_a_minimum_keeps_its_usual_number_of_operations(draw):
+    for plan in draw(style=CLASSIC, workload=GetsAndPuts(), faults="crash"):
+        assert sum(each.at_ns < plan.phases.heal_ns for each in plan.operations) >= 20
 
 
 @pytest.mark.parametrize("first_seed", [0, 1, 5, 48611])
@@ -303,7 +308,7 @@ def test_two_minorities_drop_out_and_the_first_has_the_first_node(draw, nodes):
 
 @pytest.mark.parametrize("nodes", [3, 4, 5])
 def test_only_nodes_that_crash_carry_a_write_into_the_next_majority(draw, nodes):
-    for plan in draw(style=CLASSIC, seeds=(7, 18), nodes=nodes):
+    for plan in draw(style=CLASSIC, seeds=(8, 30), nodes=nodes):
         before, crash, after = plan.faults[:3]
         assert len(before.sides[0]) == len(after.sides[0]) > nodes / 2
         assert set(before.sides[0]) & set(after.sides[0]) == set(crash.nodes)
