@@ -65,6 +65,7 @@ class SuitePlanner(Planner):
         begin_ns: int = 0,
         moments: Sequence[int] = (),  # noqa: ARG002  # samples have no faults
         requests: Sequence[Request] = (),  # noqa: ARG002
+        steps: int = 0,  # noqa: ARG002
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=plan.node_ids,
