@@ -93,6 +93,8 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
             of that action, with a result other than false, that it has not yet tried to undo.
         probe: Marks an attempt in the phase `probes`, which begins when all other operations have ended. A "retry" is
             made only after a failed attempt. If all attempts at one probe fail, the client skips the later probes.
+        attempt_of: If positive, the operations with this number are attempts at one write, by any clients. The
+            simulator skips those that begin after one of them has succeeded, with a result other than false.
     """
 
     client: int
@@ -104,6 +106,7 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
     timeout_ns: Annotated[int, msgspec.Meta(ge=0)] = 0
     undoes: str = ""
     probe: Literal["", "first", "retry"] = ""
+    attempt_of: Annotated[int, msgspec.Meta(ge=0)] = 0
 
 
 class Occurrence(msgspec.Struct, frozen=True):
@@ -417,8 +420,9 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             killed, a file has the time of its last change, and a refused connection is definite by default only if the
             call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time when it is next
             looked at, and what the call has sent does not matter. With 2, which generated plans have, a client that is
-            killed or replaced begins a new session, every result names the node that sent it, and a client's first
-            operation follows the faults and the phase that begin at the same instant.
+            killed or replaced begins a new session, every result names the node that sent it, a client's first
+            operation follows the faults and the phase that begin at the same instant, and an executable that sleeps
+            for a duration does so for at least 1 ms.
             The script of a suite has 2 if its client is the user's.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.

@@ -21,7 +21,7 @@ from ....specs.workloads.planning import PlannedOpening, planned_opening
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
-from ...styles import TURNS
+from ...styles import CLASSIC_OUTAGES, TURNS
 from ...styles.calibration import Calibration
 from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
@@ -32,11 +32,13 @@ from ..host import ServiceHost
 from ..layout import Layout
 from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
+from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
 from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import (
     FIRST_PROBE_VALUE,
+    allows_retries,
     draw_calls,
     draw_operations,
     draw_write_probes,
@@ -53,6 +55,14 @@ RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5)
 TIMEOUTS_PER_SCALE: Final = 4
 """The time scale of a service in the timeouts by which plan styles measure their faults."""
 BURSTS: Final = 8
+
+SCHEDULES: Final[Mapping[str, type[Turns]]] = {TURNS: Turns, CLASSIC_OUTAGES: ClassicOutages}
+"""The styles whose operations are timed by their outages."""
+
+
+def can_draw_final_writes(service: Service, model_workload: Workload | None) -> bool:
+    """Return whether the plans of a service come from a model that has a write which succeeds in every state."""
+    return service.workload is None and model_workload is not None and bool(plain_writes(model_workload))
 
 
 class Planner:
@@ -158,8 +168,7 @@ class Planner:
     @property
     def requires_writes(self) -> bool:
         """Whether a campaign refutes the service if its writes fail after the recovery deadline."""
-        workload = self.model_workload if self.given_workload is None else None
-        return self._has_final_writes and workload is not None and bool(plain_writes(workload))
+        return self._has_final_writes and can_draw_final_writes(self._service, self.model_workload)
 
     @cached_property
     def model_workload(self) -> Workload | None:
@@ -179,7 +188,7 @@ class Planner:
         if self._opening_of(plan):
             plan = prepare_for_opening(plan)
         timeout_min_ns = 4 * timing.latency_ns + 20 * _median_delay_ns(plan)
-        if plan.style == TURNS:
+        if plan.style in SCHEDULES:
             plan = self._with_turns(plan, kinds, rng, timing, timeout_min_ns)
         else:
             plan = self._with_random_schedule(plan, kinds, rng, timing, timeout_min_ns)
@@ -251,15 +260,20 @@ class Planner:
     def _with_turns(
         self, plan: Plan, kinds: Sequence[str], rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int
     ) -> Plan:
-        """Return the plan with the outages of the style `turns`, and operations that are timed by them."""
-        turns = Turns(self._service, plan, kinds, timing, has_chains=self._has_chains)
+        """Return the plan with the outages of its style, and operations that are timed by them."""
+        workload = self.model_workload if self.given_workload is None else None
+        has_retries = workload is not None and allows_retries(workload)
+        schedule = SCHEDULES[plan.style]
+        turns = schedule(self._service, plan, kinds, timing, has_chains=self._has_chains, has_retries=has_retries)
         plan = _with_phases(plan, turns.heal_ns, timing.scale_ns, max(timeout_min_ns, turns.step_ns))
         if not self._opening_of(plan):
             plan = replace(plan, links={"*": turns.link})
         begin_ns = timing.startup_ns
         is_patient = partial(must_finish, self._service)  # with a timeout, such a call would count as cancelled
-        if self._model is None or self.given_workload is not None:
-            operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns)
+        if workload is None:
+            # A run that misses the workload's minimum would not count toward a pass.
+            steps = len(turns.requests) if plan.style == CLASSIC_OUTAGES and not self.minimum else 0
+            operations = self._draw_operations(plan, rng, clients=4, begin_ns=begin_ns, steps=steps)
             operations = postpone_to_requests(operations, turns.requests, turns.heal_ns, is_patient)
         else:
             clients = 1 + max(each.client for each in turns.requests)
@@ -301,6 +315,7 @@ class Planner:
         begin_ns: int = 0,
         moments: Sequence[int] = (),
         requests: Sequence[Request] = (),
+        steps: int = 0,
     ) -> list[PlannedOperation]:
         stage = Stage(
             nodes=targets_among(self._service, plan.node_ids),
@@ -310,7 +325,7 @@ class Planner:
             quiet_ns=plan.phases.quiet_ns,
             final_ns=plan.phases.final_ns,
             settings=plan.settings,
-            intensity=rng.logarithmic(20, 60) // clients,
+            intensity=max(1, (steps or rng.logarithmic(20, 60)) // clients),
         )
         service, model = self._service, self._model
         if service.workload is not None:
