@@ -72,12 +72,12 @@ def show(
         Option(metavar="FROM..TO", help="Only between these times, such as 80ms..1.5s, 2s.. or ..90ms."),
     ] = None,
     around: Annotated[int | None, Option(min=0, metavar="N", help="Only the events near event N.")] = None,
-    all: Annotated[bool, Option("--all", help="Show the whole history, and every step of a simulated run.")] = False,
+    all: Annotated[bool, Option("--all", help="Show the whole history, and every step or event of a run.")] = False,
     step: Annotated[
         int | None, Option(min=1, metavar="N", help="Show step N with the node's state and source.")
     ] = None,
     details: Annotated[
-        bool, Option("--details", help="List all selected steps of a simulated failure, with its faults.")
+        bool, Option("--details", help="List all selected steps of a simulated failure, or more events of a service.")
     ] = False,
     timeline: Annotated[bool, Option("--timeline", help="Draw the timeline of a simulated failure.")] = False,
     model: ModelOption = None,
@@ -96,8 +96,8 @@ def show(
     For a failure of simulated nodes, the default is the violation and the source of its suspected cause, or else of
     the step where it showed. In a timeline, time runs down, with one column per process. Faults span all columns, the
     operations of the counterexample have bold lines, and pending operations have an open end. A transaction shows its
-    micro-operations at its invocation, and its reads at its completion. A run of `stress` also shows its source lines,
-    and a run of a service its traffic and output.
+    micro-operations at its invocation, and its reads at its completion. A run of `stress` also shows its source lines.
+    For a failure of a service, the default is the violation and the main operations, faults, output and traffic.
     """
     start_quickly()
     from ..checkers.assessment import Question
@@ -139,7 +139,11 @@ def show(
         output.show(lambda: summary)
     else:
         has_steps = all or (view != View() and not timeline)
-        output.show(lambda: _render(report_input, view, account))
+        has_failure = any(verdict["anomaly"] for verdict in report_input.verdicts)
+        if account and has_failure and view == View() and not (timeline or machine):
+            output.show(lambda: _render_service_failure(report_input, has_details=details))
+        else:
+            output.show(lambda: _render(report_input, view, account))
         output.show(lambda: _render_after_timeline(report_input, view, has_steps=has_steps))
     if output.json:  # expensive: it contains every event
         output.emit_json(report_input.to_json())
@@ -271,19 +275,13 @@ def _render_after_timeline(report_input: ReportInput, view: View, *, has_steps: 
     return Passage(*parts)
 
 
-def _render(report_input: ReportInput, view: View, account: list[Entry]) -> RenderableType:
-    from rich.console import Group
-    from rich.text import Text
-
-    from ..reports.text import indented, subject, tally, unwrapped
-    from ..reports.timeline import HistoryTimeline
+def _render_verdicts(report_input: ReportInput) -> list[RenderableType]:
+    from ..reports.text import indented, subject
     from ..reports.verdicts import refuted_variant_notes, render_frontier, render_verdict
-    from ..usercode.ownership import display_path
 
     plan = report_input.plan
     about = f"about {subject(plan.system, plan.variant, plan.mutants)}" if plan else ""
     requested = {verdict.get("consistency") for verdict in report_input.verdicts}
-    outcomes = [verdict["verdict"] for verdict in report_input.claim_verdicts]
     explanations: list[RenderableType] = [
         render_verdict(verdict.get("claim", report_input.path), verdict, about)
         for verdict in report_input.claim_verdicts
@@ -296,13 +294,40 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
         from ..harness.threads.reporting.rows import format_rows
 
         explanations.append(indented(format_rows(report_input.stress.interleaving)))
-    if account:
-        from ..reports.services.brief import fold_background, fold_repeats
-        from ..reports.services.terminal import AccountText
+    return explanations
 
-        if view.since_ns is None and view.until_ns is None:
-            account = [*fold_background([*fold_repeats(account)])]
-        explanations = [AccountText(account), Text(), *explanations]
+
+def _render_totals(report_input: ReportInput) -> RenderableType:
+    from ..reports.text import tally, unwrapped
+    from ..usercode.ownership import display_path
+
+    outcomes = [verdict["verdict"] for verdict in report_input.claim_verdicts]
+    return unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}")
+
+
+def _render_service_failure(report_input: ReportInput, *, has_details: bool) -> RenderableType:
+    from rich.console import Group
+
+    from ..reports.services.terminal import render_account
+
+    events = render_account(report_input.account, has_details=has_details)
+    return Group(*_render_verdicts(report_input), *events, _render_totals(report_input))
+
+
+def _render(report_input: ReportInput, view: View, account: list[Entry]) -> RenderableType:
+    from rich.console import Group
+    from rich.text import Text
+
+    from ..reports.timeline import HistoryTimeline
+
+    explanations = _render_verdicts(report_input)
+    if account:
+        from ..reports.services.terminal import AccountText, render_account
+
+        if view.whole or view.since_ns is not None or view.until_ns is not None:
+            explanations = [AccountText(account), Text(), *explanations]
+        else:
+            explanations = [*render_account(account, has_details=True), Text(), *explanations]
     drawing = HistoryTimeline(
         report_input.history,
         marked=report_input.marked,
@@ -311,4 +336,4 @@ def _render(report_input: ReportInput, view: View, account: list[Entry]) -> Rend
         view=view,
         names=report_input.transaction_names,
     )
-    return Group(drawing, Text(), *explanations, unwrapped(f"{display_path(report_input.path)}: {tally(outcomes)}"))
+    return Group(drawing, Text(), *explanations, _render_totals(report_input))

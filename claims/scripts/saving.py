@@ -38,7 +38,9 @@ def save_script(plan: Plan, history: History, found: FoundSystem, store: Store) 
     """
     assert plan.script is not None
     is_short = plan.script.events <= RECORDED_EVENTS_MAX
-    run = run_plan(plan, found.system, trace="full" if is_short else "notes")
+    # A service has no steps, which are costly to record, and only a full trace has its output.
+    is_recorded = is_short or plan.python is not None
+    run = run_plan(plan, found.system, trace="full" if is_recorded else "notes")
     if list(run.evidence.history) != list(history):
         raise NondeterministicRun(
             plan.system,
@@ -50,7 +52,7 @@ def save_script(plan: Plan, history: History, found: FoundSystem, store: Store) 
     name = name_test_run("script", plan)
     saved = store.with_source(plan, name, found.origin)
     steps = None
-    if is_short:
+    if is_recorded:
         steps = record_steps(run, found.system, verdicts)
     elif not found.origin:  # `show` would otherwise print a replay command
         steps = StepRecord(limitation=f"Only a replay records the steps of a long script; {NO_REPLAY}.")

@@ -32,13 +32,15 @@ CRASH_TEXTS: Final = {
     "power-loss": "power loss: unsynced writes may be lost",
 }
 
+JSON_FIELDS: Final = {"time_ns", "kind", "text", "machine", "to", "connection", "arrived_ns", "losses", "is_marked"}
+
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
-    """One line of an account.
+    """One line of an account. JSON has the fields up to `is_marked`.
 
     Attributes:
         time_ns, text: The time and the description.
-        kind: `operation`, `fault`, `lifecycle`, `output`, `connection`, `data`, `arrival`, `framing` or `folded`.
+        kind: `operation`, `fault`, `lifecycle`, `output`, `connection`, `data`, `arrival` or `framing`.
         machine, to: The machine or sender, and the receiver. Each is empty if there is none.
         connection: The number of the TCP connection, or None.
         arrived_ns: When the traffic arrived, or None.
@@ -48,11 +50,15 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         is_setup: Whether it opens or closes a connection in the normal way.
         is_crash: Whether it is a crash of any kind.
         is_exit: Whether it is a crash that no fault injected.
+        is_restart: Whether it is a restart.
+        is_error: Whether it is the end of an operation that failed, or whose outcome is unknown.
+        action: The action of an operation, or "".
         binary_size: The number of bytes of the binary data that it shows, or 0.
+        count, repeats: In a brief account, the number of entries that were folded into it, and their description.
     """
 
     time_ns: int
-    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival", "framing", "folded"]
+    kind: Literal["operation", "fault", "lifecycle", "output", "connection", "data", "arrival", "framing"]
     text: str
     machine: str = ""
     to: str = ""
@@ -64,13 +70,26 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     is_setup: bool = False
     is_crash: bool = False
     is_exit: bool = False
+    is_restart: bool = False
+    is_error: bool = False
+    action: str = ""
     binary_size: int = 0
+    count: int = 1
+    repeats: str = ""
 
     def to_json(self) -> dict[str, Any]:
         """Return the entry as a JSON object."""
         fields = msgspec.to_builtins(self).items()
-        internal = {"is_invocation", "is_setup", "is_crash", "is_exit", "binary_size"}
-        return {name: value for name, value in fields if name not in internal}
+        return {name: value for name, value in fields if name in JSON_FIELDS}
+
+    @property
+    def is_injected(self) -> bool:
+        """Whether it is the start or the end of a fault, or a crash that a fault caused."""
+        return self.kind == "fault" or (self.is_crash and not self.is_exit)
+
+    @property
+    def is_traffic(self) -> bool:
+        return self.kind in {"connection", "data", "arrival"}
 
     @property
     def time(self) -> str:
@@ -90,6 +109,11 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
         if self.arrived_ns is not None:
             parts.append("resent, " * bool(parts) + f"arrives {format_time(self.arrived_ns)}")
         return "; ".join(parts) or "still in transit"
+
+    @property
+    def remark(self) -> str:
+        """What follows the text in parentheses, or ""."""
+        return "; ".join(filter(None, [self.delivery, self.repeats]))
 
 
 Ranked: TypeAlias = Iterator[tuple[float, Entry]]
@@ -133,11 +157,13 @@ def _operations(history: History, trace: Trace, marked: Collection[int]) -> Rank
             machine=machine_of(each),
             text=f"calls {call}",
             is_marked=is_marked,
+            action=each.action,
         )
         yield -1, replace(entry, is_invocation=True)
         if each.completed_ns is not None:
             rank = -1 if starts.get((machine_of(each), each.completed_ns), -1) > each.invocation else len(trace)
-            yield rank, replace(entry, time_ns=each.completed_ns, text=f"{call} -> {_format_outcome(each)}")
+            text = f"{call} -> {_format_outcome(each)}"
+            yield rank, replace(entry, time_ns=each.completed_ns, text=text, is_error=each.outcome is not Kind.OK)
 
 
 def _faults(history: History) -> Ranked:
@@ -167,7 +193,8 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
                 entry = Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
                 yield position, replace(entry, is_crash=True, is_exit=is_exit)
             case "restart", _:
-                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts")
+                entry = Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts", is_restart=True)
+                yield position, entry
 
 
 def _traffic(trace: Trace) -> Ranked:

@@ -11,8 +11,6 @@ from upheld.histories.steps import Change, Effect, Step, StepRecord
 from upheld.histories.trace import Trace
 from upheld.reports.idle_steps import find_idle_steps
 from upheld.reports.inputs import load_run
-from upheld.reports.services.account import Entry
-from upheld.reports.services.brief import fold_background, fold_repeats, select_entries
 from upheld.reports.step_listing import listing_rows
 from upheld.reports.step_terms import reword_steps
 from upheld.reports.step_text import format_change
@@ -62,23 +60,6 @@ def test_values_of_a_lab_are_shown_as_in_go() -> None:
     assert describe(StoredJson(b'"AwQABA=="')) == "<4 bytes of gob>"
     assert describe(StoredJson(b'"Ajax"')) == "'Ajax'"
     assert format_change(Change((".log.*.Term", "[2]"), "1", "2")) == "log[2].Term: 1 -> 2"
-
-
-def test_repeated_traffic_of_a_service_is_folded_until_something_happens() -> None:
-    ping = Entry(time_ns=0, kind="data", text="ping", machine="n1", to="n2")
-    crash = Entry(time_ns=0, kind="lifecycle", text="crash", machine="n2")
-    assert [each.kind for each in fold_repeats([*[ping] * 20, crash, ping])] == ["data", "folded", "lifecycle", "data"]
-
-
-def test_long_logs_of_a_service_are_folded_unless_they_explain_its_exit() -> None:
-    logs = [Entry(time_ns=0, kind="output", text="x" * length, machine="n1") for length in range(40)]
-    killed = Entry(time_ns=0, kind="lifecycle", text="crash", machine="n1")
-    exited = Entry(time_ns=0, kind="lifecycle", text="crash", machine="n1", is_exit=True)
-    summary, *rest = fold_background([*logs, killed])
-    assert (summary.text, rest) == ("... 40 lines of output (--time lists all)", [logs[-1], killed])
-    assert list(fold_background([*logs, exited])) == [*logs, exited]
-    assert select_entries([*logs, killed]) == [*logs[-4:], killed]
-    assert select_entries([*logs[:10], killed]) == [*logs[:10], killed]
 
 
 def test_a_disk_key_that_resembles_a_wait_keeps_its_name() -> None:

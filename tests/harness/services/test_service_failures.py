@@ -13,6 +13,8 @@ from rich.console import Console
 
 from upheld.histories.trace import TRANSPORT
 from upheld.reports.inputs import load_run
+from upheld.reports.services import terminal
+from upheld.reports.services.brief import ENTRIES_MAX
 from upheld.reports.services.terminal import AccountText
 
 pytestmark = pytest.mark.linux("runs simulated services")
@@ -74,6 +76,17 @@ def test_show_lists_the_account_in_order(upheld, saved):
     filtered = upheld("show", saved, "--machine", "c1").out
     assert "PUT /y" in filtered
     assert "PUT /x" not in filtered
+
+
+@pytest.mark.slow
+def test_show_starts_with_the_verdict_and_lists_everything_on_request(upheld, saved, monkeypatch):
+    monkeypatch.setattr(terminal, "WHOLE_MARGIN", -ENTRIES_MAX)
+    brief = upheld("show", saved).out
+    assert re.search(r"\A. refuted.*restarts.*left out: .*--all lists", brief, re.DOTALL)
+    assert "connect to port" not in brief
+    assert "connect to port" in upheld("show", saved, "--all").out
+    assert "connect to port" in upheld("show", saved, "--time", "0s..1s").out
+    assert "┏" in upheld("show", saved, "--timeline").out
 
 
 @pytest.mark.slow
