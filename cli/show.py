@@ -139,7 +139,7 @@ def show(
         output.show(lambda: summary)
     else:
         has_steps = all or (view != View() and not timeline)
-        has_failure = any(verdict["anomaly"] for verdict in report_input.verdicts)
+        has_failure = any(verdict["verdict"] != "upheld" for verdict in report_input.verdicts)
         if account and has_failure and view == View() and not (timeline or machine):
             output.show(lambda: _render_service_failure(report_input, has_details=details))
         else:

@@ -11,6 +11,7 @@ from hypothesis import Phase, settings
 from hypothesis.stateful import rule
 
 from upheld import NodeRaised, OutcomeUnknown, SimulatedCluster, UsageError
+from upheld.claims.scripts import saving
 from upheld.claims.scripts.tracking import track
 from upheld.harness.services import channel
 from upheld.harness.services.host import close_servers, sharing_servers
@@ -272,3 +273,11 @@ def test_a_machine_checks_durability() -> None:
     run_machine("PERSISTENT", 5, "durable")
     with pytest.raises(AssertionError, match=r"(?m)^refuted: durable"):
         run_machine("VOLATILE", 100, "durable")
+
+
+def test_a_long_script_is_saved_with_its_traffic(upheld, monkeypatch, tmp_path):
+    monkeypatch.setattr(saving, "RECORDED_EVENTS_MAX", 0)
+    with cluster_of("SINGLE") as cluster:
+        cluster.call("put", "x", 1)
+        folder = cluster.save(tmp_path)
+    assert "connect to port" in upheld("show", folder).out
