@@ -56,6 +56,7 @@ class Ranking:
         self.invocations: dict[int, int] = {}
         self._ends: dict[int, int] = {}
         self._pair_operations()
+        self._crashes = self._pair_restarts()
 
         marked = [index for index, entry in enumerate(entries) if entry.is_marked]
         exits = [index for index, entry in enumerate(entries) if entry.is_exit]
@@ -84,20 +85,33 @@ class Ranking:
                 if entry.kind == "operation" and not entry.is_invocation:
                     self._ends[running.pop(client)] = index
 
+    def _pair_restarts(self) -> dict[int, int]:
+        """Return the index of the crash before each restart."""
+        crashes = {}
+        latest: dict[str, int] = {}
+        for index, entry in enumerate(self._entries):
+            if entry.is_crash:
+                latest[entry.machine] = index
+            elif entry.is_restart and entry.machine in latest:
+                crashes[index] = latest[entry.machine]
+        return crashes
+
     def _rank(self, candidates: Iterable[Candidate]) -> list[Group]:
         groups: dict[Hashable, Group] = defaultdict(list)
         penalties: dict[Hashable, int] = {}
         for index, key, penalty in candidates:
             groups[key].append(index)
             penalties[key] = min(penalty, penalties.get(key, penalty))
-        by_distance = sorted(groups, key=lambda key: (self._measure_distance(groups[key][0]), -groups[key][0]))
+        # A restart ranks right after its crash, or the node would seem to stay down.
+        origins = {key: self._crashes.get(group[0], group[0]) for key, group in groups.items()}
+        by_distance = sorted(groups, key=lambda key: (self._measure_distance(origins[key]), -origins[key]))
         # Something of another kind says more than a second example does.
-        seen: set[Shape] = set()
+        seen: set[tuple[Shape, Shape]] = set()
         for key in sorted(by_distance, key=penalties.__getitem__):
-            shape = self._shapes[groups[key][0]]
-            if shape in seen:
+            shapes = self._shapes[origins[key]], self._shapes[groups[key][0]]
+            if shapes in seen:
                 penalties[key] += 2
-            seen.add(shape)
+            seen.add(shapes)
         return [groups[key] for key in sorted(by_distance, key=penalties.__getitem__)]
 
     def _measure_distance(self, index: int) -> int:

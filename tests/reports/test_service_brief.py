@@ -125,6 +125,13 @@ def test_a_long_dump_keeps_its_first_error_and_its_end():
     assert {"panic: bad term", "exit status"} <= set(lines)
 
 
+def test_a_crash_is_shown_with_its_restart():
+    kill, restart = reboot(3, "n1")
+    later = [each for second in range(10, 90) for each in reboot(second, "n2")]
+    selected = select_entries([replace(kill, text="kill"), restart, *later, *READ])
+    assert [each.text for each in selected if each.machine == "n1"] == ["kill", "restarts"]
+
+
 def test_failed_operations_fold_until_the_next_fault():
     attempts = [each for second in (3, 4, 5, 7) for each in call(second, f"put({second})", "timeout")]
     assert select(*attempts, entry(6, "fault", "fault: pause"), kind="operation")[2:-2] == [
