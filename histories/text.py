@@ -1,6 +1,11 @@
 """Formats counts and untrusted text for messages, and splits lists of names."""
 
+import re
 from collections.abc import Iterable
+from typing import Final
+
+ERROR_WORDS: Final = re.compile(r"fatal|panic|error|exception", re.IGNORECASE)
+"""The words by which a line of a program's output reports an error."""
 
 
 def as_names(names: str | Iterable[str]) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ from itertools import takewhile
 from pathlib import Path
 from typing import Final
 
+from ...histories.text import ERROR_WORDS
 from ...histories.trace import OUTPUT, Trace
 from ..simulator.kernel import Kernel
 from .machine import OUTPUT_SUFFIX
@@ -21,7 +22,6 @@ READ_BYTES_MAX: Final = 1 << 22
 COLOR: Final = re.compile(r"\x1b\[[0-9;]*m")
 
 QUOTED_LINES: Final = 15
-ERROR_WORDS: Final = re.compile(r"fatal|panic|error|exception", re.IGNORECASE)
 
 
 def quote_first_process(trace: Trace, node: str) -> list[str]:

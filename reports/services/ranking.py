@@ -13,7 +13,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
-from ...harness.services.output import ERROR_WORDS
+from ...histories.text import ERROR_WORDS
 from .account import Entry
 from .repeats import Shape, compute_shape
 
