@@ -77,6 +77,7 @@ nav:
   - Other code:
       - Other languages: languages.md
       - Go with goroutines: goroutines.md
+      - Python services: python-services.md
       - Go servers: go-servers.md
       - Executables: executables.md
       - Threads: stress.md

@@ -29,6 +29,7 @@ MARKS = {
     "CONTRIBUTING.md": [pytest.mark.long],
     "executables.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("redis-server"), reason="needs Redis")],
     "go-servers.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")],
+    "python-services.md": [pytest.mark.long],
     "servers.md": [pytest.mark.long],
     "services.md": [pytest.mark.long],
     "trace-validation.md": [pytest.mark.long],
