@@ -87,8 +87,8 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
             write(step)
             continue
         command, _, output_file = step.command.partition(" > ")
-        # A process loads the implementation of a suite only once, so it would miss a tutorial's edits.
-        needs_process = is_tutorial or PACKAGE_COPY.exists()
+        # A process loads the implementation of a suite only once, so it would miss a page's edits.
+        needs_process = is_tutorial or page.name == "conformance.md" or PACKAGE_COPY.exists()
         status, out, err = run(command, None if needs_process else upheld)
         assert status in VERDICTS, f"{command}\n{out}\n{err}"
         assert "Traceback" not in err, f"{command}\n{err}"
