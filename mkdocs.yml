@@ -88,6 +88,7 @@ nav:
       - Formats: formats.md
       - Transactions and SQL: transactions.md
       - Your own models: models.md
+      - Dependency graphs: graphs.md
   - Specifications:
       - Model checking: model-checking.md
       - Driving code: model-based-testing.md
@@ -102,6 +103,7 @@ nav:
           - reference/check-consistency.md
           - reference/run.md
           - reference/plans.md
+          - reference/scripts.md
           - reference/conform.md
           - reference/services.md
           - reference/service-commands.md
