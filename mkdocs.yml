@@ -102,6 +102,7 @@ nav:
           - reference/check-versioned.md
           - reference/check-consistency.md
           - reference/run.md
+          - reference/explanations.md
           - reference/plans.md
           - reference/scripts.md
           - reference/conform.md

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import ast
 import re
+import shutil
 import textwrap
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any, NamedTuple
 
+ROOT = Path(__file__).resolve().parents[2]
 BLOCK = re.compile(
     r'^```(?P<language>\w*)(?: title="(?P<title>[^"]*)")?\n(?P<content>(?s:.*?))^```\n'
     r"(?:\n<!-- show: (?P<selection>.*) -->\n)?"
@@ -61,6 +64,14 @@ def read_steps(page: str) -> list[Step]:
                 )
             steps += [step for step in commands if step.command.split()[0] not in NOT_RUN]
     return steps
+
+
+def copy_corpus_files(command: str, folder: Path) -> None:
+    """Copy the files of the corpus that a command names into `folder`, because a reader runs it in a checkout."""
+    for word in command.split():
+        if word.startswith("histories/corpus/"):
+            (folder / word).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / word, folder / word)
 
 
 def replace_definition(source: str, name: str, definition: str) -> str:

@@ -15,7 +15,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from doc_pages import Step, apply_diff, read_steps, render_output, replace_definition, replace_outputs
+from doc_pages import (
+    Step,
+    apply_diff,
+    copy_corpus_files,
+    read_steps,
+    render_output,
+    replace_definition,
+    replace_outputs,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 VERDICTS = {0, 1, 3}
@@ -87,6 +95,7 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
             write(step)
             continue
         command, _, output_file = step.command.partition(" > ")
+        copy_corpus_files(command, Path.cwd())
         # A process loads the implementation of a suite only once, so it would miss a page's edits.
         needs_process = is_tutorial or page.name == "conformance.md" or PACKAGE_COPY.exists()
         status, out, err = run(command, None if needs_process else upheld)
