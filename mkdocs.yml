@@ -46,6 +46,7 @@ nav:
   - 1. Run the suites:
       - Verify and the tox suites: verify.md
       - The guide's chapters:
+          - guide/index.md
           - CAP theorem: guide/cap.md
           - Consensus algorithms: guide/consensus.md
           - Data replication: guide/replication.md

@@ -12,6 +12,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
+from pathlib import Path
 from typing import Final
 
 from upheld.checkers.traces.refines import mappings_of
@@ -21,6 +22,8 @@ from upheld.claims.guide import CHAPTERS, OVERSTATEMENTS, SECTIONS, Section, sec
 from upheld.claims.guide_causes import KIND_NAMES, NOT_SIMULATED, Cause, all_causes, causes_of
 from upheld.claims.registry import open_registry
 from upheld.specs.protocols.registry import PROTOCOL_MODULES, specification
+
+ROOT: Final = Path(__file__).resolve().parents[1]
 
 REGISTRY: Final = open_registry()
 
@@ -67,11 +70,20 @@ def format_system(name: str) -> str:
 
     claims = [claim for claim in REGISTRY.claims_of(name) if REGISTRY.is_about(claim, "reference")]
     mutants = system.variant("reference").mutants
-    specifications = ", ".join(f"`{each}`" for each in specifications_of(name)) or "none"
     assert fnmatch.filter(all_suites(), SUITES[name]), f"there is no suite {SUITES[name]}"
     lines.append(f"- Claims: {len(claims)}, listed by `upheld list claims {name}`. Mutants: {len(mutants)}.")
-    lines.append(f"- Specification: {specifications}. [Suite](../conformance.md) for your own: `{SUITES[name]}`.")
+    lines += [format_specification(each) for each in specifications_of(name)]
+    lines.append(f"- [Suite](../conformance.md) for your own: `{SUITES[name]}`.")
     return "\n".join(lines)
+
+
+def format_specification(name: str) -> str:
+    """Return a list item with the files of a specification, and the command that model-checks it."""
+    module = PROTOCOL_MODULES[name]
+    python = f"specs/protocols/{module}.py"
+    tla = f"specs/tla/{module.title().replace('_', '')}.tla"
+    assert (ROOT / tla).is_file(), f"there is no file {tla}"
+    return f"- Specification: `{python}` and `{tla}`; run `upheld spec explore {name}`."
 
 
 def format_claims(term: str) -> str:
@@ -127,7 +139,7 @@ def format_bug_list() -> str:
     for name in CHAPTERS:
         chapter = section_named(name)
         own = [cause for cause in bugs if section_of_system(cause.system).chapter == chapter.chapter]
-        lines.append(f"- [{chapter.title}](guide/{name}.md){'' if own else ': none.'}")
+        lines.append(f"- [{chapter.title}]({name}.md){'' if own else ': none.'}")
         for cause in own:
             label = "" if cause.results else f" ({NOT_SIMULATED.capitalize()}.)"
             lines.append(f"    - {cause.summary}{label}")
@@ -139,7 +151,7 @@ def format_overstatements() -> str:
     rows = []
     for name, words in OVERSTATEMENTS.items():
         chapter = REGISTRY.claim(name).chapter
-        quotation = f'"{words}" ([chapter {section_of(REGISTRY.claim(name)).chapter}](guide/{chapter}.md))'
+        quotation = f'"{words}" ([chapter {section_of(REGISTRY.claim(name)).chapter}]({chapter}.md))'
         cause = causes_of(name)["as-stated"]
         rows.append((quotation, f"{cause.summary} {cause.details}", format_results(cause)))
     return format_table(("The guide says", "What happens", "Command"), rows)

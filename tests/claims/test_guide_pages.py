@@ -19,7 +19,7 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 GENERATOR = runpy.run_path(str(DOCS / "guide_tables.py"))
 REGISTRY = open_registry()
 CHAPTERS = {chapter: DOCS / "guide" / f"{chapter}.md" for chapter in REGISTRY.chapters}
-PAGES = [DOCS / "verify.md", *CHAPTERS.values()]
+PAGES = [DOCS / "guide" / "index.md", *CHAPTERS.values()]
 
 
 def read(*pages: Path) -> str:
