@@ -38,7 +38,8 @@ def files_of(folder: Path, pattern: str) -> dict[Path, bytes]:
 
 
 def test_the_readme(linux: Any, windows: Any) -> None:
-    steps = runpy.run_path(str(ROOT / "tests/cli/doc_pages.py"))["read_steps"]((ROOT / "README.md").read_text())
+    doc_pages = runpy.run_path(str(ROOT / "tests/cli/doc_pages.py"))
+    steps = doc_pages["read_steps"]((ROOT / "README.md").read_text())
     compared = 0
     for step in steps:
         if step.command in NEEDS_LINUX:
@@ -47,6 +48,8 @@ def test_the_readme(linux: Any, windows: Any) -> None:
             for machine in (linux, windows):
                 (machine.folder / step.title).write_text(step.content)
         elif step.command.startswith("upheld ") and step.command.split()[1] not in {"verify", *NEEDS_POSIX}:
+            for machine in (linux, windows):
+                doc_pages["copy_corpus_files"](step.command, machine.folder)
             assert verdicts_of(windows, step.command) == verdicts_of(linux, step.command), step.command
             compared += 1
     assert compared
