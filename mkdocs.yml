@@ -43,58 +43,57 @@ validation:
 # The only table of contents. A nested list holds a page and, after it, its subpages.
 nav:
   - Start here: index.md
-  - 1. Run the suites:
-      - Verify and the tox suites: verify.md
-      - The guide's chapters:
+  - Manual:
+      - Run the suites: verify.md
+      - Read a failure: first-failure.md
+      - Debug a failure: debugging.md
+      - Collect failure histories: failure-histories.md
+      - Test from Python: python.md
+      - Plug in a node: conformance.md
+      - Write your own claims: node.md
+      - Plug in a server: services.md
+      - Build a Raft: tutorial.md
+  - Other tools:
+      - Choosing how to plug in: choosing.md
+      - pytest and CI: pytest.md
+      - Distinct failures: failures.md
+      - Servers:
+          - Python services: python-services.md
+          - Go servers: go-servers.md
+          - Executables: executables.md
+          - Real processes: servers.md
+      - Other code:
+          - Other languages: languages.md
+          - Go with goroutines: goroutines.md
+          - Test a Raft in Go: tutorial-go.md
+          - Raft labs: suites/raft-labs.md
+          - Maelstrom: maelstrom.md
+          - Threads: stress.md
+      - Histories:
+          - Recording: recording.md
+          - Formats: formats.md
+          - Transactions and SQL: transactions.md
+          - Your own models: models.md
+          - Dependency graphs: graphs.md
+      - Specifications:
+          - Model checking: model-checking.md
+          - Driving code: model-based-testing.md
+          - Validating traces: trace-validation.md
+  - Reference:
+      - The guide:
           - guide/index.md
           - CAP theorem: guide/cap.md
           - Consensus algorithms: guide/consensus.md
           - Data replication: guide/replication.md
           - Sharding strategies: guide/sharding.md
           - Eventual consistency: guide/convergence.md
-      - Verdicts and options: verdicts.md
-  - 2. Inspect a failure:
-      - First failure: first-failure.md
-      - Debugging: debugging.md
-      - Failure histories: failure-histories.md
-  - 3. Test from Python:
-      - From Python: python.md
-      - pytest and CI: pytest.md
-  - 4. Plug in your code:
-      - Choosing how to plug in: choosing.md
-      - Services: services.md
-      - Nodes: node.md
       - Suites:
-          - conformance.md
-          - failures.md
           - suites/consensus.md
           - suites/raft-log.md
-          - suites/raft-labs.md
           - suites/stores.md
           - suites/sharding.md
           - suites/crdts.md
-      - Build a Raft: tutorial.md
-      - Test a Raft in Go: tutorial-go.md
-  - Other code:
-      - Other languages: languages.md
-      - Go with goroutines: goroutines.md
-      - Python services: python-services.md
-      - Go servers: go-servers.md
-      - Executables: executables.md
-      - Threads: stress.md
-      - Maelstrom: maelstrom.md
-      - Servers: servers.md
-  - Histories:
-      - Recording: recording.md
-      - Formats: formats.md
-      - Transactions and SQL: transactions.md
-      - Your own models: models.md
-      - Dependency graphs: graphs.md
-  - Specifications:
-      - Model checking: model-checking.md
-      - Driving code: model-based-testing.md
-      - Validating traces: trace-validation.md
-  - Reference:
+      - Verdicts and options: verdicts.md
       - Rules by command:
           - reference/index.md
           - reference/verdicts.md
@@ -136,9 +135,9 @@ nav:
           - reference/faults.md
           - reference/formats.md
           - reference/results.md
-  - About:
-      - Bugs in real software: bugs.md
-      - Comparison: comparison.md
-      - Performance: performance.md
-      - Algorithms: algorithms.md
-      - Extending: extending.md
+      - About:
+          - Bugs in real software: bugs.md
+          - Comparison: comparison.md
+          - Performance: performance.md
+          - Algorithms: algorithms.md
+          - Extending: extending.md
