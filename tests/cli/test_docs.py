@@ -89,8 +89,6 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
         assert upheld("examples").status == 0
     blocks = {}
     for step in read_steps(text):
-        if "from aiohttp import" in step.content:
-            pytest.importorskip("aiohttp")  # only here, so that the earlier examples of the page run without it
         if not step.command:
             write(step)
             continue
