@@ -15,7 +15,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from doc_pages import Step, apply_diff, read_steps, render_output, replace_definition, replace_outputs
+from doc_pages import (
+    Step,
+    apply_diff,
+    copy_corpus_files,
+    read_steps,
+    render_output,
+    replace_definition,
+    replace_outputs,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 VERDICTS = {0, 1, 3}
@@ -29,6 +37,7 @@ MARKS = {
     "CONTRIBUTING.md": [pytest.mark.long],
     "executables.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("redis-server"), reason="needs Redis")],
     "go-servers.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")],
+    "python-services.md": [pytest.mark.long],
     "servers.md": [pytest.mark.long],
     "services.md": [pytest.mark.long],
     "trace-validation.md": [pytest.mark.long],
@@ -80,14 +89,13 @@ def test_what_a_page_shows_is_what_happens(page: Path, upheld: Callable[..., Any
         assert upheld("examples").status == 0
     blocks = {}
     for step in read_steps(text):
-        if "from aiohttp import" in step.content:
-            pytest.importorskip("aiohttp")  # only here, so that the earlier examples of the page run without it
         if not step.command:
             write(step)
             continue
         command, _, output_file = step.command.partition(" > ")
-        # A process loads the implementation of a suite only once, so it would miss a tutorial's edits.
-        needs_process = is_tutorial or PACKAGE_COPY.exists()
+        copy_corpus_files(command, Path.cwd())
+        # A process loads the implementation of a suite only once, so it would miss a page's edits.
+        needs_process = is_tutorial or page.name == "conformance.md" or PACKAGE_COPY.exists()
         status, out, err = run(command, None if needs_process else upheld)
         assert status in VERDICTS, f"{command}\n{out}\n{err}"
         assert "Traceback" not in err, f"{command}\n{err}"
