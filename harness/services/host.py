@@ -157,6 +157,12 @@ class ServiceHost:
         if machine := _STATE.run.machines.get(node):
             machine.on_crash()
 
+    def end_other_processes(self, node: str) -> None:
+        """End the processes of all other machines without a crash, so that they are not restarted."""
+        for name, machine in _STATE.run.machines.items():
+            if name != node:
+                machine.end_process()
+
     def pause(self, node: str, *, is_paused: bool) -> None:
         """Do nothing: a process runs only while it handles an event."""
 

@@ -216,6 +216,7 @@ class Measurer:
         cluster = cluster_of(service)
         return Probe(
             system=self.tested_system,
+            host=self._host,
             plan=plan,
             samples=samples,
             renews_values=has_standard_workload and model is not None and can_repeat_freely(model, samples),

@@ -36,15 +36,15 @@ class _WatchedHistory(HistoryBuilder):
         return index
 
     def stops_at(self, note: Note) -> bool:
-        """Return whether to stop at this note. Clients send nothing to a cluster that crashes before it is ready."""
-        return note.kind == "crash" and bool(self._kernel.why_not_ready) and self._is_done_now()
+        """Return whether to stop at this note. A node may crash long before the next operation, if there is one."""
+        return note.kind == "crash" and self._is_done_now()
 
     def _is_done_now(self) -> bool:
         return self._is_done(evidence_of(self._kernel, self._kernel.plan))
 
 
 def run_until(plan: Plan, system: System, is_done: Callable[[Evidence], bool]) -> Run:
-    """Run a plan, and stop it once `is_done` holds after an operation, or after a crash during the start."""
+    """Run a plan, and stop it once `is_done` holds after an operation, or after a crash."""
     history = _WatchedHistory(is_done)
     return Simulator(system, watch=history.stops_at, history=history, on_begin=history.attach).run(plan)
 

@@ -5,6 +5,9 @@ comes from what clients see after the start, and after the restart of a node.
 
 Each probe polls the service in one run, and stops when it has its answer. If the service never becomes ready in that way,
 for example because an early request broke a client, it is started afresh after longer and longer waits.
+
+A node that exits at its start may be waiting for a peer, or for some time to pass. If it has not used the network, it cannot
+be waiting for a peer. It then gets its time in a run without the other nodes, which costs little.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from statistics import median_high
+from textwrap import fill
 from typing import Any, Final, NamedTuple, Self
 
 from msgspec.structs import replace
@@ -23,16 +27,19 @@ from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
 from ....histories.text import escape
+from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
 from ..diagnostics import NO_ANSWER, describe_unreachable, describe_waiting
+from ..host import ServiceHost
 from ..output import quote_first_process
 from ..transport import splits_writes
 from .polling import ending_at, run_until
 from .samples import with_unique_values
+from .start_failures import find_down, find_isolated_down, find_unready, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -40,6 +47,8 @@ ALL_DOWN_WAIT_NS: Final = 4 * SECOND
 
 With `time_scale`, the user may expect a slow start, so all of `STARTUP_WAITS_NS` are tried.
 """
+SUSPECT_EXITS: Final = 3
+"""The exits after which a node is run alone. Some servers exit once, after they have created their files."""
 STARTUP_POLLS_NS: Final = (50 * MS, 500 * MS, *(each * SECOND for each in (1, 2, 3, 4, 6, 8, 12, 20, 30, 40)))
 RECOVERY_POLLS_NS: Final = (
     *range(SECOND // 8, SECOND, SECOND // 8),
@@ -53,6 +62,10 @@ DOWNTIME_NS: Final = 100 * MS
 CALM_SCALES: Final = 8
 """The length of the run that looks for misdialed peers, in time scales. It is about that of the longest usual run."""
 
+MESSAGE_WIDTH: Final = 72
+"""With the name of the command before it, the first line fits in 80 columns."""
+
+CRASH_ADVICE: Final = "Check its command, settings and files. If it must be restarted for longer, set `time_scale`"
 USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
 COMMAND_ADVICE: Final = (
     "Check the command and the client, and list what it supports in `actions`. If the program has fixed ports, set "
@@ -78,6 +91,7 @@ class Probe:
 
     Attributes:
         system: The system that runs the service.
+        host: The host of its machines.
         plan: A plan without operations or faults.
         samples: A few operations of each action.
         renews_values: Whether a repeated sample gets new values, which makes the polls a valid workload.
@@ -85,12 +99,13 @@ class Probe:
         crashable: The nodes that may be restarted.
         scale_ns: The time scale that the user gave, or 0.
         advice: What to check if the service does not work for an unknown reason.
-        quotes_output: Whether the error then quotes a server's output, since there is no Python exception to show.
+        quotes_output: Whether the error then quotes a server's output even if no node is to blame.
         polled: The run in which `start` polled the service.
         startup: The run in which the service became ready, or the last attempt.
     """
 
     system: System
+    host: ServiceHost
     plan: Plan
     samples: Sequence[PlannedOperation]
     renews_values: bool
@@ -105,18 +120,24 @@ class Probe:
     def start(self) -> Self:
         """Run the service until it is ready, which the measurements need, and return this probe."""
         polls = [each for at_ns in STARTUP_POLLS_NS for each in self._round(at_ns)]
-        self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_startup_over)
+        self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_over_or_suspect)
+        if not self._is_startup_over(self.polled.evidence) and (suspect := _find_suspect(self.polled.evidence)):
+            self.startup = self._run_alone(suspect)
+            if suspect in find_isolated_down(self.startup.evidence):
+                return self
+            self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_startup_over)
         evidence = self.polled.evidence
-        if not evidence.history.operations and self._stays_down(evidence, _now_ns(evidence)):
-            return self  # no request can have caused the crashes, so a later one would not help
-        if not (first_programming_error(self.polled.errors) or self._works(evidence)):
+        if first_programming_error(self.polled.errors) or self._works(evidence):
+            return self
+        if self._may_have_asked_too_early(evidence):
             self.startup = self.start_repeatedly()
+        elif self._longest_wait_ns > STARTUP_WAITS_NS[-1]:
+            self.startup = self.start_repeatedly([self._longest_wait_ns])
         return self
 
-    def start_repeatedly(self) -> Run:
+    def start_repeatedly(self, waits_ns: Sequence[int] = STARTUP_WAITS_NS) -> Run:
         """Try the samples on each node in new runs, later and later, until each action succeeds. Return the last run."""
-        longer = [2 * self.scale_ns] if 2 * self.scale_ns > STARTUP_WAITS_NS[-1] else []
-        for wait_ns in (*STARTUP_WAITS_NS, *longer):
+        for wait_ns in sorted({*waits_ns, self._longest_wait_ns}):
             run = self._run(self._round(wait_ns), max(TIMEOUT_NS, wait_ns // 4))
             if first_programming_error(run.errors) or self._works(run.evidence):
                 break
@@ -189,7 +210,9 @@ class Probe:
         """Return a run without faults that is long enough for the nodes to open and dial all their ports."""
         operations = self._round(timing.startup_ns)
         last = replace(operations[0], at_ns=timing.startup_ns + CALM_SCALES * timing.scale_ns)
-        return self._poll([*operations, last], TIMEOUT_NS + timing.latency_ns, lambda seen: _now_ns(seen) >= last.at_ns)
+        return self._poll(
+            [*operations, last], TIMEOUT_NS + timing.latency_ns, lambda seen: latest_time_ns(seen) >= last.at_ns
+        )
 
     def uncontacted_nodes(self, timing: ServiceTiming) -> list[str]:
         """Return the nodes to which a connected client sends nothing, although its operation names them."""
@@ -216,15 +239,45 @@ class Probe:
         if first_programming_error(error for _, error in evidence.raised):
             return True
         if not self._works(evidence):
-            return self._stays_down(evidence, _now_ns(evidence))
+            return self._stays_down(evidence, latest_time_ns(evidence))
         # Every node gets every sample, which shows who accepts writes, and whether the others return them.
         write = next(each for each in _succeeded(evidence) if each.action == self.samples[0].action)
         tried = sum(each.invocation >= write.invocation for each in evidence.history.operations)
         return tried >= len(self.targets) * len(self.samples)
 
+    def _is_over_or_suspect(self, evidence: Evidence) -> bool:
+        return self._is_startup_over(evidence) or bool(_find_suspect(evidence))
+
+    @property
+    def _longest_wait_ns(self) -> int:
+        return max(STARTUP_WAITS_NS[-1], STARTUP_MARGIN * self.scale_ns)
+
     def _stays_down(self, evidence: Evidence, waited_ns: int) -> bool:
-        patience_ns = max(STARTUP_WAITS_NS[-1], STARTUP_MARGIN * self.scale_ns) if self.scale_ns else ALL_DOWN_WAIT_NS
-        return waited_ns >= patience_ns and len(_down_nodes(evidence)) == self.plan.nodes
+        patience_ns = self._longest_wait_ns if self.scale_ns else ALL_DOWN_WAIT_NS
+        return waited_ns >= patience_ns and len(find_down(evidence)) == self.plan.nodes
+
+    def _may_have_asked_too_early(self, evidence: Evidence) -> bool:
+        """Return whether the requests of a start that failed may be its cause. If not, a new start would repeat it."""
+        operations = evidence.history.operations
+        if not operations or find_isolated_down(evidence):
+            return False
+        if self._failing_actions(evidence):
+            return True
+        asked_ns = operations[0].invoked_ns or 0
+        crashed_before = {note.node for note in evidence.trace.of_kind("crash") if note.time < asked_ns}
+        return crashed_before.isdisjoint(find_down(evidence))
+
+    def _run_alone(self, node: str) -> Run:
+        """Give a node that exits without using the network the longest wait, and spare the cost of the others."""
+
+        def end_others(note: Note) -> bool:
+            if note.kind == "crash" and note.node == node:
+                self.host.end_other_processes(node)
+            return False
+
+        end_ns = self._longest_wait_ns
+        plan = replace(self.plan, phases=Phases(end_ns, end_ns, end_ns, end_ns))
+        return run_plan(plan, self.system, watch=end_others)
 
     def _poll(
         self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
@@ -243,42 +296,81 @@ class Probe:
         return run_plan(plan, self.system, **options)
 
     def _works(self, evidence: Evidence) -> bool:
-        return not (self._failing_actions(evidence) or _down_nodes(evidence))
+        return not (self._failing_actions(evidence) or find_down(evidence))
 
     def _failing_actions(self, evidence: Evidence) -> list[str]:
         return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(evidence)})
 
-    def _works_without_splits(self, plan: Plan) -> bool:
-        """Return whether this plan splits TCP writes, and the service works if it does not."""
+    def _repeat_without_splits(self, plan: Plan) -> Run | None:
+        """Return a run of the plan in which no TCP write is split, or None if the plan splits none."""
         if plan.whole_writes or not splits_writes(plan.seed):
-            return False
-        return self._works(run_plan(replace(plan, whole_writes=True), self.system).evidence)
+            return None
+        return run_plan(replace(plan, whole_writes=True), self.system, trace="full")
 
-    def _quote_output(self, run: Run) -> list[str]:
-        """Repeat a run with a full trace, and quote the first node that crashed, or else the first target."""
-        if not self.quotes_output:
-            return []
-        trace = run_plan(run.plan, self.system, trace="full").evidence.trace
-        crashed = (note.node for note in trace.of_kind("crash") if note.node in run.plan.node_ids)
-        return quote_first_process(trace, next(crashed, self.targets[0]))
+    def _quote_output(self, run: Run, node: str, traced: Run | None) -> list[str]:
+        """Quote the first process of a node, from a run with a full trace that failed too, or else from a new one."""
+
+        def is_restart(note: Note) -> bool:
+            return note.kind == "restart" and note.node == node
+
+        traced = traced or run_plan(run.plan, self.system, trace="full", watch=is_restart)
+        return quote_first_process(traced.evidence.trace, node)
 
     def _explain(self, run: Run) -> str:
-        actions = self._failing_actions(run.evidence)
-        failed = [each for each in run.evidence.history.operations if each.action in actions]
-        errors = Counter(str(each.error) for each in failed)
-        problem = (
-            f"{' and '.join(actions)} never succeeded" if actions else f"{_down_nodes(run.evidence)[0]} keeps crashing"
-        )
+        evidence = run.evidence
+        actions = self._failing_actions(evidence)
+        isolated = find_isolated_down(evidence)
+        down = isolated or find_down(evidence)
+        unready, why_unready = find_unready(evidence)
+        failed = [each for each in evidence.history.operations if each.action in actions]
+        advice = self.advice
+        if actions and len(find_down(evidence)) == self.plan.nodes:
+            problem = f"{_join_names(actions)} never succeeded"
+        elif down:
+            problem = f"{_join_names(down)} {'keeps' if len(down) == 1 else 'keep'} crashing"
+            advice = CRASH_ADVICE
+        elif why_unready:
+            problem = f"{unready or 'the cluster'} never became ready"
+        else:
+            problem = f"{_join_names(actions)} never succeeded"
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
-        lines = [
-            f"{problem} without faults, even {waited_s:g} s after the start",
-            *(f"The most common error: {text}" for text, _ in errors.most_common(1)),
-            *(describe_waiting(failed[-1], run.evidence) if failed else ()),
-            *(f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]),
-            *self._quote_output(run),
-            SPLIT_ADVICE if self._works_without_splits(run.plan) else describe_unreachable(run.evidence) or self.advice,
-        ]
-        return "\n".join(map(escape, lines))
+        lines = [f"{problem} without faults, even {waited_s:g} s after the start"]
+        if why_unready and not down:
+            lines.append(f"The reason: {why_unready}")
+        elif failed and not why_unready:
+            ((error, _),) = Counter(str(each.error) for each in failed).most_common(1)
+            lines += [f"The most common error: {error}", *describe_waiting(failed[-1], evidence)]
+        lines += [f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]]
+
+        unsplit = None if isolated else self._repeat_without_splits(run.plan)
+        if unsplit and self._works(unsplit.evidence):
+            advice = SPLIT_ADVICE
+            unsplit = None
+        else:
+            advice = describe_unreachable(evidence) or advice
+        crashed = [note.node for note in evidence.trace.of_kind("crash") if note.node in run.plan.node_ids]
+        blamed = [*down, *([unready] if unready else []), *crashed]
+        output = []
+        if blamed or self.quotes_output:
+            output = self._quote_output(run, blamed[0] if blamed else self.targets[0], unsplit)
+        return "\n".join([*map(_wrap, lines), *map(escape, output), _wrap(advice)])
+
+
+def _join_names(names: Sequence[str]) -> str:
+    *first, last = names
+    return f"{', '.join(first)} and {last}" if first else last
+
+
+def _wrap(sentence: str) -> str:
+    return fill(escape(sentence), MESSAGE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
+
+
+def _find_suspect(evidence: Evidence) -> str:
+    """Return a node that has exited several times without using the network while another has kept running, or ""."""
+    crashes = Counter(note.node for note in evidence.trace.of_kind("crash"))
+    if all(node in crashes for node in evidence.trace.nodes):
+        return ""
+    return next((node for node in find_isolated_down(evidence) if crashes[node] >= SUSPECT_EXITS), "")
 
 
 def _plan_error(message: str, run: Run) -> PlanError:
@@ -295,15 +387,3 @@ def _succeeded(evidence: Evidence) -> list[Operation]:
 
 def _is_answered(operation: Operation) -> bool:
     return operation.outcome is Kind.OK or not NO_ANSWER.search(str(operation.error or "timeout"))
-
-
-def _now_ns(evidence: Evidence) -> int:
-    """Return the time of the latest event or crash."""
-    crashes_ns = [note.time for note in evidence.trace.of_kind("crash")]
-    events_ns = [evidence.history[-1].time or 0] if evidence.history else []
-    return max(crashes_ns + events_ns, default=0)
-
-
-def _down_nodes(evidence: Evidence) -> list[str]:
-    latest = {note.node: note.kind for note in evidence.trace.of_kind("crash", "restart")}
-    return [node for node in evidence.trace.nodes if latest.get(node) == "crash"]

@@ -30,7 +30,7 @@ class SimulatedServers(list[Server]):
         """Wait until each server has passed the readiness check. Their ports are already open."""
         for server in self.servers:
             while ready and (problem := self._why_not_ready(server)):
-                LINK.emit("not_ready", f"for {server.name}, `ready` {problem}")
+                LINK.emit("not_ready", f"for {server.name}, `ready` {problem}", server.name)
                 time.sleep(READY_INTERVAL_S)
 
     def _why_not_ready(self, server: Server) -> str:

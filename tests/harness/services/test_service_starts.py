@@ -1,0 +1,124 @@
+"""The error for a node that never starts while the others run, and the slow starts that are no error."""
+
+import pytest
+
+from upheld import SimulatedCluster, UsageError
+from upheld.harness.simulator.run import Simulator
+from upheld.impl.node import SECOND
+
+pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
+
+SERVER = """
+import os, socket, sys, time
+
+node, port, first_host = sys.argv[1:]
+print("starting", node)
+{prelude}
+listener = socket.create_server(("", int(port)))
+while True:
+    with listener.accept()[0] as connection:
+        connection.sendall(b"!")
+"""
+DESCRIPTION = """
+import socket
+from upheld import Service
+
+def ask(call, server):
+    with socket.create_connection((server.host, server.port)) as connection:
+        connection.recv(1)
+    return False if call.action == "cas" else None
+
+SERVICE = Service.from_command("python server.py {{node}} {{port}} {{n1.host}}", ask, port=5000, nodes=2, {options})
+"""
+BAD_OPTION = "if node == 'n2': print('unknown option'); sys.exit(2)"
+DIAL_FIRST = "if node == 'n2' and socket.socket().connect_ex((first_host, 5000)): sys.exit(1)"
+WITH_READY = "ready=lambda server: True"
+
+
+@pytest.fixture
+def start(tmp_path):
+    def start(prelude, options=""):
+        (tmp_path / "server.py").write_text(SERVER.format(prelude=prelude))
+        (tmp_path / "starting.py").write_text(DESCRIPTION.format(options=options))
+        with SimulatedCluster(str(tmp_path / "starting.py")) as cluster:
+            return cluster.call("get", "x", at="n1")
+
+    return start
+
+
+@pytest.fixture
+def runs(monkeypatch):
+    made = []
+    run = Simulator.run
+    monkeypatch.setattr(Simulator, "run", lambda self, plan: made.append(run(self, plan)) or made[-1])
+    return made
+
+
+def error_of(start, prelude, options):
+    with pytest.raises(UsageError) as raised:
+        start(prelude, options)
+    message = str(raised.value)
+    assert max(map(len, f"upheld: {message}".splitlines())) <= 80
+    return " ".join(message.split())
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        pytest.param("", id="clients do not wait"),
+        pytest.param(f"{WITH_READY}, time_scale=2", id="clients wait for it"),
+        pytest.param("targets='n1'", id="clients do not use it"),
+    ],
+)
+def test_a_node_with_a_bad_option_is_reported_without_running_the_others_for_long(start, runs, options):
+    message = error_of(start, BAD_OPTION, options)
+    assert message.startswith("n2 keeps crashing without faults")
+    assert "n2 printed: starting n2 unknown option Check its command" in message
+    assert sum(each.ended_ns for each in runs if each.plan.operations) < SECOND
+    assert len(runs) == 3
+
+
+def test_the_other_nodes_do_not_run_while_a_node_is_tried_alone(start, runs):
+    error_of(start, f"{BAD_OPTION}\nwhile True: time.sleep(0.01)", "")
+    assert sum(each.event_count for each in runs) < 1_000
+
+
+def test_a_node_that_its_peer_never_answers_is_reported_after_one_wait(start, runs):
+    message = error_of(start, DIAL_FIRST.replace("5000", "5001"), "actions='get,put'")
+    assert message.startswith("n2 keeps crashing without faults")
+    assert "n2 printed: starting n2" in message
+    assert len(runs) == 2
+
+
+@pytest.mark.parametrize(
+    ("prelude", "options", "reason"),
+    [
+        pytest.param("if node == 'n2': port = 5001", WITH_READY, "nothing listens on the {port} of n2", id="closed"),
+        pytest.param("", "ready=lambda server: server.name != 'n2'", "for n2, `ready` returned false", id="unready"),
+    ],
+)
+def test_a_node_that_stays_alive_and_is_never_ready_is_quoted(start, runs, prelude, options, reason):
+    message = error_of(start, prelude, options)
+    assert message.startswith("n2 never became ready without faults")
+    assert reason in message
+    assert "n2 printed: starting n2" in message
+    assert len(runs) == 2
+
+
+def test_the_actions_that_never_succeed_are_listed(start):
+    assert error_of(start, "sys.exit(1)", "").startswith("append, cas, delete, get and put never succeeded")
+
+
+@pytest.mark.parametrize(
+    "prelude",
+    [
+        pytest.param(f"if node == 'n1': time.sleep(10)\n{DIAL_FIRST}", id="until a peer is up"),
+        pytest.param(
+            "if node == 'n2' and len(os.listdir()) < 10: os.mkdir(str(len(os.listdir()))); sys.exit(1)",
+            id="ten times by itself",
+        ),
+    ],
+)
+def test_a_node_may_exit_for_a_while(start, runs, prelude):
+    assert start(prelude, f"{WITH_READY}, time_scale=1") is None
+    assert any(note.time > 5 * SECOND for note in runs[-1].evidence.trace.of_kind("crash"))
