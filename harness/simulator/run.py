@@ -27,7 +27,7 @@ from ...usercode.time_limits import Stop
 from ..guards import determinism_guards
 from ..ordered_links import with_ordered_links
 from ..plan import Plan, PlannedOperation, write_plan
-from ..plan_listeners import report_plan
+from ..plan_listeners import report_plan, reporting_progress
 from ..programs.bridge.connection import ProtocolError
 from ..system import System
 from ..timing import plan_delays
@@ -279,7 +279,8 @@ class Simulator(PlanRunner[Plan, Run]):
             if self.on_begin:
                 self.on_begin(kernel)
             simulation = Simulation(kernel, self.traced_messages)
-            with variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext():
+            hosting = variant.host.running(plan, lambda: kernel.now) if variant.host else nullcontext()
+            with hosting, reporting_progress(plan, lambda: kernel.now):
                 try:
                     simulation.run()
                 except ProtocolError as error:

@@ -195,6 +195,16 @@ def test_a_looping_handler_is_named_and_its_plan_can_be_replayed(command, tmp_pa
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("executor", ["local", "inline"])
+def test_a_run_that_advances_is_called_slow_and_not_hung(command, tmp_path, executor):
+    handler = "def on_message(self, sender: str, message: Message, out: Outbox) -> None:"
+    write_changed(tmp_path / "node.py", CELL, handler, f"{handler}\n        sum(range(20_000_000))")
+    status, output = command("run", "node.py", "--jobs", 1, "--run-timeout", 3, "--executor", executor)
+    assert (status, "hung" in output) == (3, False), output
+    assert re.search(r"too slow for --run-timeout \(it simulated [\d.]+ of at most [\d.]+ s in 3 s", output), output
+
+
+@pytest.mark.slow
 def test_an_allocating_handler_is_named_and_its_replay_is_limited(command, tmp_path):
     line = write_changed(tmp_path / "node.py", CELL, ON_START, "self.all = [[0] * 30 for _ in iter(int, 1)]")
     status, output = command("run", "node.py", "--jobs", 1, "--runs", 1, "--memory", "250M")

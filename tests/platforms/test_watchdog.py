@@ -11,6 +11,7 @@ import pytest
 
 from upheld.harness.campaigns.executors.contract import Job
 from upheld.harness.campaigns.executors.worker import Worker
+from upheld.harness.plan_listeners import Progress
 from upheld.platforms import watchdog
 from upheld.platforms.watchdog import HangTimer
 from upheld.usercode import time_limits
@@ -93,7 +94,7 @@ def test_the_first_sample_of_a_thread_that_times_its_own_work(machine, monkeypat
 
 
 def busy_worker(starts, timeout_factor=1):
-    monitor = SimpleNamespace(read_plan_start_ns=lambda: next(starts))
+    monitor = SimpleNamespace(read_progress=lambda: Progress(next(starts), 0, 1))
     worker = Worker(SimpleNamespace(pid=PARENT), None, None, None, 0, [], monitor=monitor)
     worker.assign(Job("job", int, (0,), timeout_factor))
     return worker
@@ -113,7 +114,7 @@ def test_an_endless_series_of_runs_reaches_the_limit_after_30_timeouts(machine, 
     worker = busy_worker(count(1), timeout_factor)
     machine.now += 30 * 120
     assert worker.waited_s() == pytest.approx(timeout_factor * 120)
-    assert worker.run_waited_s() == 0
+    assert worker.stalled_s() == 0
 
 
 def test_a_short_wait_for_another_process_reads_no_file(machine, monkeypatch):

@@ -30,7 +30,7 @@ class Job:
         key: The name of the job.
         work: The function, which takes a seed. It must be picklable to run in another process.
         seeds: The seeds, in the order in which to start them.
-        timeout_factor: The multiple of the normal run timeout after which a seed is considered hung.
+        timeout_factor: The multiple of the normal run timeout after which a seed is killed.
     """
 
     key: str
@@ -46,7 +46,7 @@ class SeedResult:
     Attributes:
         key, seed: The job's key and the seed.
         result: The return value of the job's function, or None if the seed was lost.
-        lost: Why there is no result (the seed killed its process, hung or ran out of memory), or "".
+        lost: Why there is no result (the seed killed its process, timed out or ran out of memory), or "".
         plan: The JSON of the last plan that a lost seed ran, or empty.
         is_stuck: Whether it was lost because it was still in the user's code at the timeout.
     """

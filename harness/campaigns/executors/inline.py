@@ -7,22 +7,27 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, NoReturn
+from time import process_time
+from typing import Any, Final, NoReturn
 
 from ....usercode.blame import RunKilled, choose_line, list_lines
 from ....usercode.time_limits import TimeUp, time_limit
 from ...plan import Plan, write_plan
-from ...plan_listeners import reporting_plans
+from ...plan_listeners import read_progress, reporting_plans, reset_progress
 from .backlog import Backlog
 from .contract import Job, Limits, SeedResult, add_line
+from .seed_timer import SeedTimer
 from .work import HANG_TIMEOUT_S, MEMORY_MAX, call_with_retry
+
+UNSAMPLED_SHARE: Final = 0.25
+"""The share of its timeout for which a seed runs before a signal samples its progress."""
 
 
 class Inline:
     """An in-process executor.
 
-    A seed is lost if it calls `os._exit` or `os.abort`, raises `MemoryError`, or uses more than `hang_s` seconds of CPU
-    time. One that crashes or hangs in native code does the same to this process.
+    A seed is lost if it calls `os._exit` or `os.abort`, raises `MemoryError`, or one of its runs uses more than
+    `hang_s` seconds of CPU time. One that crashes or hangs in native code does the same to this process.
     """
 
     def __init__(self, *, hang_s: float | None = None) -> None:
@@ -53,13 +58,28 @@ class Inline:
             reasons.append(reason)
             raise RunKilled(reason)
 
-        limit_s = job.timeout_factor * self._hang_s if self._hang_s else None
+        def sample_waited_s() -> float:
+            timer.add_sample(process_time() - began_s, read_progress())
+            return timer.waited_s
+
+        def record_plan(plan: Plan) -> None:
+            plans.append(plan)
+            sample_waited_s()
+
+        reset_progress()
+        began_s = process_time()
+        timer = SeedTimer(job.timeout_factor)
+        limit_s = job.timeout_factor * (self._hang_s or 0)
+        # Both sides are scaled, so that the sampling begins early, and the seed ends when it has waited for `limit_s`.
+        limit = time_limit(
+            UNSAMPLED_SHARE * limit_s, clock="cpu", elapsed_s=lambda: UNSAMPLED_SHARE * sample_waited_s()
+        )
         try:
-            with _exits_intercepted(kill), reporting_plans(plans.append), time_limit(limit_s, clock="cpu"):
+            with _exits_intercepted(kill), reporting_plans(record_plan), limit:
                 result = call_with_retry(job.work, seed)
         except TimeUp as error:
             stuck_at = choose_line(list_lines(error))
-            reasons.append(add_line(f"hung for more than {limit_s:g} s", stuck_at))
+            reasons.append(timer.describe_timeout(limit_s, stuck_at))
         except MemoryError as error:
             reasons.append(add_line("ran out of memory", choose_line(list_lines(error))))
         except RunKilled as reason:

@@ -14,7 +14,7 @@ from ....usercode.sources import record_imports, sources_on_disk
 from ...temporary_space import require_temporary_space
 from .. import hash_seeds
 from .backlog import Backlog
-from .contract import Job, Limits, SeedResult, add_line
+from .contract import Job, Limits, SeedResult
 from .processes import kill_tree, wait_for_message
 from .work import HANG_TIMEOUT_S, MEMORY_MAX
 from .worker import Worker
@@ -125,15 +125,15 @@ class Local:
             yield from self._kill(worker, limit_s, line)
 
     def _find_stuck_run(self, worker: Worker) -> str:
-        """Return the user's line at which one run has exceeded its timeout, or "". A job of many runs has a longer one."""
-        if worker.block.timeout_factor == 1 or worker.run_waited_s() <= self._hang_s:
+        """Return the user's line at which a job with a longer timeout has stalled for that of one run, or ""."""
+        if worker.block.timeout_factor == 1 or worker.stalled_s() <= self._hang_s:
             return ""
         line = worker.sample_line()
-        return line if worker.run_waited_s() > self._hang_s else ""  # The run may have finished meanwhile.
+        return line if worker.stalled_s() > self._hang_s else ""  # The run may have finished meanwhile.
 
     def _kill(self, worker: Worker, limit_s: float, line: str) -> Iterator[SeedResult]:
         kill_tree(worker.process)
-        reason = add_line(f"hung for more than {limit_s:g} s", line)
+        reason = worker.seed_timer.describe_timeout(limit_s, line)
         yield from self._replace(worker, reason, is_certain=True, is_stuck=bool(line))
 
     def _notify_if_slow(self, worker: Worker, limit_s: float) -> None:

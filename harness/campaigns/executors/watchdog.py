@@ -2,11 +2,11 @@
 
 The two share a file, which outlives a killed worker:
 
-    position of the seed (see `worker`) | request flag | size of the plan | its start time | plan | stacks, appended
+    position of the seed (see `worker`) | request flag | size of the plan | progress | plan | stacks, appended
 
-The worker copies each plan there before it runs. A thread in the worker polls the flag, and appends the stacks when the
-parent sets it. If native code holds the GIL, that thread cannot run, so it keeps postponing a timer of `faulthandler`,
-which then appends the stacks instead.
+The worker copies each plan there before it runs. A thread in the worker keeps the progress up to date. It also polls the
+flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it keeps
+postponing a timer of `faulthandler`, which then appends the stacks instead.
 
 A run cannot notice any of this. `faulthandler` takes no reference to a frame, so no object lives longer. The thread
 starts before the first run, and the determinism guards apply only to the thread of a run.
@@ -19,17 +19,21 @@ import os
 import re
 from collections.abc import Iterator
 from mmap import mmap
+from struct import Struct
 from threading import Thread
-from time import monotonic, monotonic_ns, sleep
+from time import monotonic, sleep
 from typing import IO, Final
 
 from ....usercode.blame import choose_line, list_lines
 from ...plan import Plan, write_plan
+from ...plan_listeners import Progress, read_progress
 
 REQUEST: Final = 8
 PLAN_SIZE: Final = slice(12, 16)
-PLAN_TIME: Final = slice(16, 24)
-PLAN_START: Final = 24
+PROGRESS: Final = slice(16, 40)
+PROGRESS_FORMAT: Final = Struct("3d")
+"""The fields of `Progress` as floats, since the times of a plan have no upper bound."""
+PLAN_START: Final = 40
 MAPPED_BYTES: Final = 4 << 20
 """The offset of the stacks. A plan that does not fit before it is not recorded."""
 
@@ -63,13 +67,13 @@ class Watchdog(_SharedFile):
 
     def record_plan(self, plan: Plan | None) -> None:
         """Record the plan that is about to run, or forget the last one."""
+        self._record_progress()
         self._memory[PLAN_SIZE] = bytes(4)
         if plan is None:
             return
         encoded = write_plan(plan)
         end = PLAN_START + len(encoded)
         if end <= MAPPED_BYTES:
-            self._memory[PLAN_TIME] = monotonic_ns().to_bytes(8)
             self._memory[PLAN_START:end] = encoded
             self._memory[PLAN_SIZE] = len(encoded).to_bytes(4)
 
@@ -78,10 +82,14 @@ class Watchdog(_SharedFile):
         frames = "".join(f'  File "{file}", line {line} in ?\n' for file, line in list_lines(error))
         os.write(self._descriptor, (STACK_HEADER + frames).encode("ascii", "backslashreplace"))
 
+    def _record_progress(self) -> None:
+        self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*read_progress())
+
     def _watch(self) -> None:
         while True:
             try:
                 faulthandler.dump_traceback_later(STARVED_S, file=self._descriptor)
+                self._record_progress()
                 if self._memory[REQUEST]:
                     faulthandler.dump_traceback(self._descriptor)
                     self._memory[REQUEST] = 0
@@ -98,9 +106,9 @@ class WorkerMonitor(_SharedFile):
         self._file = os.fdopen(os.dup(shared.fileno()), "rb", buffering=0)
         super().__init__(shared.fileno())
 
-    def read_plan_start_ns(self) -> int:
-        """Return the time at which the recorded plan began to run, or 0 if there is none."""
-        return int.from_bytes(self._memory[PLAN_TIME]) if any(self._memory[PLAN_SIZE]) else 0
+    def read_progress(self) -> Progress:
+        """Return how far the current seed has got."""
+        return Progress(*map(int, PROGRESS_FORMAT.unpack(self._memory[PROGRESS])))
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, as `path:line`, or "" if there is none."""

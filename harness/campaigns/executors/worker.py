@@ -25,7 +25,7 @@ from tempfile import NamedTemporaryFile
 from typing import IO, Final
 
 from ....platforms.watchdog import HangTimer
-from ...plan_listeners import reporting_plans
+from ...plan_listeners import Progress, reporting_plans, reset_progress
 from .contract import Job, add_line
 from .processes import (
     OUT_OF_MEMORY,
@@ -40,6 +40,7 @@ from .processes import (
     peak_memory,
     start_process,
 )
+from .seed_timer import SeedTimer
 from .watchdog import Watchdog, WorkerMonitor
 from .work import SINGLE_THREADED, SeedRunner, WorkerReply
 
@@ -48,9 +49,6 @@ WINDOWS_EXCEPTION_MIN: Final = 0x8000_0000
 
 ENDING_S: Final = 10.0
 """Time to wait for a disconnected worker to exit. A thread leaked by the system under test can keep it alive."""
-
-SEED_TIMEOUTS_MAX: Final = 30
-"""The time for which one seed may keep starting new runs, as a multiple of the timeout of one run."""
 
 EMPTY_JOB: Final = Job("", int, ())
 
@@ -77,6 +75,7 @@ class Worker:
         monitor: The connection to its watchdog, or None if it has none.
         is_loading: Whether the worker is unpickling a job.
         is_sampled: Whether the parent has checked where the current seed is, because it is slow.
+        seed_timer: The progress of the current seed, as last sampled.
     """
 
     process: WorkerProcess
@@ -92,9 +91,8 @@ class Worker:
     monitor: WorkerMonitor | None = None
     is_loading: bool = False
     is_sampled: bool = False
+    seed_timer: SeedTimer = field(default_factory=SeedTimer)
     _timer: HangTimer = field(default_factory=HangTimer)
-    _plan_start_ns: int = 0
-    _progress_s: float = 0.0
     _is_disconnected: bool = False
 
     @classmethod
@@ -151,32 +149,24 @@ class Worker:
         return self.seeds[index - finished] if index >= finished else None
 
     def waited_s(self) -> float:
-        """Return the time that counts toward the job's timeout.
+        """Return the time that counts toward the job's timeout."""
+        return self._sample_progress().waited_s if self.seeds else 0.0
 
-        That is the time since the worker's last message or the start of its last simulated run. A share of the seed's
-        whole time is a lower bound, so that an endless series of runs times out too.
-        """
+    def stalled_s(self) -> float:
+        """Return the time for which the runs of this seed have not advanced, or 0 if it has begun none."""
         if not self.seeds:
             return 0.0
-        share = min(self.block.timeout_factor / SEED_TIMEOUTS_MAX, 1)
-        return max(self._since_progress_s(), share * self._timer.elapsed_s())
+        timer = self._sample_progress()
+        return timer.stalled_s if timer.progress.runs else 0.0
 
-    def run_waited_s(self) -> float:
-        """Return the time since the worker began its latest simulated run of this seed, or 0 if it has begun none."""
-        waited_s = self._since_progress_s() if self.seeds else 0.0
-        return waited_s if self._plan_start_ns else 0.0
-
-    def _since_progress_s(self) -> float:
-        elapsed_s = self._timer.elapsed_s()
-        start_ns = self.monitor.read_plan_start_ns() if self.monitor else 0
-        if start_ns != self._plan_start_ns:
-            self._plan_start_ns = start_ns
-            self._progress_s = elapsed_s
-        return elapsed_s - self._progress_s
+    def _sample_progress(self) -> SeedTimer:
+        progress = self.monitor.read_progress() if self.monitor else Progress()
+        self.seed_timer.add_sample(self._timer.elapsed_s(), progress)
+        return self.seed_timer
 
     def _restart_timer(self) -> None:
         self._timer = HangTimer(self.process.pid)
-        self._progress_s = 0.0
+        self.seed_timer = SeedTimer(self.block.timeout_factor)
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, or "" if there is none."""
@@ -264,6 +254,7 @@ def _load(connection: Connection, pickled: bytes) -> object:
 def _run_seed(runner: SeedRunner, watchdog: Watchdog | None, pickled: bytes, seed: int) -> WorkerReply:
     if watchdog is None:
         return runner.run(pickled, seed)
+    reset_progress()
     watchdog.record_plan(None)
     reply = runner.run(pickled, seed)
     return replace(reply, plan=watchdog.read_plan()) if reply.lost else reply
