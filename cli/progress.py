@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable
 from threading import Event, Thread
 from time import monotonic
 from types import TracebackType
@@ -19,10 +20,14 @@ class ProgressLine:
     """Shows progress after two seconds: one updating line on a terminal, or periodic lines in a log.
 
     Assign the message to `text`. A background thread prints it, so a search in native code does not have to.
+
+    If a debugger may share the terminal, pass `is_advancing`. The lines are then those of a log, and are printed only
+    while it returns True.
     """
 
-    def __init__(self, text: str, *, silent: bool = False) -> None:
+    def __init__(self, text: str, *, silent: bool = False, is_advancing: Callable[[], bool] | None = None) -> None:
         self.text = text
+        self._is_advancing = is_advancing
         self._silent = silent
         self._started = monotonic()
         self._stopped = Event()
@@ -49,11 +54,13 @@ class ProgressLine:
             sys.stderr.flush()
 
     def _print_periodically(self) -> None:
-        terminal = sys.stderr.isatty()
+        terminal = sys.stderr.isatty() and self._is_advancing is None
         wait = INITIAL_DELAY_S
         while not self._stopped.wait(wait):
             from shutil import get_terminal_size  # short commands never get here
 
+            if self._is_advancing and not self._is_advancing():
+                continue
             wait = PERIOD_S[terminal]
             line = f"{self.text} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")

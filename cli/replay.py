@@ -24,7 +24,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import cache, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from time import sleep
+from typing import TYPE_CHECKING, Annotated, Any, Final
 
 import click
 
@@ -32,12 +33,15 @@ from ..histories.errors import UsageError
 from .options import STORE, StoreOption
 from .output import Output
 from .parameters import Argument, Option
+from .progress import ProgressLine
 from .resolving import resolve_run
 from .status import Status
 from .worlds import PRINTERS, print_verdict
 
 if TYPE_CHECKING:
     from ..harness.world import ReplayOptions
+
+ADVANCE_WAIT_S: Final = 0.2
 
 
 def replay(
@@ -125,7 +129,7 @@ def _debug_steps(output: Output, path: Path, options: ReplayOptions, result: Any
 def _replay_service(
     output: Output, path: Path, run: Callable[[], object], *, debug: bool, debug_at: str | None
 ) -> Status:
-    """Replay with `breakpoint()` enabled, and without a progress line, which would overwrite the prompt."""
+    """Replay with `breakpoint()` enabled, and with progress lines that leave the prompt alone."""
     from ..harness.plan import read_plan
     from ..harness.services.debugging import DebuggerQuit, DebugSession, format_time
     from .debugging import locate_failure, parse_stop
@@ -134,8 +138,9 @@ def _replay_service(
         session = DebugSession(stop=parse_stop(debug_at, read_plan(path)))
     else:
         session = locate_failure(run, output.print_error) if debug else DebugSession()
+    progress = ProgressLine(f"replaying {path}", silent=output.quiet, is_advancing=_is_simulation_advancing)
     try:
-        with session.active():
+        with session.active(), progress:
             result = run()
     except DebuggerQuit as error:
         output.print_error(str(error))
@@ -146,6 +151,15 @@ def _replay_service(
             "pass --debug-at one of the times that `upheld show` lists"
         )
     return PRINTERS["services"](output, path, result)
+
+
+def _is_simulation_advancing() -> bool:
+    """Return whether the virtual time advances, which it does not while the user is in the debugger."""
+    from ..harness.plan_listeners import read_progress
+
+    before = read_progress()
+    sleep(ADVANCE_WAIT_S)
+    return read_progress() != before
 
 
 def _replay_all(output: Output, store: Path, *, exact: bool) -> Status:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from threading import Event
 
 import pytest
 
@@ -52,3 +53,13 @@ def test_progress_names_only_failures_of_the_deciding_variant(deciding: str, exp
     results = verify(registry.select(cell), registry, options, ["as-written"])
     assert [each.verdict for each in results] == ["refuted"]
     assert list(reports[-1].failures) == expected
+
+
+@pytest.mark.parametrize("is_advancing", [True, False], ids=["running", "in the debugger"])
+def test_a_line_beside_a_debugger_is_printed_only_while_the_run_advances(is_advancing, monkeypatch, capsys) -> None:
+    monkeypatch.setattr("upheld.cli.progress.INITIAL_DELAY_S", 0)
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    asked = Event()
+    with ProgressLine("replaying", is_advancing=lambda: asked.set() or is_advancing):
+        assert asked.wait(10)
+    assert capsys.readouterr().err.startswith("replaying ... ") == is_advancing
