@@ -256,10 +256,8 @@ def _check_claims(
         return {DURABLE: check_durable(without_final_writes(evidence, system), ending)}
     calls = calls_of(evidence)
     claims = select_claims(name, plan, registry)
-    if name:
-        return {claim.id: check_claim(claim, plan, evidence, system, is_finished=is_finished) for claim in claims}
-    established = [claim for claim in claims if not untested_settings(claim, plan, system)]
-    if not established:
+    established = [claim for claim in claims if name or not untested_settings(claim, plan, system)]
+    if not name and not established:
         settings = min((untested_settings(claim, plan, system) for claim in claims), key=len)
         reason = (
             f"no campaign tests the safety claims of {plan.system} with {', '.join(settings)}; "
@@ -270,6 +268,8 @@ def _check_claims(
     if planner := planner_of(system):  # its claim knows the updates and the final reads of its model
         if planner.requires_writes and not planner.plan_final_writes(plan):
             return {claim: add_entries(verdict, [WRITES_UNTESTED]) for claim, verdict in verdicts.items()}
+        return verdicts
+    if name:
         return verdicts
     finals = FinalReads(evidence.history)
     if is_finished and not why_no_update(calls) and (failed := find_unread([each for each in calls if each in finals])):

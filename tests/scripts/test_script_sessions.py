@@ -138,6 +138,8 @@ def test_an_object_without_keys_gets_no_final_write():
         assert cluster.call("read") == 3
         assert cluster.check()
         assert "finish() makes no write" in str(cluster.check())
+        (claim,) = cluster.check().verdicts
+        assert "finish() makes no write" in str(cluster.check(claim))
 
 
 @pytest.mark.parametrize("service", ["ALWAYS_N1", "MERGES"])
