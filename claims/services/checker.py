@@ -31,6 +31,7 @@ from ...harness.services.diagnostics import (
 )
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
+from ...harness.services.plans.planner import can_draw_final_writes
 from ...harness.simulator.node_errors import first_programming_error
 from ...histories.coverage import UNCHECKED_RESULT, CoverageEntry
 from ...histories.event import Kind, Operation
@@ -181,9 +182,7 @@ class ServiceChecker:
 
     def _can_require_writes(self) -> bool:
         """Return whether `must_recover` would add final writes."""
-        if self.question is None or self.workload is None:
-            return False
-        return bool(plain_writes(self.workload)) and not is_eventual(self.question)
+        return not self._must_converge and can_draw_final_writes(self.service, self.workload)
 
     def _find_unserved_clients(self, final: Sequence[Operation]) -> dict[object, list[Operation]]:
         """Return the final operations of each client that had to recover, and for which none of them succeeded."""

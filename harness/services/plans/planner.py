@@ -54,6 +54,11 @@ TIMEOUTS_PER_SCALE: Final = 4
 BURSTS: Final = 8
 
 
+def can_draw_final_writes(service: Service, model_workload: Workload | None) -> bool:
+    """Return whether the plans of a service come from a model that has a write which succeeds in every state."""
+    return service.workload is None and model_workload is not None and bool(plain_writes(model_workload))
+
+
 class Planner:
     """The workload of a service. It implements `timing.PlanningWorkload`, since operations depend on the faults.
 
@@ -157,8 +162,7 @@ class Planner:
     @property
     def requires_writes(self) -> bool:
         """Whether a campaign refutes the service if its writes fail after the recovery deadline."""
-        workload = self.model_workload if self.given_workload is None else None
-        return self._has_final_writes and workload is not None and bool(plain_writes(workload))
+        return self._has_final_writes and can_draw_final_writes(self._service, self.model_workload)
 
     @cached_property
     def model_workload(self) -> Workload | None:
