@@ -79,12 +79,13 @@ def check_convergence(name: str, model: str, evidence: Evidence, ending: Ending)
     is_finished = ending.is_reached(evidence)
     if not is_finished:
         evidence = replace(evidence, history=ending.mark_settled(evidence.history))
-    check = partial(_check_final_reads, name, model, ending=ending, is_finished=is_finished)
+    check = partial(check_final_reads, name, model, ending=ending, is_finished=is_finished)
     planner = planner_of(ending.system)
     return check_by_replica(check, evidence, planner.service) if planner else check(evidence)
 
 
-def _check_final_reads(name: str, model: str, evidence: Evidence, ending: Ending, *, is_finished: bool) -> Verdict:
+def check_final_reads(name: str, model: str, evidence: Evidence, ending: Ending, *, is_finished: bool) -> Verdict:
+    """Check a model of convergence, taking the node that the history names for the replica of each call."""
     verdict = check_consistency(name, model, evidence, ending.system)
     unread = ending.describe_unread(evidence.history)
     if isinstance(verdict, Refuted) or not unread:
