@@ -71,8 +71,8 @@ def why_sessions_too_short(
     if guarantee is None:
         return ""
     return (
-        f"nothing was proven: no session {NEEDED_CALLS[guarantee]}, because a client is killed after a timeout, "
-        "which ends its session; allow a longer timeout"
+        f"nothing was proven: no session {NEEDED_CALLS[guarantee]}\n"
+        "A client is killed after a timeout, which ends its session\nAllow a longer timeout"
     )
 
 

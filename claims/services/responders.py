@@ -26,7 +26,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ..cited_operations import asked_node
 
-ADVICE: Final = "let `perform` ask only the node that it is given, or list the nodes that serve reads in `targets`"
+ADVICE: Final = "Let `perform` ask only the node that it is given,\nor list the nodes that serve reads in `targets`"
 
 
 def check_by_replica(check: Callable[[Evidence], Verdict], evidence: Evidence, service: Service) -> Verdict:
@@ -41,10 +41,10 @@ def check_by_replica(check: Callable[[Evidence], Verdict], evidence: Evidence, s
         groups = {each: "+".join(nodes) for each, nodes in responders.items() if len(nodes) > 1}
         if not groups or isinstance(check(_with_nodes(evidence, groups)), Refuted):
             return verdict
-        reason = f"the result depends on which of several nodes has served a call; {ADVICE}"
+        reason = f"the result depends on which of several nodes has served a call\n{ADVICE}"
         return Undecided(reason, **finding_fields(verdict))
     if node := _find_bypassed(history, responders):
-        reason = f"{node} did not answer every final read by itself, so its state is unknown; {ADVICE}"
+        reason = f"{node} did not answer every final read by itself, so its state is unknown\n{ADVICE}"
         return Undecided(reason, **finding_fields(verdict))
     if isinstance(verdict, Undecided):
         asked = {each: asked_node(each, history) for each in responders if each.node not in responders[each]}

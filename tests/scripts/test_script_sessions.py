@@ -151,6 +151,7 @@ def test_a_replica_must_answer_a_final_read_by_itself(service):
         result = cluster.check(name)
         assert result.verdict == "undecided"
         assert "n2 did not answer every final read by itself" in str(result)
+        assert all(len(line) <= 80 for line in str(result).splitlines() if "system's claims" not in line)
 
 
 @pytest.mark.parametrize("service", ["GREETS", "DIRECTORY"])
