@@ -66,12 +66,18 @@ def generate(
     The header records the anomaly and its position; `upheld check` ignores both. The output is streamed, and the same
     options produce the same bytes.
     """
+    from ..checkers.inference.named_checkers import NAMED_CHECKERS
     from ..histories.io.sinks import write_pieces
     from ..specs.generation import GenerationOptions
     from ..specs.generation import generate as pieces
 
     if output.json and target == "-":
         raise UsageError("--json and - both write to standard output; name an output file")
+    if model in NAMED_CHECKERS:
+        raise UsageError(
+            f"{model} is a checker for `upheld check`, and only a model can generate a history; "
+            "choose one from `upheld list models`"
+        )
     options = GenerationOptions(
         model=model,
         operations=operations,

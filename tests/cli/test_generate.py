@@ -15,6 +15,12 @@ def test_what_was_planted_is_refuted_and_nothing_else(upheld: Callable[..., Any]
         assert upheld("check", "made.jsonl.gz").status == status
 
 
+def test_a_checker_is_told_from_an_unknown_model(upheld: Callable[..., Any]) -> None:
+    result = upheld("generate", "--model", "set-full")
+    assert (result.status, result.out) == (2, "")
+    assert "set-full is a checker for `upheld check`" in result.err
+
+
 def test_standard_output_is_for_pipes(upheld: Callable[..., Any]) -> None:
     made = upheld("generate", "--model", "queue", "--anomaly", "duplicate", "--operations", "20").out
     result = upheld("check", "-", stdin=made.encode())
