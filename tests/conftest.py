@@ -162,7 +162,8 @@ class UserFunctions:
     """Finds the user's functions as `line_recording._all_functions` does, but looks at each object only once.
 
     The original scans the whole heap for each system that a campaign loads. In a process that has collected all tests,
-    this takes longer than most campaigns. Both freeze the objects that they have scanned.
+    this takes longer than most campaigns. This one relies on freezing the objects that it has scanned. The original must
+    not begin that in a user's process, because a frozen cycle is never collected.
     """
 
     def __init__(self, scan_heap: Callable[[], list[FunctionType]]) -> None:
