@@ -138,6 +138,8 @@ def test_an_object_without_keys_gets_no_final_write():
         assert cluster.call("read") == 3
         assert cluster.check()
         assert "finish() makes no write" in str(cluster.check())
+        (claim,) = cluster.check().verdicts
+        assert "finish() makes no write" in str(cluster.check(claim))
 
 
 @pytest.mark.parametrize("service", ["ALWAYS_N1", "MERGES"])
@@ -149,6 +151,7 @@ def test_a_replica_must_answer_a_final_read_by_itself(service):
         result = cluster.check(name)
         assert result.verdict == "undecided"
         assert "n2 did not answer every final read by itself" in str(result)
+        assert all(len(line) <= 80 for line in str(result).splitlines() if "system's claims" not in line)
 
 
 @pytest.mark.parametrize("service", ["GREETS", "DIRECTORY"])
