@@ -28,7 +28,7 @@ from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...histories.trace import LIFECYCLE, Note
+from ...histories.trace import EARLY_DEADLINE, LIFECYCLE, Note
 from ...specs.workloads.cell_calls import OVERWRITES, READS
 from .lost_elements import is_lost_element, may_be_lag
 
@@ -55,6 +55,8 @@ def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     if not isinstance(measured_ns, int):
         raise UsageError(f"the setting {RECOVERY_BOUND} must be a whole number of nanoseconds, got {measured_ns!r:.60}")
     bound_ns = max(DEADLINE_FACTOR * (quiet_ns - heal_ns), measured_ns)
+    if any(each.kind == EARLY_DEADLINE for each in evidence.diagnostics):
+        bound_ns = quiet_ns - heal_ns
     return Deadline(checker, heal_ns, bound_ns, quiet_ns - heal_ns, timeline)
 
 

@@ -129,9 +129,9 @@ def _list_folders(origin: str) -> set[Path]:
 
 
 def _digests(plan: Plan, reference: str) -> set[str]:
-    """Return the distinct digests of three runs in this process, or of one if the system is built in."""
+    """Return the distinct digests of three runs in this process, or of one if no state can outlive a run."""
     system = load_system(reference)
-    if names_built_in(reference.rpartition(":")[0]):
+    if plan.python or names_built_in(reference.rpartition(":")[0]):
         return {run_plan(plan, system).digest}
     with collector_paused():
         digests = {run_plan(plan, system).digest, run_plan(plan, system).digest}
@@ -141,6 +141,8 @@ def _digests(plan: Plan, reference: str) -> set[str]:
 
 def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str | None = None) -> Run:
     """Run a plan four times and return the first run, with its full trace.
+
+    A service gets two runs, because each of them has new processes anyway.
 
     Args:
         plan: The plan to run.
@@ -152,14 +154,14 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
         UsageError: The system cannot be loaded.
     """
     system = load_system(system_reference)
+    if plan.python:
+        run = run_plan(plan, system, trace="full")
+        compare_with_fresh_process(run, system_reference)
+        return run
     check_program(plan, system, system_reference.rpartition(":")[0])
     run, first, *repeats = _run_repeatedly(plan, system)
     hash_seed, other_hash_seed, *_ = _fresh_hash_seeds(pinned_hash_seed)
     fresh = _in_fresh_process(plan, system_reference, hash_seed)
-    if plan.python and (other := next((each for each in (*repeats, fresh) if each != first), None)):
-        difference = describe_difference(first, other)
-        advice = EXECUTABLE_ADVICE if first.calls else SERVICE_ADVICE
-        raise NondeterministicRun(_subject(plan), f"{advice}. {difference}")
     for repeat in repeats:
         if first != repeat:
             reason = "consecutive runs in one process differ"
@@ -183,6 +185,20 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
             f"the run differs in a fresh process with {reason}. {describe_difference(first, fresh)}",
         )
     return run
+
+
+def compare_with_fresh_process(run: Run, system_reference: str) -> None:
+    """Repeat the run of a service, which has a full trace, as a replay by another user would.
+
+    Raises:
+        NondeterministicRun: The digests differ, or anything does in the run of an executable. Python code may print an
+            address, which is harmless.
+    """
+    first = take_snapshot(run)
+    fresh = _in_fresh_process(run.plan, system_reference, HASH_SEEDS[0])  # machines have the hash seed of the plan
+    if first.digest != fresh.digest or (first.calls and first != fresh):
+        advice = EXECUTABLE_ADVICE if first.calls else SERVICE_ADVICE
+        raise NondeterministicRun(_subject(run.plan), f"{advice}. {describe_difference(first, fresh)}")
 
 
 def check_program(plan: Plan, system: System, origin: str) -> None:

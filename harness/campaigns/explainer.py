@@ -83,6 +83,7 @@ class Explainer:
 
         store, original = self._options.store, failing.original
         failing.original = None  # Each job would send it to a worker.
+        failing.first_run = original.first_run if original else None
         if store is None:
             announce(None)
         elif failing.run.source == "saved" and failing.name == failing.run.name:

@@ -4,7 +4,8 @@ A worker shrinks a failure in slices. Each slice returns the smallest run so far
 is lost if the worker is stopped. The worker keeps the paused search for the next slice. If another worker gets that
 slice, it repeats the search from the start; the search is deterministic, so the result does not depend on the slices.
 
-Recording steps is slow, so only the last slice does it. If shrinking ends before that, `reproduce_failure` adds them.
+Recording steps is slow, so only the last slice does it. The same holds for the full trace of a service. If shrinking ends
+before that, `reproduce_failure` adds them.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from ..witnesses import describe_verdicts
 from ..world import PLAN_FILE
-from .determinism import check_program
+from .determinism import check_program, compare_with_fresh_process
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
 from .originals import OriginalRun
@@ -40,13 +41,14 @@ from .properties import Property
 from .reproduction import Reproduction, ShrinkStep
 from .run_group import RunGroup
 from .run_ids import RunId
+from .service_reproduction import ServiceReproduction
 from .store import EncodedRun, Store
 
 SLICE_S: Final = 0.5
 """The least duration of a slice of shrinking. It goes on until it has a smaller failure to return."""
 
-SERVICE_SLICE_REPLAYS: Final = 20
-"""The fewest replays in each slice of a service after the first. Saving a slice costs more than one of them."""
+SERVICE_SLICE_S: Final = 10
+"""The same for a service. Most end within one slice, which no other worker then repeats."""
 
 _PAUSED: Final[dict[str, Iterator[ShrinkStep]]] = {}
 """The search that this process paused last, by its id."""
@@ -90,6 +92,7 @@ class FailingRun:
         is_minimal: Whether its plan is a saved one that was shrunk. It is kept as it is, because shrinking it for a
             new bug could lose the old one.
         original: The run as the worker returned it, until it is saved. None if the result did not carry it.
+        first_run: The `first_run` of the original, or None.
         shrunk: The smallest form so far, or None if there is none yet.
         draft: The JSON plan of that form if it was saved without its steps or its full trace, or else None.
     """
@@ -104,6 +107,7 @@ class FailingRun:
     name: str = ""
     is_minimal: bool = False
     original: OriginalRun | None = None
+    first_run: Run | None = None
     shrunk: ShrunkFailure | None = None
     draft: bytes | None = None
 
@@ -130,7 +134,7 @@ class FailingRun:
 
     def prepare(self) -> tuple[Reproduction, Plan, int]:
         """Return the predicate for shrinking, the plan to start from, and the seed to save the result under."""
-        reproduction = replace(_reproduction(self.group, self.claim, self.kind), compared=self.compared)
+        reproduction = replace(_reproduction(self.group, self.claim, self.kind, self.first_run), compared=self.compared)
         plan = self.group.plan_of(self.run)
         if not self.failure_id:
             return reproduction, plan, plan.seed
@@ -193,9 +197,11 @@ def reproduce_failure(failing: FailingRun, store: Store | None, _seed: int) -> S
     reproduction, plan, seed = failing.prepare()
     if failing.draft is not None:
         plan = msgspec.structs.replace(parse_plan(failing.draft), expect=Expectation())
-    failure = reproduction.reproduce_original(plan)
+    run = reproduction.group.run(plan, trace="full" if plan.python else "notes")
+    failure = reproduction.require_failure(run)
     result = ShrinkResult(failure.plan, failure.run, failing.shrunk.replays if failing.shrunk else 0)
-    step = ShrinkStep(result, 0, is_final=failing.is_minimal, is_complete=failing.is_minimal)
+    is_traced = plan.python is not None and failure.run is run
+    step = ShrinkStep(result, 0, is_final=failing.is_minimal, is_complete=failing.is_minimal, is_traced=is_traced)
     return _rerun(reproduction, step, seed, store, failing.name, failing.options, is_last=True)
 
 
@@ -226,15 +232,13 @@ def shrink_slice(
     _PAUSED.clear()
     started_s = monotonic()
     step = next(each for each in steps if each.result.replays > replays or each.is_final)
-    pause_s = monotonic() + max(SLICE_S, monotonic() - started_s)  # repeated work takes at most half of the time
-    replays_min = replays + SERVICE_SLICE_REPLAYS if plan.python and replays else 0
-    while not step.is_final and (
-        step.found_after <= replays or monotonic() < pause_s or step.result.replays < replays_min
-    ):
+    slice_s = SERVICE_SLICE_S if plan.python else SLICE_S
+    pause_s = monotonic() + max(slice_s, monotonic() - started_s)  # repeated work takes at most half of the time
+    while not step.is_final and (step.found_after <= replays or monotonic() < pause_s):
         step = next(steps)
     if not step.is_final:
         _PAUSED[search_id] = steps
-    return _rerun(reproduction, step, seed, store, failing.name, failing.options)
+    return _rerun(reproduction, step, seed, store, failing.name, failing.options, checks_replay=step.is_final)
 
 
 def resume_shrinking(
@@ -250,7 +254,8 @@ def resume_shrinking(
     reproduction = _reproduction(group, claim, kind)
     failure = reproduction.reproduce_original(msgspec.structs.replace(plan, expect=Expectation()))
     last = ShrinkStep(ShrinkResult(failure.plan, failure.run, 0), 0)
-    search = replace(reproduction, compared=(claim,) if plan.expect.found else (), limits_work=False)
+    search = _reproduction(group, claim, kind, failure.run)
+    search = replace(search, compared=(claim,) if plan.expect.found else (), limits_work=False)
     with control.after_failure():
         for step in search.minimize(failure.plan, reduces_events=True):
             if control.should_stop():  # a node may have caught the stop, which changes its run
@@ -287,9 +292,12 @@ def with_hints(group: RunGroup, prop: Property, run: Run, verdict: Refuted) -> R
     return replace(verdict, anomaly=replace(verdict.anomaly, explanation=tuple(lines)))
 
 
-def _reproduction(group: RunGroup, claim: str, kind: str) -> Reproduction:
+def _reproduction(group: RunGroup, claim: str, kind: str, first_run: Run | None = None) -> Reproduction:
     prop = next(each for each in group.properties if each.claim == claim)
-    return Reproduction(group=replace(group, store=None), prop=prop, kind=kind)  # replays stream no history
+    group = replace(group, store=None)  # replays stream no history
+    if group.measurer:
+        return ServiceReproduction(group=group, prop=prop, kind=kind, first_run=first_run)
+    return Reproduction(group=group, prop=prop, kind=kind)
 
 
 def _rerun(
@@ -301,10 +309,12 @@ def _rerun(
     options: SavedOptions | None = None,
     *,
     is_last: bool = False,
+    checks_replay: bool = False,
 ) -> ShrinkProgress:
     """Rerun the shrunk plan with a full trace, as it is to be saved in the store.
 
-    Its steps are recorded if shrinking is over, or if this `is_last` run to be saved although it is not.
+    Its steps are recorded if shrinking is over, or if this `is_last` run to be saved although it is not. Only
+    then is a service run again. With `checks_replay`, it is also run in a fresh process.
     """
     group, claim, shrunk = reproduction.group, reproduction.prop.claim, step.result
     name = name or name_run(group, claim, seed)
@@ -321,7 +331,12 @@ def _rerun(
         minimal = store.with_source(minimal, name, group.origin)
     if (program := program_of(group.origin)) and (step.is_final or not shrunk.replays):
         connect(program).close()  # a replay starts a new process, which has nothing left from earlier runs
-    run = group.run(minimal, trace="full")
+    lacks_trace = minimal.python is not None and not (step.is_final or is_last)
+    run = replace(shrunk.run, plan=minimal) if step.is_traced or lacks_trace else group.run(minimal, trace="full")
+    if minimal.python and (checks_replay or run.digest != shrunk.run.digest):
+        compare_with_fresh_process(run, f"{group.origin}:SYSTEM")
+        if run.digest != shrunk.run.digest:
+            raise NondeterministicRun(minimal.system, "its runs differ intermittently")
     if program and run.digest != shrunk.run.digest:
         check_program(minimal, group.system, group.origin)
         raise NondeterministicRun(minimal.system, f"the failure of seed {seed} {STATE_OUTLIVES_RUN}")
@@ -346,4 +361,6 @@ def _rerun(
     is_draft = needs_steps and not (step.is_final or is_last)
     steps = record_steps(run, group.system, {claim: verdict}) if needs_steps and not is_draft else None
     verdicts = describe_verdicts({claim: verdict}, [claim] if reproduction.prop.is_sometimes else [])
-    return ShrinkProgress(failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final, is_draft)
+    return ShrinkProgress(
+        failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final, is_draft or lacks_trace
+    )

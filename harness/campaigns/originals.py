@@ -9,7 +9,7 @@ Encoding takes time, so the jobs of each round name the failures that have been 
 from __future__ import annotations
 
 import dataclasses
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -19,10 +19,14 @@ from .violations import Refutation
 
 
 class OriginalRun(NamedTuple):
-    """The files of a failing run, which has no name yet, and the explanation of its anomaly."""
+    """The files of a failing run, which has no name yet, and the explanation of its anomaly.
+
+    For a service, `first_run` is that run before any extension, so that shrinking need not repeat it.
+    """
 
     run: EncodedRun
     story: tuple[str, ...]
+    first_run: Any = None  # not `Run | None`, for which msgspec could not build the decoder of a results file
 
 
 class OriginalsRequest(NamedTuple):

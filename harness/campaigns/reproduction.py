@@ -7,20 +7,19 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import chain
 from math import inf
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from ...checkers.verdict import Refuted
 from ...histories.errors import NondeterministicRun
+from ...impl.node import SECOND
 from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
 from ..programs.bridge.executable import find_executable
 from ..shrinking.budget import (
-    EXECUTABLE_MACHINES,
     GOROUTINE_NODES,
     HOSTED_NODES,
     PYTHON_NODES,
     REPLAYS_MAX,
-    SERVICE_MACHINES,
     WORK_MAX,
     Weights,
     WorkBudget,
@@ -38,24 +37,26 @@ from ..shrinking.failure import (
     recovery_ns,
 )
 from ..shrinking.links import message_outcomes
-from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
 from ..shrinking.shrink import STRATEGIES, ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from .checking import apply_checker, depends_on_heal
-from .determinism import check_program
+from .determinism import check_determinism, check_program
 from .properties import Property
 from .run_group import RunGroup
-from .source import describe_executables
 from .violations import Refutation, in_causal_order
 
 
 class ShrinkStep(NamedTuple):
-    """The smallest result after a candidate, the number of replays that it took to find, and whether it is the last."""
+    """The smallest result after a candidate, the number of replays that it took to find, and whether it is the last.
+
+    If it `is_traced`, its run has a full trace already.
+    """
 
     result: ShrinkResult
     found_after: int
     is_final: bool = False
     is_complete: bool = False
+    is_traced: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,6 +71,7 @@ class Reproduction:
         compared: The claims whose first violation identifies a distinct failure.
         failure_id: The id that a smaller plan must preserve, or "". Otherwise one bug could shrink to another.
         site: The exception that the anomaly of a smaller plan must report, or "".
+        recovery_ns: As in `Failure`.
         found: The record to save with a distinct failure, or None.
         limits_work: Whether shrinking ends at `WORK_MAX`. It never does for a built-in system, whose minimal plans are stored.
         on_run: Receives the run of each plan, also if it does not fail.
@@ -82,6 +84,7 @@ class Reproduction:
     compared: tuple[str, ...] = ()
     failure_id: str = ""
     site: str = ""
+    recovery_ns: int = SECOND
     found: Discovery | None = None
     limits_work: bool = True
     on_run: Callable[[Run], None] | None = None
@@ -91,6 +94,11 @@ class Reproduction:
         run = self.group.run(plan)
         if self.on_run:
             self.on_run(run)
+        return self.judge(run)
+
+    def judge(self, run: Run) -> Failure | None:
+        """Return the failure of a run, or None if it does not fail in the same way."""
+        plan = run.plan
         verdict = self.group.check_without_baseline(self.prop, run)
         if not isinstance(verdict, Refuted) or verdict.anomaly.kind != self.kind:
             return None
@@ -107,7 +115,8 @@ class Reproduction:
             return None
         retrace = partial(self.group.run, plan, trace="full")
         counterexample = frozenset(each.invocation for each in verdict.anomaly.operations)
-        return Failure(run, anomaly_time_ns(verdict, run), retrace, self.preconditions, counterexample, site)
+        at_ns = anomaly_time_ns(verdict, run)
+        return Failure(run, at_ns, retrace, self.preconditions, counterexample, site, self.recovery_ns)
 
     def identify(self, run: Run) -> str:
         """Return the id of a run's failure among the compared claims, or "" if none is refuted."""
@@ -142,9 +151,24 @@ class Reproduction:
         Raises:
             NondeterministicRun: The plan does not fail again.
         """
-        failure = self(plan) or self(self.group.decide(self.prop, self.group.run(plan))[0].plan)
+        return self.require_failure(self.group.run(plan))
+
+    def judge_extended(self, run: Run) -> Failure | None:
+        """Return the failure of a run, or else that of the extension that decides it."""
+        return self.judge(run) or self.judge(self.group.decide(self.prop, run)[0])
+
+    def require_failure(self, run: Run) -> Failure:
+        """Return the result of `judge_extended` for a run whose plan has failed before.
+
+        Raises:
+            NondeterministicRun: It does not fail again.
+        """
+        failure = self.judge_extended(run)
         if failure is None:
+            plan = run.plan
             check_program(plan, self.group.system, self.group.origin)
+            if plan.python:
+                check_determinism(plan, f"{self.group.origin}:SYSTEM")
             message = f"seed {plan.seed} refuted {self.prop.claim} once, but not when rerun"
             raise NondeterministicRun(plan.system, message)
         return failure
@@ -152,7 +176,7 @@ class Reproduction:
     def minimize(self, plan: Plan, *, reduces_events: bool = False) -> Iterator[ShrinkStep]:
         """Shrink a plan one candidate at a time. An already shrunk plan is left unchanged.
 
-        With `reduces_events`, the run of the smallest plan is then shortened, unless it is a service's.
+        With `reduces_events`, the run of the smallest plan is then shortened.
 
         Raises:
             NondeterministicRun: The plan does not fail again.
@@ -161,28 +185,29 @@ class Reproduction:
         if smallest.plan == plan and self.is_expected(smallest):
             yield ShrinkStep(ShrinkResult(plan, smallest.run, 1), 0, is_final=True, is_complete=True)
             return
-        smallest, reproduce = self.prepare_shrinking(smallest, plan)
-        is_limited = self.limits_work and not names_built_in(self.group.origin)
-        work = WorkBudget(self._choose_weights(plan), WORK_MAX if is_limited else inf)
-        search = ShrinkSearch(smallest, replace(reproduce, on_run=work.charge), REPLAYS_MAX, work=work)
-        for_services = SERVICE_STRATEGIES if self.limits_work else THOROUGH_SERVICE_STRATEGIES
-        failures = search.steps(for_services if plan.python else STRATEGIES)
-        for failure in chain(failures, search.reduce_events() if reduces_events and not plan.python else ()):
+        search, _ = self.begin_search(smallest, plan)
+        smallest = search.failure
+        for failure in chain(search.steps(STRATEGIES), search.reduce_events() if reduces_events else ()):
             if failure is not smallest:
                 smallest, found_after = failure, search.replays
             yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
         yield ShrinkStep(search.confirm(), found_after, is_final=True, is_complete=search.is_complete)
 
-    def _choose_weights(self, plan: Plan) -> Weights:
-        """Return the weights for what runs the plan's nodes."""
-        if plan.python:
-            return EXECUTABLE_MACHINES if describe_executables(self.group.origin) else SERVICE_MACHINES
+    def begin_search(self, failure: Failure, original: Plan) -> tuple[ShrinkSearch, Self]:
+        """Return the search and its predicate. The arguments are those of `prepare_shrinking`."""
+        failure, reproduce = self.prepare_shrinking(failure, original)
+        is_limited = self.limits_work and not names_built_in(self.group.origin)
+        work = WorkBudget(self.choose_weights(), WORK_MAX if is_limited else inf)
+        return ShrinkSearch(failure, replace(reproduce, on_run=work.charge), REPLAYS_MAX, work=work), reproduce
+
+    def choose_weights(self) -> Weights:
+        """Return the weights for what runs the nodes."""
         program = program_of(self.group.origin)
         if program is None:
             return PYTHON_NODES
         return GOROUTINE_NODES if find_executable(program).has_goroutines else HOSTED_NODES
 
-    def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Reproduction]:
+    def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Self]:
         """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.
 
         Args:
@@ -198,5 +223,12 @@ class Reproduction:
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=needs_heal and not self.overrides_outlast_heal(plan),
         )
-        reproduce = replace(self, preconditions=preconditions, failure_id=self.identify(failure.run), site=failure.site)
-        return replace(failure, preconditions=preconditions), reproduce
+        failure = replace(failure, preconditions=preconditions, recovery_ns=max(SECOND, recovery_ns(original)[0]))
+        reproduce = replace(
+            self,
+            preconditions=preconditions,
+            failure_id=self.identify(failure.run),
+            site=failure.site,
+            recovery_ns=failure.recovery_ns,
+        )
+        return failure, reproduce

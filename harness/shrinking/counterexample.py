@@ -6,21 +6,18 @@ removing any earlier operation moves the sync away from a fixed time, and change
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from operator import attrgetter
+from collections.abc import Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
-from ...histories.session_names import client_of_session
-from ...histories.values import freeze, identity
-from ..plan import Fault, Occurrence, Plan, PlannedOperation
-from .edits import truncate_at, with_faults
+from ...checkers.minimal import ddmin
+from ..plan import Fault, Occurrence, Plan
+from .edits import with_faults
 from .failure import Failure, Proposals
 from .faults import list_started_faults
+from .windows import close_gaps, keep_only, list_timed_faults
 
-OTHER_SEEDS: Final = (0, 1)
 SUSPECTS_MAX: Final = 3
 """The number of crashes that are tried alone."""
 
@@ -33,20 +30,45 @@ BACKGROUND_EVENTS: Final = frozenset({"send", "message", "timer", "set_timer", "
 """The events that occur without any operation. Their count is only a less stable way to give a time."""
 
 
-def keep_counterexample(failure: Failure) -> Proposals:
-    """Keep only the operations of the counterexample, with one crash or else with all faults."""
-    plan = failure.plan
-    kept = _with_all_final_reads(list(_find_planned_operations(failure)), plan)
-    if not 0 < 2 * len(kept) < len(plan.operations):
+def keep_counterexample_and_trigger(failure: Failure) -> Proposals:
+    """Keep only the operations of the counterexample, and one crash at an early occurrence of its trigger."""
+    needed = failure.select_calls("counterexample")
+    if not needed:
         return
+    # The first crash among the calls only keeps the time between them that a restart needs.
+    crashes = [each for each in list_timed_faults(failure) if each.fault == "crash"]
+    crashes = [each for each in crashes if (each.at_ns or 0) >= needed[0].planned.at_ns]
+    candidate = close_gaps(failure, needed, crashes[:1])
+    for fault in _list_suspects(failure):
+        if fault.on and (yield with_faults(candidate, [fault])):
+            return
+
+
+def keep_counterexample(failure: Failure) -> Proposals:
+    """Keep the operations of the counterexample, or else more and more of the others. No time changes.
+
+    A fault with an unstable trigger gets the time at which it started. If that does not work, the run is only cut off.
+    """
+    plan = failure.plan
     started = list_started_faults(failure)
-    choices = [(each,) for each in _list_suspects(failure)]
-    timed = tuple(each for each in started.values() if (each.at_ns or 0) <= failure.at_ns)
-    for seed in (plan.seed, *OTHER_SEEDS):
-        for faults in (*choices, timed):
-            candidate = with_faults(replace(plan, operations=kept, seed=seed), faults)
-            if (yield truncate_at(candidate, failure.at_ns + plan.client_timeout_ns)):
-                return
+    triggered = [plan.faults[at] for at in started]
+    stable = [plan.faults[at] if has_stable_trigger(plan.faults[at]) else timed for at, timed in started.items()]
+    choices = [(failure.select_calls(relevance), stable) for relevance in ("counterexample", "write", "key", "any")]
+    for calls, faults in (*choices, (failure.select_calls("any"), triggered)):
+        candidate = keep_only(failure, calls, faults)
+        if calls and (candidate.size == plan.size or (yield candidate)):
+            return
+
+
+def remove_other_operations(failure: Failure) -> Proposals:
+    """Remove operations outside the counterexample by delta debugging."""
+    calls = failure.select_calls("any")
+
+    def keep(others: Sequence[int]) -> Plan:
+        kept = (each.planned for at, each in enumerate(calls) if each.is_needed or at in others)
+        return replace(failure.plan, operations=tuple(kept))
+
+    yield from ddmin([at for at, each in enumerate(calls) if not each.is_needed], keep)
 
 
 def keep_one_trigger(failure: Failure) -> Proposals:
@@ -65,34 +87,6 @@ def has_stable_trigger(fault: Fault) -> bool:
 
 def _is_background(on: Occurrence) -> bool:
     return on.event.partition(":")[0] in BACKGROUND_EVENTS
-
-
-def _find_planned_operations(failure: Failure) -> Iterator[PlannedOperation]:
-    """Yield the planned operations of the counterexample, at the times at which they were invoked."""
-    remaining: defaultdict[object, list[PlannedOperation]] = defaultdict(list)
-    for each in sorted(failure.plan.operations, key=attrgetter("at_ns")):
-        remaining[each.client].append(each)
-    for invoked in failure.run.evidence.history.operations:
-        # A client may skip or postpone some of its operations.
-        queue = remaining[client_of_session(invoked.session)]
-        matching = (each for each in queue if (each.action, freeze(each.key)) == (invoked.action, invoked.key))
-        if planned := next(matching, None):
-            queue.remove(planned)
-            if invoked.invocation in failure.counterexample:
-                yield replace(planned, at_ns=invoked.invoked_ns or 0, probe="")
-
-
-def _with_all_final_reads(kept: Sequence[PlannedOperation], plan: Plan) -> tuple[PlannedOperation, ...]:
-    """Replace each final read with those of its key at all nodes. One alone cannot show that replicas disagree."""
-    final_ns = plan.phases.final_ns
-    final = [each for each in plan.operations if each.at_ns >= final_ns and not each.probe]
-    calls = {_call_of(each) for each in kept if each.at_ns >= final_ns}.intersection(map(_call_of, final))
-    others = [each for each in kept if each.at_ns < final_ns or _call_of(each) not in calls]
-    return (*others, *(each for each in final if _call_of(each) in calls))
-
-
-def _call_of(operation: PlannedOperation) -> object:
-    return identity(freeze((operation.action, operation.key, operation.argument)))
 
 
 def _list_suspects(failure: Failure) -> list[Fault]:

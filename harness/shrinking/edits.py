@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from operator import attrgetter
 from typing import Any, Final, TypeVar
 
 from msgspec.structs import replace
@@ -152,7 +154,10 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
 
 
 def _with_pauses(retries: Sequence[PlannedOperation], pause_ns: int) -> tuple[PlannedOperation, ...]:
-    """Send each distinct retry once after a pause, and then the repetitions. A burst alone could overload a service."""
+    """Let each client send its distinct retries after pauses, and then the repetitions.
+
+    A burst alone could overload a service.
+    """
     distinct: list[PlannedOperation] = []
     repeated: list[PlannedOperation] = []
     for each in retries:
@@ -160,7 +165,12 @@ def _with_pauses(retries: Sequence[PlannedOperation], pause_ns: int) -> tuple[Pl
             repeated.append(each)
         else:
             distinct.append(each)
-    spaced = [replace(each, at_ns=each.at_ns + number * pause_ns) for number, each in enumerate(distinct, 1)]
+    sent = Counter[int]()
+    spaced = []
+    for each in distinct:
+        sent[each.client] += 1
+        spaced.append(replace(each, at_ns=each.at_ns + sent[each.client] * pause_ns))
+    spaced.sort(key=attrgetter("at_ns"))
     burst_ns = spaced[-1].at_ns + pause_ns
     return *spaced, *(replace(each, at_ns=burst_ns) for each in repeated)
 
@@ -210,6 +220,18 @@ def without_nodes(plan: Plan, removed_nodes: Iterable[str]) -> Plan:
         disks=_rename_keys(plan.disks, rename),
         clocks=_rename_keys(plan.clocks, rename),
         deliveries=_rename_keys(plan.deliveries, lambda message: _rename_message(message, rename)),
+    )
+
+
+def with_renamed_nodes(plan: Plan, names: Mapping[str, str]) -> Plan:
+    """Return the plan with the nodes' names permuted in its operations and faults."""
+
+    def rename(name: str) -> str:
+        return names.get(name, name)
+
+    faults = (rename_nodes(fault, rename) or fault for fault in plan.faults)
+    return replace(
+        with_operations(plan, node=rename), faults=tuple(faults), forsaken=_rename_all(plan.forsaken, rename)
     )
 
 

@@ -8,12 +8,22 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from functools import cached_property
+from typing import Final, Literal, NamedTuple, TypeAlias, get_args
+
+from msgspec.structs import replace
 
 from ...checkers.runs.timeline import Timeline
+from ...checkers.runs.unread import call_of
 from ...checkers.verdict import Refuted
+from ...histories.event import Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.trace import EARLY_DEADLINE, Note
+from ...histories.values import identity
+from ...impl.node import SECOND
+from ...specs.workloads.cell_calls import READS
 from ..faults.nodes import CRASHES
-from ..plan import Plan
+from ..plan import Plan, PlannedOperation
 from ..simulator.run import Run
 from ..system import System
 
@@ -94,6 +104,36 @@ def reads_all(plan: Plan) -> bool:
     return targets >= set(plan.node_ids) - set(plan.forsaken)
 
 
+Relevance: TypeAlias = Literal["counterexample", "write", "key", "any", "probe"]
+"""How an operation relates to a failure, from the closest on.
+
+- `counterexample`: it belongs to it, or is a final read with which the counterexample compares one.
+- `write`, `key`: it is a write, or a read, of a key of the counterexample. Without one, all operations count as writes.
+- `any`: it is another ordinary operation.
+- `probe`: it was made in the phase `probes`, and would disturb the final reads if it came earlier.
+"""
+
+
+class Call(NamedTuple):
+    """An operation that a client invoked.
+
+    Attributes:
+        planned: The operation to plan for it, at the time of that invocation.
+        ended_ns: The time of its outcome, or else of the end of the run.
+        is_ok: Whether it succeeded.
+        relevance: How it relates to the failure.
+    """
+
+    planned: PlannedOperation
+    ended_ns: int
+    is_ok: bool
+    relevance: Relevance
+
+    @property
+    def is_needed(self) -> bool:
+        return self.relevance == "counterexample"
+
+
 @dataclass(frozen=True)
 class Failure:
     """A run that shows the failure being shrunk.
@@ -105,6 +145,7 @@ class Failure:
         preconditions: The preconditions that a smaller plan must keep.
         counterexample: The invocation indices of the anomaly's operations.
         site: The result of `cited_site`, which a smaller plan must keep.
+        recovery_ns: The time in which the system should get over a fault.
     """
 
     run: Run
@@ -113,10 +154,50 @@ class Failure:
     preconditions: Preconditions = NO_PRECONDITIONS
     counterexample: frozenset[int] = frozenset()
     site: str = ""
+    recovery_ns: int = SECOND
 
     @property
     def plan(self) -> Plan:
         return self.run.plan
+
+    @cached_property
+    def calls(self) -> list[Call]:
+        """The operations of the run, in the order of their invocations."""
+        operations = (each for each in self.run.evidence.history.operations if isinstance(each.process, int))
+        pairs = list(zip(self.run.invoked, operations, strict=True))
+        final_ns = self.plan.phases.final_ns
+        final = [(planned, each) for planned, each in pairs if planned.at_ns >= final_ns and not planned.probe]
+        # One final read alone cannot show that replicas disagree.
+        served = (each for _, each in final if each.outcome is Kind.OK)
+        compared = {call_of(each) for each in served if each.invocation in self.counterexample}
+        needed = set(self.counterexample)
+        if any(self.preconditions.recovery_ns):
+            needed.update(each.invocation for _, each in final if call_of(each) in compared)
+        keys = {identity(each.key) for _, each in pairs if each.invocation in needed}
+
+        def relate(planned: PlannedOperation, operation: Operation) -> Relevance:
+            if operation.invocation in needed:
+                return "counterexample"
+            if planned.probe:
+                return "probe"
+            if keys and identity(operation.key) not in keys:
+                return "any"
+            return "key" if keys and operation.action in READS else "write"
+
+        return [
+            Call(
+                planned=replace(planned, at_ns=each.invoked_ns or 0, probe="", attempt_of=0),
+                ended_ns=each.completed_ns or self.run.ended_ns,
+                is_ok=each.outcome is Kind.OK,
+                relevance=relate(planned, each),
+            )
+            for planned, each in pairs
+        ]
+
+    def select_calls(self, least: Relevance) -> list[Call]:
+        """Return the calls that relate to the failure at least this closely."""
+        order = get_args(Relevance)
+        return [each for each in self.calls if order.index(each.relevance) <= order.index(least)]
 
 
 def anomaly_time_ns(verdict: Refuted, run: Run) -> int:
@@ -131,6 +212,11 @@ def cited_site(verdict: Refuted) -> str:
     anomaly = verdict.anomaly
     kind = "crash" if anomaly.kind == "keeps-crashing" else "raised"
     return next((str(note.facts[0]) for note in anomaly.facts if note.kind == kind and note.facts), "")
+
+
+def with_early_deadline(evidence: Evidence) -> Evidence:
+    """Return the evidence of a service, marked so that its recovery deadline is the start of the quiet phase."""
+    return replace(evidence, diagnostics=(*evidence.diagnostics, Note(0, "", EARLY_DEADLINE)))
 
 
 Proposals: TypeAlias = Generator[Plan, bool, None]

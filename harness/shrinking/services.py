@@ -1,37 +1,40 @@
 """The shrinking strategies for services, whose replays are slow and sensitive to timing.
 
-They first try the counterexample alone. Then they fix the times of the operations, and of the faults that have no stable
-trigger, so that removing one does not move the others. A small plan gets only one more round, because repeating all
-passes would take most of the replays, mainly to change times.
+A replay costs in proportion to its virtual time and its operations, so the first passes cut those, and go straight to
+what the failure probably needs. The next remove single faults and operations. The last ones only make the result easier
+to read, so they get little work: all of them run for a small server, and one or two for a large one.
 """
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Callable, Sequence
+from typing import Final, TypeVar
 
 from msgspec.structs import astuple, replace
 
-from ..plan import Fault, Phases, Plan, PlannedOperation
-from .counterexample import has_stable_trigger, keep_counterexample, keep_one_trigger
+from ..plan import Fault, Phases, Plan
+from .counterexample import (
+    has_stable_trigger,
+    keep_counterexample,
+    keep_counterexample_and_trigger,
+    keep_one_trigger,
+    remove_other_operations,
+)
 from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
 from .faults import list_started_faults, remove_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
-from .smaller import (
-    merge_keys,
-    remove_clients,
-    remove_nodes,
-    remove_operations,
-    renumber_clients,
-    shorten_long_gaps,
-    truncate_run,
-    use_observed_start_times,
-)
+from .smaller import remove_nodes, renumber_clients, shorten_long_gaps
+from .windows import keep_window, remove_idle_time
 
-SEEDS_MAX: Final = 16
+T = TypeVar("T")
 
-SMALL_PLAN_OPERATIONS: Final = 3
+FEW_FAULTS: Final = 6
+"""Up to this number, most faults are needed, so it does not pay to try without half of them."""
+
+POLISHING_WORK_MAX: Final = 150_000
+"""About one CPU second; see `budget`."""
 
 RANDOM_FAULTS: Final = frozenset({"loss", "delay", "reordering", "heavy-tail"})
 
@@ -62,36 +65,29 @@ def replace_random_faults(failure: Failure) -> Proposals:
                 return
 
 
-def keep_one_key(failure: Failure) -> Proposals:
-    """Keep only the operations on the key that was used last before the failure.
-
-    That changes which connections are open, and so the timing. Other seeds are tried too, since the runs are short.
-    """
-    plan, completed = failure.plan, failure.run.evidence.history.operations
-    for key in dict.fromkeys(each.key for each in completed if each.completed_ns == failure.at_ns):
-        kept = tuple(each for each in plan.operations if each.key == key)
-        phases = replace(plan.phases, end_ns=plan.phases.end_ns + plan.client_timeout_ns)
-        for seed in (plan.seed, *range(SEEDS_MAX)) if 2 * len(kept) < len(plan.operations) else ():
-            if (yield replace(plan, operations=kept, seed=seed, phases=phases)):
-                return
-
-
-def remove_periods(failure: Failure) -> Proposals:
-    """Remove the operations and faults of half of the run, then of a quarter, and so on, trying each part once."""
+def remove_few_faults(failure: Failure) -> Proposals:
+    """Remove faults one at a time, or by delta debugging if there are many."""
     plan = failure.plan
-    parts: list[Fault | PlannedOperation] = [*plan.faults, *plan.operations]
-    parts.sort(key=lambda each: each.at_ns or 0)
-    size = len(parts)
-    while size > 1:
-        size, start = (min(size, len(parts)) + 1) // 2, 0
-        while start < len(parts):
-            rest = parts[:start] + parts[start + size :]
-            faults = tuple(each for each in rest if isinstance(each, Fault))
-            operations = tuple(each for each in rest if isinstance(each, PlannedOperation))
-            if (yield replace(plan, faults=faults, operations=operations)):
-                parts = rest
-            else:
-                start += size
+    if len(plan.faults) > FEW_FAULTS:
+        yield from remove_faults(failure)
+    else:
+        yield from _remove_each(plan.faults, lambda faults: with_faults(plan, faults))
+
+
+def shorten_counterexample(failure: Failure) -> Proposals:
+    """Remove operations before the last. Of two concurrent writes that a read has missed, one is enough."""
+    plan = failure.plan
+    if len(plan.operations) > 2:
+        *earlier, last = plan.operations
+        yield from _remove_each(earlier, lambda kept: replace(plan, operations=(*kept, last)))
+
+
+def _remove_each(items: Sequence[T], plan_with: Callable[[Sequence[T]], Plan]) -> Proposals:
+    kept = list(items)
+    for at in reversed(range(len(kept))):
+        rest = kept[:at] + kept[at + 1 :]
+        if (yield plan_with(rest)):
+            kept = rest
 
 
 def leave_time_to_finish(failure: Failure) -> Proposals:
@@ -102,46 +98,31 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
     )
 
 
-def _is_small(plan: Plan) -> bool:
-    operations, faults = plan.size
-    return operations <= SMALL_PLAN_OPERATIONS and faults <= 1
-
+CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_counterexample, keep_one_trigger)
+REMOVAL_PASSES: Final = (remove_few_faults, use_observed_fault_times, remove_other_operations)
+POLISHING_PASSES: Final = (
+    remove_idle_time,
+    shorten_counterexample,
+    replace_random_faults,
+    simplify_environment,
+    remove_nodes,
+    remove_few_faults,
+    renumber_clients,
+    simplify_faults,
+    trigger_earlier,
+    shorten_long_gaps,
+)
+FINISHING: Final = Strategy((leave_time_to_finish,), (), is_required=True)
 
 SERVICE_STRATEGIES: Final = (
-    Strategy((keep_counterexample, keep_one_trigger), (), is_done=_is_small),
-    Strategy(
-        (
-            use_observed_start_times,
-            use_observed_fault_times,
-            keep_one_key,
-            truncate_run,
-            replace_random_faults,
-            remove_periods,
-            simplify_environment,
-        ),
-        (),
-        is_done=_is_small,
-    ),
-    CHEAP_STRATEGIES[-1]._replace(is_done=_is_small),
-    Strategy(
-        (
-            simplify_environment,
-            truncate_run,
-            trigger_earlier,
-            shorten_long_gaps,
-            remove_faults,
-            remove_operations,
-            remove_clients,
-            remove_nodes,
-            simplify_faults,
-            merge_keys,
-            renumber_clients,
-        ),
-        (),
-        repeats=False,
-    ),
-    Strategy((leave_time_to_finish,), (), is_required=True),
+    Strategy(CUTTING_PASSES + REMOVAL_PASSES, (), repeats=False),
+    Strategy(POLISHING_PASSES, (), repeats=False, work_max=POLISHING_WORK_MAX),
+    FINISHING,
 )
 
-THOROUGH_SERVICE_STRATEGIES: Final = tuple(each._replace(is_done=None) for each in SERVICE_STRATEGIES)
+THOROUGH_SERVICE_STRATEGIES: Final = (
+    Strategy(CUTTING_PASSES + REMOVAL_PASSES + POLISHING_PASSES, (), repeats=False),
+    CHEAP_STRATEGIES[-1],
+    FINISHING,
+)
 """For `upheld shrink`, which has no limit on work."""

@@ -73,15 +73,15 @@ Reproduce: TypeAlias = Callable[[Plan], Failure | None]
 class Strategy(NamedTuple):
     """Passes that repeat until none makes progress, and detours that are tried in order after that.
 
-    If `is_required` is set, the passes run even after the work has been spent. They end early once the plan
-    `is_done`, and run only once unless `repeats` is set.
+    If `is_required` is set, the passes run even after the work has been spent. They run only once unless `repeats`
+    is set. They end when they have spent `work_max`, which does not make the search incomplete.
     """
 
     passes: tuple[Simplify, ...]
     detours: tuple[Simplify, ...]
     is_required: bool = False
-    is_done: Callable[[Plan], bool] | None = None
     repeats: bool = True
+    work_max: float = inf
 
 
 REMOVAL_PASSES: Final = (truncate_run, remove_faults, remove_overrides, remove_clients, remove_operations, remove_nodes)
@@ -179,7 +179,7 @@ class ShrinkSearch:
         self.failure, self.replays, self._should_stop = failure, 0, should_stop
         self._reproduce, self._replays_max = reproduce, replays_max
         self._work = work or WorkBudget()
-        self._detour_limit = inf  # the spent work at which the current detour ends
+        self._part_limit = inf  # the spent work at which the current strategy or detour ends
         self._is_required = False  # whether the current strategy is required
         self._has_cut_detour = False
         self._severity = severity(failure.run)
@@ -191,7 +191,7 @@ class ShrinkSearch:
     def is_out_of_budget(self) -> bool:
         if self.replays >= self._replays_max or self._should_stop():
             return True
-        if self._work.spent >= self._detour_limit:
+        if self._work.spent >= self._part_limit:
             return True
         return self._work.remaining <= 0 and self.replays >= REPLAYS_MIN and not self._is_required
 
@@ -199,7 +199,9 @@ class ShrinkSearch:
         """Run the search, and yield the smallest failure so far after each candidate."""
         for strategy in strategies:
             self._is_required = strategy.is_required
+            self._part_limit = self._work.spent + strategy.work_max
             yield from self._run_to_fixpoint(strategy)
+            self._part_limit = inf
             while (yield from self._try_detours(strategy)):
                 yield from self._run_to_fixpoint(strategy)
         self._is_required = False
@@ -237,8 +239,6 @@ class ShrinkSearch:
         while previous != self.failure.plan and not self.is_out_of_budget:
             previous = self.failure.plan
             for simplify in strategy.passes:
-                if strategy.is_done and strategy.is_done(self.failure.plan):
-                    return
                 for _ in self._run_pass(simplify):
                     yield self.failure
             if not strategy.repeats:
@@ -258,7 +258,7 @@ class ShrinkSearch:
         """Shrink the detour's failing candidates in turn, until one leads to a smaller plan."""
         original, visited = self.failure, set(self._visited)
         overall_max, self._replays_max = self._replays_max, min(self._replays_max, self.replays + DETOUR_REPLAYS_MAX)
-        self._detour_limit = self._work.spent + DETOUR_SHARE * self._work.remaining
+        self._part_limit = self._work.spent + DETOUR_SHARE * self._work.remaining
         attempts, dead_ends = self._run_pass(detour), 0
         while dead_ends < DEAD_ENDS_MAX and (fails := next(attempts, None)) is not None:
             yield None
@@ -267,9 +267,9 @@ class ShrinkSearch:
                 if weight(self.failure.plan) < weight(original.plan):
                     break
                 self.failure, self._visited, dead_ends = original, set(visited), dead_ends + 1
-        if self._work.spent >= self._detour_limit:
+        if self._work.spent >= self._part_limit:
             self._has_cut_detour = True
-        self._detour_limit = inf
+        self._part_limit = inf
         self._replays_max = overall_max
 
     def _run_pass(self, simplify: Simplify) -> Iterator[bool]:

@@ -7,7 +7,11 @@ from msgspec.structs import replace
 
 from upheld import run_plan
 from upheld.harness.plan import Fault, Occurrence, PlannedOperation
-from upheld.harness.shrinking.counterexample import keep_counterexample, keep_one_trigger
+from upheld.harness.shrinking.counterexample import (
+    keep_counterexample,
+    keep_counterexample_and_trigger,
+    keep_one_trigger,
+)
 from upheld.harness.shrinking.failure import Failure
 from upheld.harness.shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES, use_observed_fault_times
 from upheld.harness.shrinking.shrink import shrink
@@ -39,14 +43,23 @@ def reproduce(plan):
 
 @pytest.mark.parametrize("skipped", [(), (PlannedOperation(1, 0, "release", undoes="acquire"),)])
 def test_the_first_candidate_is_the_counterexample_with_one_crash(skipped):
-    candidate = next(keep_counterexample(reproduce(replace(PLAN, operations=skipped + ADDING))))
-    assert (candidate.operations, candidate.faults) == (NEEDED, (crash_at_sync(1),))
+    candidate = next(keep_counterexample_and_trigger(reproduce(replace(PLAN, operations=skipped + ADDING))))
+    assert [each.argument for each in candidate.operations] == [each.argument for each in NEEDED]
+    assert candidate.faults == (crash_at_sync(1),)
+
+
+def test_the_counterexample_keeps_its_times_and_the_last_candidate_its_triggers():
+    failure = reproduce(PLAN)
+    first, *_, last = keep_counterexample(failure)
+    assert first.operations == NEEDED
+    assert [each.at_ns for each in first.faults] == list(failure.run.began_ns.values())
+    assert (last.operations, last.faults) == (ADDING[:18], PLAN.faults)
 
 
 def test_a_failure_without_operations_tries_its_last_crash_earlier():
     run = run_plan(PLAN, toys.COUNTERS)
     failure = Failure(run, run.ended_ns)
-    assert not list(keep_counterexample(failure))
+    assert not list(keep_counterexample_and_trigger(failure))
     assert [each.faults for each in keep_one_trigger(failure)] == [(crash_at_sync(1),), (crash_at_sync(2),)]
 
 

@@ -1,0 +1,128 @@
+"""Shrinks the failure of a service, whose runs cost seconds, in proportion to their virtual time.
+
+The search starts from the run that the campaign has made, and repeats no plan. Only its result is run again, when it is
+saved (`failures.py`).
+
+Some failures show only at the recovery deadline, such as a write that is lost for good, and the wait for it takes most
+of a run. Their candidates keep the short ending of the drawn plan, and are checked as if the deadline had passed by
+then. Such a failure is *provisional*, because a replica may only be late. It is never reported. The smallest one is
+extended to the real deadline, and if it passes then, the search goes on from the last one that does not.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from typing import NamedTuple
+
+from ...checkers.verdict import Undecided
+from ..plan import Plan
+from ..shrinking.budget import EXECUTABLE_MACHINES, SERVICE_MACHINES, Weights
+from ..shrinking.edits import extend_for
+from ..shrinking.failure import Failure, with_early_deadline
+from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
+from ..shrinking.shrink import ShrinkResult, ShrinkSearch
+from ..simulator.run import Run
+from .reproduction import Reproduction, ShrinkStep
+from .source import describe_executables
+
+
+class _Confirmed(NamedTuple):
+    """A failure at the real deadline, and whether its run has a full trace."""
+
+    failure: Failure
+    is_traced: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class ServiceReproduction(Reproduction):
+    """The predicate and the search for a service.
+
+    Attributes:
+        first_run: The run of the plan to shrink, before any extension, or None if it must be made.
+    """
+
+    first_run: Run | None = None
+
+    def minimize(self, plan: Plan, *, reduces_events: bool = False) -> Iterator[ShrinkStep]:  # noqa: ARG002
+        """Shrink a plan, and yield the smallest failure so far from time to time.
+
+        Raises:
+            NondeterministicRun: The plan does not fail again.
+        """
+        run = self.group.run(plan) if self.first_run is None else replace(self.first_run, plan=plan)
+        start = self.judge(run)
+        if start is not None and self.is_expected(start):
+            yield ShrinkStep(ShrinkResult(plan, run, 1), 0, is_final=True, is_complete=True)
+            return
+        replays = 0
+        if start is None and (provisional := self._provisional.judge_extended(run)):
+            search, reproduce = self._provisional.begin_search(provisional, plan)
+            accepted = self._list_accepted(search)
+            replays = search.replays
+            confirmed, is_smallest = replace(reproduce, prop=self.prop)._confirm_last(accepted)  # noqa: SLF001
+            if confirmed is not None and is_smallest:
+                result = ShrinkResult(confirmed.failure.plan, confirmed.failure.run, replays)
+                yield ShrinkStep(result, replays, True, search.is_complete, confirmed.is_traced)
+                return
+            start = confirmed.failure if confirmed else None
+        yield from self._shrink_exactly(start or self.require_failure(run), plan, replays)
+
+    def _shrink_exactly(self, start: Failure, original: Plan, replays: int) -> Iterator[ShrinkStep]:
+        search, _ = self.begin_search(start, original)
+        search.replays = found_after = replays
+        smallest = search.failure
+        for failure in self._search_steps(search):
+            if failure is not smallest:
+                smallest = failure
+                found_after = search.replays
+            yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
+        result = ShrinkResult(smallest.plan, smallest.run, search.replays)
+        yield ShrinkStep(result, found_after, is_final=True, is_complete=search.is_complete)
+
+    def _search_steps(self, search: ShrinkSearch) -> Iterator[Failure]:
+        return search.steps(SERVICE_STRATEGIES if self.limits_work else THOROUGH_SERVICE_STRATEGIES)
+
+    def _list_accepted(self, search: ShrinkSearch) -> list[Failure]:
+        """Run a search, and return its first failure and each smaller one."""
+        accepted = [search.failure]
+        for failure in self._search_steps(search):
+            if failure is not accepted[-1]:
+                accepted.append(failure)
+        return accepted
+
+    @property
+    def _provisional(self) -> ServiceReproduction:
+        """The predicate for provisional failures."""
+        checker = self.prop.checker
+        return replace(self, prop=replace(self.prop, checker=lambda evidence: checker(with_early_deadline(evidence))))
+
+    def _confirm_last(self, accepted: Sequence[Failure]) -> tuple[_Confirmed | None, bool]:
+        """Return the last of these provisional failures that is real, if any, and whether it is the last of all."""
+
+        @cache
+        def confirm(index: int) -> _Confirmed | None:
+            return self._confirm(accepted[index].run)
+
+        last = len(accepted) - 1
+        if confirmed := confirm(last):
+            return confirmed, True
+        first_passing = bisect_left(range(last), True, key=lambda index: confirm(index) is None)
+        return (confirm(first_passing - 1) if first_passing else None), False
+
+    def _confirm(self, run: Run) -> _Confirmed | None:
+        """Extend a run to the real deadline. The extension has a full trace, so that it can be saved as it is."""
+        verdict = self.group.check(self.prop, run)
+        traced = []
+        if isinstance(verdict, Undecided) and verdict.until_ns:
+            traced.append(self.group.run(extend_for(run.plan, verdict), trace="full"))
+        decided, _ = self.group.decide(self.prop, run, list(traced))
+        failure = replace(self, failure_id=self.found.failure if self.found else "").judge(decided)
+        if failure is None:
+            return None
+        return _Confirmed(failure, is_traced=any(decided is each for each in traced))
+
+    def choose_weights(self) -> Weights:
+        return EXECUTABLE_MACHINES if describe_executables(self.group.origin) else SERVICE_MACHINES

@@ -1,0 +1,211 @@
+"""Shrinking passes that cut virtual time out of a plan, which makes every later candidate cheap.
+
+A failure usually needs one outage and the operations around it. A *window* is such a part of the run. Its candidate
+keeps what happened in the window with the same timing, and moves it to the start. The operations of the counterexample
+that lie outside are put right before and after it.
+
+The seed stays, so the cluster starts as it did. But a removed outage may have changed the leader, so the nodes' names
+are rotated until the same role is hit.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from ...specs.workloads.cell_calls import READS
+from ..plan import Fault, Phases, Plan
+from .edits import map_times, truncate_at, with_renamed_nodes
+from .failure import Call, Failure, Proposals
+from .faults import list_started_faults
+
+OUTAGES: Final = frozenset({"partition", "crash", "crash-loop", "pause"})
+"""The faults whose length matters. Others, such as loss, only accompany what happens meanwhile."""
+
+MARGINS_PER_RECOVERY: Final = 8
+"""The idle time that is kept after an operation is this fraction of the recovery time."""
+
+EARLIER_OUTAGES: Final = (1, 3)
+"""The numbers of outages by which a window is extended to the past."""
+
+SHORTENING_MIN: Final = 0.8
+"""A candidate must cut the time up to the failure or the heal to this fraction."""
+
+
+class Span(NamedTuple):
+    """An interval of virtual time, with both ends."""
+
+    start_ns: int
+    end_ns: int
+
+    def overlaps(self, other: Span) -> bool:
+        return self.start_ns <= other.end_ns and other.start_ns <= self.end_ns
+
+
+def keep_window(failure: Failure) -> Proposals:
+    """Keep the counterexample, and the faults and the related writes of one window. Try the narrowest first."""
+    faults = list_timed_faults(failure)
+    outages = [each for each in faults if each.fault in OUTAGES]
+    for window in dict.fromkeys(_choose_windows(failure, outages)):
+        kept = [each for each in faults if _is_within(each, window)]
+        candidate = close_gaps(failure, _choose_calls(failure, window), kept)
+        if not _is_much_shorter(candidate, failure):
+            continue
+        has_earlier = any((each.at_ns or 0) < window.start_ns for each in outages)
+        has_victims = any(each.fault in OUTAGES and len(each.nodes) < candidate.nodes for each in kept)
+        for each in (candidate, *(_rotations(candidate, failure.plan) if has_earlier and has_victims else ())):
+            if (yield each):
+                return
+
+
+def remove_idle_time(failure: Failure) -> Proposals:
+    """Close the gaps that the removal of operations and faults has left, if that saves much of the run."""
+    candidate = close_gaps(failure, failure.select_calls("any"), list_timed_faults(failure))
+    if _is_much_shorter(candidate, failure):
+        yield candidate
+
+
+def _is_much_shorter(candidate: Plan, failure: Failure) -> bool:
+    """Return whether the saving is worth the risk of other timing."""
+    return candidate.phases.heal_ns < SHORTENING_MIN * min(failure.at_ns, failure.plan.phases.heal_ns)
+
+
+def list_timed_faults(failure: Failure) -> list[Fault]:
+    """Return the faults that started before the failure, each with a start time and a duration."""
+    heal_ns = failure.plan.phases.heal_ns
+    faults = []
+    for fault in list_started_faults(failure).values():
+        start_ns = fault.at_ns or 0
+        if start_ns <= failure.at_ns:
+            length_ns = heal_ns - start_ns
+            if fault.undo_after_ns is not None:
+                length_ns = min(length_ns, fault.undo_after_ns)
+            faults.append(replace(fault, undo_after_ns=length_ns))
+    return faults
+
+
+def _choose_windows(failure: Failure, outages: Sequence[Fault]) -> Iterator[Span]:
+    """Yield single outages that are likely to be the cause, then all from there to the failure, and then earlier ones."""
+    spans = sorted(map(_span_of, outages))
+    pivot = _find_pivot(failure)
+    if pivot is None:
+        last_ns = max((each.start_ns for each in spans), default=failure.at_ns)
+        first = _join([Span(last_ns, last_ns), *(each for each in spans if each.start_ns == last_ns)])
+    else:
+        next_ns = min((each.start_ns for each in spans if each.start_ns > pivot.end_ns), default=None)
+        during = [each for each in spans if each.overlaps(pivot)]
+        first = _join([pivot, *(during or [each for each in spans if each.start_ns == next_ns])])
+
+    # A crash of all nodes can destroy what was written long before, and needs no rotations.
+    blackouts = [_span_of(each) for each in outages if each.fault == "crash" and len(each.nodes) == failure.plan.nodes]
+    yield from [each for each in blackouts if pivot is None or each.start_ns >= pivot.start_ns][:1]
+    yield first
+    yield Span(first.start_ns, failure.at_ns)
+    earlier = [each.start_ns for each in spans if each.start_ns < first.start_ns]
+    for count in EARLIER_OUTAGES:
+        yield Span(min([first.start_ns, *earlier[-count:]]), failure.at_ns)
+
+
+def _find_pivot(failure: Failure) -> Span | None:
+    """Return the time of the last write that the counterexample reveals, or else of a read before its end, if any."""
+    heal_ns = failure.plan.phases.heal_ns
+    earlier = [each for each in failure.select_calls("counterexample")[:-1] if each.planned.at_ns < heal_ns]
+    writes = [each for each in earlier if each.planned.action not in READS]
+    candidates = writes or earlier
+    return _span_of_call(candidates[-1]) if candidates else None
+
+
+def _choose_calls(failure: Failure, window: Span) -> list[Call]:
+    """Return the counterexample and the related writes of a window. One earlier write gives the nodes some state."""
+    around = Span(window.start_ns, window.end_ns + failure.recovery_ns)
+    related = failure.select_calls("write")
+    earlier = [each for each in related if each.is_ok and each.ended_ns < window.start_ns]
+    last = [] if any(each.is_needed for each in earlier) else earlier[-1:]
+    return [each for each in related if each.is_needed or each in last or around.overlaps(_span_of_call(each))]
+
+
+def _is_within(fault: Fault, window: Span) -> bool:
+    """Return whether a window needs a fault. An outage that only touches it belongs to a neighboring one."""
+    span = _span_of(fault)
+    if fault.fault in OUTAGES and span.start_ns < span.end_ns:
+        return span.start_ns < window.end_ns and window.start_ns < span.end_ns
+    return span.overlaps(window)
+
+
+def _join(spans: Sequence[Span]) -> Span:
+    return Span(min(each.start_ns for each in spans), max(each.end_ns for each in spans))
+
+
+def close_gaps(failure: Failure, calls: Sequence[Call], faults: Sequence[Fault]) -> Plan:
+    """Return the plan of a failure with only these of its calls and faults, and little idle time between them."""
+    plan = failure.plan
+    needs_heal = any(failure.preconditions.recovery_ns)
+    margin_ns = failure.recovery_ns // MARGINS_PER_RECOVERY
+    last_ns = plan.phases.heal_ns if needs_heal else failure.at_ns
+    busy = [(_span_of_call(each), margin_ns) for each in calls]
+    busy += [(_span_of(each), failure.recovery_ns) for each in faults if each.fault in OUTAGES and each.on is None]
+    busy = [(span, wait_ns) for span, wait_ns in busy if span.start_ns < last_ns]
+
+    gaps = []
+    free_ns = done_ns = _find_first_success_ns(failure)
+    for span, wait_ns in sorted(busy):
+        if span.start_ns > free_ns:
+            gaps.append(Span(free_ns, span.start_ns))
+        free_ns = max(free_ns, span.end_ns + wait_ns)
+        done_ns = max(done_ns, span.end_ns + margin_ns)
+    # The recovery phase gives time after the last outage. Without it, only the calls of a counterexample mark the end.
+    ends_with_calls = needs_heal or any(each.is_needed for each in calls)
+    gaps.append(Span(min(done_ns if ends_with_calls else free_ns, last_ns), last_ns))
+
+    return map_times(keep_only(failure, calls, faults), _without_gaps(gaps))
+
+
+def keep_only(failure: Failure, calls: Sequence[Call], faults: Sequence[Fault]) -> Plan:
+    """Return the plan of a failure with only these calls and faults. It ends after the failure, if the claim allows."""
+    plan = replace(failure.plan, operations=tuple(each.planned for each in calls), faults=tuple(faults))
+    if any(failure.preconditions.recovery_ns):
+        return plan
+    # The run ends with its last operation, which gets time to finish if a change makes it slower.
+    heal_ns = failure.at_ns + failure.recovery_ns // MARGINS_PER_RECOVERY
+    heal_ns = min(heal_ns, max(plan.phases.heal_ns, failure.at_ns + 1))
+    phases = Phases(heal_ns, heal_ns, heal_ns, heal_ns + plan.client_timeout_ns)
+    return replace(truncate_at(plan, failure.at_ns + 1), phases=phases)
+
+
+def _without_gaps(gaps: Sequence[Span]) -> Callable[[int], int]:
+    def move(at_ns: int) -> int:
+        return at_ns - sum(min(at_ns, each.end_ns) - each.start_ns for each in gaps if each.start_ns < at_ns)
+
+    return move
+
+
+def _find_first_success_ns(failure: Failure) -> int:
+    """Return the start of the first call that succeeded. Before it, the service may still be starting."""
+    starts_ns = [each.planned.at_ns for each in failure.calls if each.is_ok]
+    return min(starts_ns, default=failure.at_ns)
+
+
+def _rotations(plan: Plan, original: Plan) -> Iterator[Plan]:
+    """Yield the plan with its nodes' names rotated, separately among those that clients contact and the others.
+
+    No node gets an action that it does not get in the original, since a workload may write to only one.
+    """
+    requests = {(each.node, each.action) for each in original.operations}
+    contacted = {node for node, _ in requests}
+    groups = [[node for node in plan.node_ids if (node in contacted) == is_in] for is_in in (True, False)]
+    for shift in range(1, max(map(len, groups))):
+        names = {node: group[(at + shift) % len(group)] for group in groups for at, node in enumerate(group)}
+        rotated = with_renamed_nodes(plan, names)
+        if all((each.node, each.action) in requests for each in rotated.operations):
+            yield rotated
+
+
+def _span_of(fault: Fault) -> Span:
+    start_ns = fault.at_ns or 0
+    return Span(start_ns, start_ns + (fault.undo_after_ns or 0))
+
+
+def _span_of_call(call: Call) -> Span:
+    return Span(call.planned.at_ns, call.ended_ns)
