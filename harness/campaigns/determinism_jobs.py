@@ -3,6 +3,9 @@
 A pass needs the check, and so does shrinking, because the check explains a nondeterministic run better. It starts a
 process, which is slow, so it is submitted only after the first seeds or the first failure, and one job checks many groups.
 If that job is killed, each of its groups is checked again alone, with more time.
+
+The runs of a service are slow, so its check waits for the end of the campaign. Its failures do not wait for it: the
+shrunk run is repeated in a fresh process instead, which makes the check needless if no claim can pass.
 """
 
 from __future__ import annotations
@@ -40,6 +43,7 @@ class DeterminismChecks:
         self._job_keys: dict[str, str] = {}  # by group name, once its check is submitted
         self._skipped: set[str] = set()  # group names
         self._waiting: list[Callable[[], None]] = []
+        self._shrunk_services: set[str] = set()  # origins
 
     @property
     def are_finished(self) -> bool:
@@ -69,11 +73,17 @@ class DeterminismChecks:
         """Submit no further check of a group whose first seed may hang. Its check stays unfinished."""
         self._skipped.add(group.name)
 
-    def start(self) -> None:
+    def waive_needless(self, campaigns: Sequence[Campaign]) -> None:
+        """Require no check of a service that has a shrunk failure, if all its claims are refuted."""
+        may_pass = {each.group.origin for each in campaigns if not all(map(each.has_failed, each.properties))}
+        needless = self._shrunk_services - may_pass
+        self._required = {name: each for name, each in self._required.items() if each.group.origin not in needless}
+
+    def start(self, *, with_services: bool = False) -> None:
         """Submit the required checks, unless that has been done."""
-        if self._job_keys:
-            return
-        groups = [each.group for each in self._required.values() if each.group.name not in self._skipped]
+        handled = self._skipped.union(self._job_keys)
+        groups = [each.group for name, each in self._required.items() if name not in handled]
+        groups = [each for each in groups if with_services or not each.measurer]
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             self._submit(groups[at : at + GROUPS_PER_CHECK])
 
@@ -85,8 +95,12 @@ class DeterminismChecks:
             if self.why_killed(campaign.group) and not is_seed_killed and not is_skipped:
                 self._submit([campaign.group], CHECK_TIMEOUT_FACTOR)
 
-    def then(self, action: Callable[[], None]) -> None:
-        """Start the checks, and call `action` when none is running."""
+    def then_shrink(self, group: RunGroup, action: Callable[[], None]) -> None:
+        """Start the checks, and call `action` when none is running. For a service, call it at once."""
+        if group.measurer:
+            self._shrunk_services.add(group.origin)
+            action()
+            return
         self.start()
         self._waiting.append(action)
         self.release_waiting()

@@ -1,6 +1,6 @@
 """Chooses the runs that a command saves, and when to announce and shrink them. `explainer.py` schedules that work.
 
-A failure is saved and then announced as soon as it is found. Shrinking waits for the determinism check.
+A failure is saved and then announced as soon as it is found. Except for a service, shrinking waits for the determinism check.
 `Policy.reports` selects the failures in one of three ways:
 
 - `leading`: each that is more specific than all before it. A required claim goes before an optional one. The last of them
@@ -133,7 +133,7 @@ class FailureReporter:
         return sorted((each for campaign in self._campaigns for each in campaign.totals.refutations), key=rank)
 
     def _shrink_after_check(self, failing: FailingRun, *, prints_result: bool = False) -> None:
-        self._checks.then(partial(self._explainer.shrink, failing, prints_result=prints_result))
+        self._checks.then_shrink(failing.group, partial(self._explainer.shrink, failing, prints_result=prints_result))
 
     def _report_now(self, failing: FailingRun) -> None:
         self._explainer.reported.append(failing)

@@ -132,7 +132,8 @@ class Schedule:
         yield from self._calibrate(dict.fromkeys(self.campaigns, seeds))
         lines: Iterator[Line] = iter(())
         if self.journal is not None:
-            self.checks.start()  # Its digests show whether the file was written for the same system.
+            # The digests show whether the file was written for the same system.
+            self.checks.start(with_services=True)
             yield []
             lines = self.journal.file.read()
         yield from self._run_part(seeds[:NOTE_WAIT], islice(lines, NOTE_WAIT))
