@@ -16,6 +16,7 @@ These modules handle failures:
 - `handler_errors` decides whether an exception in a node or service is a programming mistake.
 - `violations` orders the violations in a run, and `distinct` groups the failing runs into distinct failures.
 - `failure_reports` chooses the failures to save and shrink, and `explainer` schedules that work.
+- `reproduction` is the predicate and the search of shrinking, and `service_reproduction` those for slow services.
 - `hints` blames a failure on an attribute or a setting. `failures.with_hints` adds a hint only if a rerun supports it.
 - `store.Store` writes the saved runs, and `history_folder` the histories of all runs.
 
