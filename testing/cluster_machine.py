@@ -24,12 +24,12 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.checking import ClusterCheckResult
-from ..claims.scripts.claim_checks import find_move
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
 from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.plan import Fences
 from ..harness.services.plans.faults import POWER_LOSS, fault_kinds, has_power_loss
+from ..harness.shrinking.failure import find_move
 from ..histories.errors import UsageError
 from ..histories.text import as_names
 from ..histories.truth import UndecidedError
@@ -314,7 +314,7 @@ class ClusterMachine(RuleBasedStateMachine):
             raise
 
     def _check(self) -> None:
-        may_move = bool(find_move(self.cluster.plan))  # before `finish`, whose clients may move too
+        may_move = bool(find_move(self.cluster.plan.operations))  # before `finish`, whose clients may move too
         result = self._check_run()
         if result.needs_finish and result.verdict != "refuted":
             self.cluster.finish()

@@ -12,6 +12,7 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, is_vacuous
 from ...harness.campaigns.checking import apply_checker, count_at_risk
 from ...harness.campaigns.notes import missing_kinds, recorded_kinds
 from ...harness.plan import Plan
+from ...harness.shrinking.failure import find_move
 from ...harness.system import System
 from ...histories.errors import MalformedHistory, UsageError
 from ...histories.event import PHASES, Event, Kind
@@ -40,7 +41,7 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
     assert isinstance(claim.by, Trials)
     if remedy := why_not_applicable(claim):
         return _vacuous(claim, f"it does not apply: {remedy}")
-    if system.clients_pinned and (move := find_move(plan)):
+    if system.clients_pinned and (move := find_move(plan.operations)):
         reason = (
             f"the claims of {system.name} assume that a client stays with one node, but one moves {move}; "
             "use another client at each node"
@@ -100,16 +101,6 @@ def model_of(system: System, evidence: Evidence) -> Model[Any] | None:
         return infer(evidence.history).model
     except (MalformedHistory, UsageError):
         return None
-
-
-def find_move(plan: Plan) -> str:
-    """Return the first move of a client, as in "from n1 to n2", or ""."""
-    homes: dict[int, str] = {}
-    for operation in plan.operations:
-        home = homes.setdefault(operation.client, operation.node)
-        if operation.node != home:
-            return f"from {home} to {operation.node}"
-    return ""
 
 
 def _why_not_at_risk(claim: Claim, evidence: Evidence) -> str:

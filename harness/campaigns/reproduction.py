@@ -32,6 +32,7 @@ from ..shrinking.failure import (
     allowed_sizes,
     anomaly_time_ns,
     cited_site,
+    find_pinned_phases,
     keeps_majority,
     kept_crash_limits,
     reads_all,
@@ -195,6 +196,7 @@ class Reproduction:
             recovery_ns=recovery_ns(original) if needs_heal else (0, 0),
             reads_all=needs_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
             keeps_majority=keeps_majority(plan),
+            pinned_phases=find_pinned_phases(plan) if self.group.system.clients_pinned else frozenset(),
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=needs_heal and not self.overrides_outlast_heal(plan),
         )

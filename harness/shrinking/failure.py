@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Refuted
 from ..faults.nodes import CRASHES
-from ..plan import Plan
+from ..plan import Plan, PlannedOperation
 from ..simulator.run import Run
 from ..system import System
 
@@ -29,6 +29,7 @@ class Preconditions:
         keeps_majority: Whether the nodes that crash permanently must remain a minority.
         heals_links: Whether delivery overrides must not affect a message after the heal. Only a run can show this.
         crash_limits: The result of `kept_crash_limits` must include these. Only a run can show this.
+        pinned_phases: The result of `find_pinned_phases` must include these.
     """
 
     sizes: frozenset[int] = frozenset()
@@ -37,6 +38,7 @@ class Preconditions:
     keeps_majority: bool = False
     heals_links: bool = False
     crash_limits: frozenset[str] = frozenset()
+    pinned_phases: frozenset[str] = frozenset()
 
     def allows(self, plan: Plan) -> bool:
         """Return whether `plan` meets all preconditions."""
@@ -48,6 +50,7 @@ class Preconditions:
             )
             and (not self.reads_all or reads_all(plan))
             and (not self.keeps_majority or keeps_majority(plan))
+            and (not self.pinned_phases or self.pinned_phases <= find_pinned_phases(plan))
         )
 
 
@@ -69,6 +72,26 @@ def recovery_ns(plan: Plan) -> tuple[int, int]:
 def keeps_majority(plan: Plan) -> bool:
     """Return whether a majority of the initial nodes never crashes permanently."""
     return 2 * len(plan.forsaken) < plan.nodes
+
+
+def find_pinned_phases(plan: Plan) -> frozenset[str]:
+    """Return the parts of a plan in which each client stays at one node: "all", "before the final phase", or neither.
+
+    Some workloads pin their clients only until the final reads, which visit every node.
+    """
+    early = [each for each in plan.operations if each.at_ns < plan.phases.final_ns]
+    parts = {"all": plan.operations, "before the final phase": early}
+    return frozenset(name for name, operations in parts.items() if not find_move(operations))
+
+
+def find_move(operations: Iterable[PlannedOperation]) -> str:
+    """Return the first move of a client, as in "from n1 to n2", or ""."""
+    homes: dict[int, str] = {}
+    for operation in operations:
+        home = homes.setdefault(operation.client, operation.node)
+        if operation.node != home:
+            return f"from {home} to {operation.node}"
+    return ""
 
 
 def kept_crash_limits(run: Run, system: System) -> frozenset[str]:

@@ -147,6 +147,31 @@ def test_shrinking_stays_within_what_a_claim_about_the_end_assumes(
     assert (failure.preconditions.allows(candidate) and reproduce(candidate) is not None) == is_allowed
 
 
+def adds_at_two_nodes(evidence: Evidence) -> Verdict:
+    nodes = {each.node for each in evidence.history.operations if each.result is not None}
+    return Refuted(Anomaly("two", ("It did.",))) if len(nodes) > 1 else Upheld()
+
+
+@pytest.mark.parametrize(
+    ("is_pinned", "second_ms", "clients"),
+    [
+        pytest.param(False, 100, 1, id="clients may move"),
+        pytest.param(True, 100, 2, id="pinned"),
+        pytest.param(True, 800, 2, id="pinned in the final phase too"),
+    ],
+)
+@pytest.mark.slow
+def test_shrinking_does_not_move_a_pinned_client(second_ms: int, clients: int, *, is_pinned: bool) -> None:
+    first = PlannedOperation(0, 0, "add", argument=1, node="n1")
+    second = PlannedOperation(1, second_ms * MS, "add", argument=1, node="n2")
+    plan = toys.plan_of(operations=[first, second], nodes=3)
+    group, asked = group_of(adds_at_two_nodes)
+    group = replace(group, system=replace(SYSTEM, clients_pinned=is_pinned))
+    reproduce = Reproduction(group=group, prop=asked, kind="two")
+    found = shrink(*reproduce.prepare_shrinking(reproduce.reproduce_original(plan), plan)).plan
+    assert len({each.client for each in found.operations}) == clients
+
+
 @pytest.mark.parametrize(("crashed_max", "is_allowed"), [("all", True), ("minority", False)])
 def test_shrinking_keeps_the_crashes_within_the_budget(crashed_max: str, *, is_allowed: bool) -> None:
     plan = toys.plan_of(CRASH, msgspec.structs.replace(CRASH, nodes=("n2",)), nodes=5)

@@ -10,9 +10,10 @@ from ....checkers.evidence import require_evidence
 from ....checkers.runs.timeline import FOREVER, Timeline
 from ....checkers.sessions.decision import decide_guarantees
 from ....checkers.sessions.guarantees import Guarantees
-from ....checkers.verdict import Undecided, Verdict, finding_fields, is_vacuous
+from ....checkers.verdict import Refuted, Undecided, Verdict, finding_fields, is_vacuous
 from ....histories.errors import UsageError
 from ....histories.evidence import Evidence
+from ....histories.history import History
 from ....histories.values import identity
 from ...cited_operations import asked_node
 from ...claim import Trials
@@ -46,9 +47,24 @@ class Keeps:
         wanted = Guarantees(own_writes, reads, writes, writes, follows, follows)
         history = with_sessions_ending_at_timeouts(evidence.history)
         verdict = require_evidence(decide_guarantees(history, wanted), history)
+        # A saved plan may move a client: it was written by hand, or shrunk by an earlier release.
+        if isinstance(verdict, Refuted) and (move := _find_cited_move(verdict, history)):
+            reason = f"the guarantees assume that a client stays with one node, but {move}"
+            return Undecided(reason, is_vacuous=True, checker=verdict.checker)
         if is_vacuous(verdict) and (reason := why_sessions_too_short(evidence.history, self.names, checked=history)):
             return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
         return verdict
+
+
+def _find_cited_move(verdict: Refuted, history: History) -> str:
+    """Describe a process that contacts two nodes in the counterexample, or return ""."""
+    homes: dict[object, str | None] = {}
+    for operation in verdict.anomaly.operations:
+        node = asked_node(operation, history)
+        home = homes.setdefault(operation.process, node)
+        if node != home:
+            return f"process {operation.process} moves from {home} to {node}"
+    return ""
 
 
 def replicated_reads(evidence: Evidence) -> int:
