@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 import tempfile
 from collections.abc import Callable, Generator, Iterator, Sequence
 from functools import partial
 from hashlib import blake2b
+from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 from weakref import WeakSet
@@ -64,6 +66,28 @@ OPTIONS: Final = {
     "store": ("DIR", "Directory for saved runs. Default: the pytest cache, for failed tests only."),
 }
 """The metavar and help of each option. `runs` is `--upheld-runs` on the command line and `upheld_runs` in the ini file."""
+
+PRECOMPILED_PACKAGES: Final = (
+    "checkers", "claims", "cli", "harness", "histories", "impl", "native", "platforms", "reports", "specs", "usercode",
+)  # fmt: skip
+"""The packages whose assertions no user needs rewritten. The contracts in `testing` report their failures by `assert`."""
+
+
+class _PrecompiledFinder:
+    """Finds upheld's modules ahead of pytest, which would ignore their bytecode to rewrite their assertions.
+
+    pytest does so for every module of a distribution that has a plugin. Compiling upheld takes several seconds.
+    """
+
+    def find_spec(self, name: str, path: Sequence[str] | None, _target: object = None) -> ModuleSpec | None:
+        top, _, rest = name.partition(".")
+        if top != "upheld" or rest.partition(".")[0] not in PRECOMPILED_PACKAGES:
+            return None
+        return PathFinder.find_spec(name, path)
+
+
+# A conftest.py may import upheld before any hook of this plugin is called.
+sys.meta_path.insert(0, _PrecompiledFinder())
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

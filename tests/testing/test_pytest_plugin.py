@@ -238,6 +238,28 @@ def test_who_does_not_use_it_does_not_wait_for_it(tmp_path: Path) -> None:
     assert done.stdout.split() == ["upheld", "upheld.testing", "upheld.testing.pytest_plugin"], done.stderr
 
 
+LOADERS = """
+import upheld.checkers.verdict as checker
+import upheld.testing.contracts as contracts
+
+
+def test_loaders():
+    assert type(checker.__loader__).__name__ == "SourceFileLoader"
+    assert type(contracts.__loader__).__name__ == type(__loader__).__name__ == "AssertionRewritingHook"
+"""
+
+
+@pytest.mark.slow
+def test_pytest_rewrites_only_the_assertions_of_the_contracts(tmp_path: Path) -> None:
+    # Loading the plugin by its entry point asks for this too, but only if upheld was installed from a wheel.
+    (tmp_path / "conftest.py").write_text(
+        "import pytest\npytest.register_assert_rewrite('upheld.checkers', 'upheld.testing.contracts')"
+    )
+    (tmp_path / "test_loaders.py").write_text(LOADERS)
+    done = run(sys.executable, "-m", "pytest", *PLUGIN, folder=tmp_path)
+    assert "1 passed" in done.stdout, done.stdout
+
+
 MUTANTS = """
 import pytest
 
