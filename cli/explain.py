@@ -4,6 +4,8 @@ With `--json`, it prints:
 
 - For a model: `consistency`, `promises`, `demands`, `implies`, `is implied by`, `is refuted by`, `decided by`, `cost`,
   `assumes` and `source`.
+- For a family of models: `families`, each with `family` and the `members` that it requires.
+- For a value of `check --condition`: `conditions`, each with `condition` and `means`.
 - For an anomaly: `anomaly`, `means`, `shape` and `refutes`.
 - For a claim, system or term of the guide: `claims`, `systems` or `terms`. Each row has `causes`, with their `kind`,
   `system`, `function`, `summary`, `details`, `fix` and `results` (the refuted claims by variant).
@@ -46,7 +48,7 @@ def explain(
         str,
         Argument(
             autocompletion=_complete_name,
-            help="A consistency model, an anomaly such as G-single, a term of the guide such as vector-clocks, "
+            help="A consistency model or family, an anomaly such as G-single, a term of the guide such as vector-clocks, "
             "or any name from `upheld list`.",
         ),
     ],
@@ -63,9 +65,8 @@ def explain(
 
     models = (*MODELS, CAUSAL)
     listed = {} if name in ANOMALIES or name in models else _find_rows(name)
-    is_ambiguous = name == "snapshot"  # a part of several ids, and not one of Elle's names
-    if not listed and name not in models and not is_ambiguous:
-        name = anomaly_named(name) or model_named(name) or name
+    if not listed and name not in models:
+        name = anomaly_named(name) or model_named(name) or _find_model(name) or name
     if name in ANOMALIES or name in models:
         describe_model = _causal if name == CAUSAL else _model
         description = _anomaly(name) if name in ANOMALIES else describe_model(name)
@@ -76,7 +77,8 @@ def explain(
         )
         output.emit_json(description)
         return Status.UPHELD
-    listed = listed or _find_suite_claims(name)
+    if not listed or "conditions" in listed:  # `durable` is also the last part of several claims
+        listed |= _find_claims(name)
     if not listed:
         raise _unknown_name(name, (*models, *ANOMALIES))
     facts = [facts_table(_facts(row)) for rows in listed.values() for row in rows]
@@ -112,19 +114,58 @@ def _find_rows(name: str) -> dict[str, Any]:
         row.update(_system_in_guide(name, registry))
     if not by_list["systems"] and (section := section_named(name)):
         by_list["terms"] = [_section(section, registry)]
+    by_list["families"] = _find_family(name)
+    by_list["conditions"] = _find_condition(name)
     return {kind: rows for kind, rows in by_list.items() if rows}
 
 
-def _find_suite_claims(name: str) -> dict[str, Any]:
-    """Return the row of the claim with this id in each conformance suite that has it, or {}."""
+def _find_model(name: str) -> str:
+    """Return the id of the model that a script checks under this name, or ""."""
+    from ..claims.scripts.consistency import AMBIGUOUS_NAMES, consistency_named
+
+    if name.lower() == "causal":
+        return "causal"
+    return "" if name in AMBIGUOUS_NAMES else consistency_named(name)
+
+
+def _find_family(name: str) -> list[dict[str, Any]]:
+    """Return the row of the family that `--consistency` takes under this name, if there is one."""
+    from ..specs.consistency.causal_name import required_models
+    from ..specs.consistency.models import MODELS
+
+    try:
+        members = required_models(name)
+    except UsageError:
+        return []
+    if len(members) < 2 or "," in name:
+        return []
+    return [{"family": name, "members": {each: MODELS[each].description for each in members}}]
+
+
+def _find_condition(name: str) -> list[dict[str, Any]]:
+    from ..checkers.linearizability.conditions import MEANINGS
+
+    if name not in MEANINGS:
+        return []
+    return [{"condition": name, "means": MEANINGS[name], "see also": _find_model(name)}]
+
+
+def _find_claims(name: str) -> dict[str, Any]:
+    """Return the rows of the claims with this id or last part, both built in and in the conformance suites, or {}."""
+    from ..claims.claim import ids_matching
     from ..claims.conformance.catalog import all_suites
 
-    if "." not in name:  # it is no id, and building the suites takes time
+    if not name.rpartition(".")[2].isidentifier():  # it is no id, and building the suites takes time
         return {}
-    rows: list[dict[str, Any]] = []
+    registry = registry_of(())
+    rows = [
+        {**row, **_claim_in_guide(registry.claim(row["claim"]), registry)}
+        for row in LISTS["claims"]([])
+        if ids_matching(name, [row["claim"]])
+    ]
     for suite in all_suites().values():
         claims = LISTS["claims"]([f"{suite.reference}@{suite.name}"])
-        rows += [{**row, "suite": suite.name, "causes": []} for row in claims if row["claim"] == name]
+        rows += [{**row, "suite": suite.name, "causes": []} for row in claims if ids_matching(name, [row["claim"]])]
     return {"claims": rows} if rows else {}
 
 
@@ -201,8 +242,9 @@ def _facts(row: dict[str, Any]) -> dict[str, list[str]]:
     facts = {
         LABELS.get(key, key): [format_cell(value)]
         for key, value in row.items()
-        if value and key not in {"finding", "findings", "causes"}
+        if value and key not in {"finding", "findings", "causes", "members"}
     }
+    facts |= {member: [description] for member, description in row.get("members", {}).items()}
     for cause in row.get("causes", ()):
         lines = facts.setdefault(KIND_NAMES[cause.kind], [])
         if "claim" in row:

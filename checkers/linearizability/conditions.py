@@ -159,6 +159,14 @@ CONDITIONS: Final[Mapping[str, Callable[[Linearizable, History], Verdict]]] = {
     "set": check_set_linearizability,
 }
 
+MEANINGS: Final = {
+    "strict": "linearizable, and an operation that a crash interrupts takes effect before the crash or never",
+    "durable": "linearizable across crashes; an interrupted operation may take effect at any later time",
+    "local": "the elements of each producer, with all empty takes, are linearizable by themselves",
+    "set": "linearizable, except that several operations may take effect at the same instant",
+}
+"""What each of the `CONDITIONS` requires."""
+
 
 def check_condition(condition: str, checker: Linearizable, history: History) -> Verdict:
     """Check `history` under one of the `CONDITIONS`."""

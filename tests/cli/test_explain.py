@@ -8,7 +8,12 @@ from typing import Any
 
 import pytest
 
+from upheld.checkers.linearizability.conditions import CONDITIONS
+from upheld.claims.scripts.consistency import AMBIGUOUS_NAMES
+from upheld.specs.consistency.causal_name import required_models
 from upheld.specs.consistency.models import MODELS
+
+FAMILIES = sorted({each.rpartition(".")[0] for each in MODELS} - {""})
 
 
 def test_a_model_is_told_with_its_axioms_and_its_place_in_the_lattice(upheld: Callable[..., Any]) -> None:
@@ -38,10 +43,28 @@ def test_whatever_a_list_names_is_explained(upheld: Callable[..., Any]) -> None:
     assert "a node votes for every candidate of a term" in upheld("explain", "votes-twice").out
 
 
-def test_a_name_that_stands_for_several_models_is_refused_with_all_of_them(upheld: Callable[..., Any]) -> None:
-    told = upheld("explain", "snapshot")
-    assert told.status == 2
-    assert "isolation.snapshot.strong-session" in told.err
+def test_a_part_of_several_ids_is_explained_as_the_model_that_check_takes_it_for(upheld: Callable[..., Any]) -> None:
+    told = json.loads(upheld("explain", "snapshot", "--json").out)
+    assert (told["consistency"],) == required_models("snapshot")
+    assert "isolation.snapshot.strong-session" in told["is implied by"]
+
+
+@pytest.mark.sampled
+@pytest.mark.parametrize("name", [*FAMILIES, "causal.*", "Eventual"])
+def test_a_family_is_explained_by_its_members(upheld, name):
+    described = upheld("explain", name)
+    assert described.status == 0
+    assert all(member in described.out for member in required_models(name))
+
+
+@pytest.mark.slow
+def test_every_name_that_check_takes_is_explained(upheld):
+    last_parts = {each.rpartition(".")[2] for each in MODELS} - set(AMBIGUOUS_NAMES)
+    for name in (*sorted(last_parts), *CONDITIONS, "CAUSAL", "converges", "valid_reads"):
+        assert upheld("explain", name).status == 0, name
+    durable = json.loads(upheld("explain", "durable", "--json").out)
+    assert [row["condition"] for row in durable["conditions"]] == ["durable"]
+    assert {"raft.durable", "ap.durable"} <= {row["claim"] for row in durable["claims"]}
 
 
 def test_who_decides_a_model_and_at_which_cost_is_told_by_explain_and_list(upheld: Callable[..., Any]) -> None:
