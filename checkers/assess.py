@@ -575,10 +575,11 @@ class _Assessor:
         return [] if self._start_by_key is None else [*doubt_initial_object(self._start_by_key, rechecks)]
 
     def _may_start_at_zero(self) -> bool:
+        return self._is_guessed_register() and is_start_assumed(self.history, self.question.outside)
+
+    def _is_guessed_register(self) -> bool:
         is_guessed = self.question.model is None and self.recorded.header.model is None
-        return (
-            is_guessed and self.inferred.is_register_history and is_start_assumed(self.history, self.question.outside)
-        )
+        return is_guessed and self.inferred.is_register_history
 
     def _with_initial_state(self, verdict: Verdict, consistency: str | None) -> Verdict:
         recheck = partial(self._recheck, consistency)
@@ -587,7 +588,9 @@ class _Assessor:
             self.assessment.coverage = self.assessment.coverage.with_entries(self._doubts_of_initial_object)
             return verdict if self._doubts_of_initial_object else note_initial_object(verdict)
         if self.question.assumed_initial:
-            return verdict if consistency else note_given_start(verdict, self.history, recheck)
+            if consistency:
+                return verdict
+            return note_given_start(verdict, self.history, recheck, tries_zero=self._is_guessed_register())
         if not isinstance(verdict, Refuted) or not is_start_assumed(self.history, self.question.outside):
             return verdict
         if verdict.checker == "isolation" and verdict.anomaly.kind != "thin-air-read":

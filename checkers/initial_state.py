@@ -191,14 +191,22 @@ def _has_zero(value: object) -> bool:
     return any(map(_has_zero, value)) if isinstance(value, tuple) else value == 0
 
 
-def note_given_start(verdict: Verdict, history: History, recheck: Recheck) -> Verdict:
-    """Return the verdict, with a note if it would be reversed without the user's `--initial`."""
+def note_given_start(verdict: Verdict, history: History, recheck: Recheck, *, tries_zero: bool) -> Verdict:
+    """Return the verdict, with a note if it would be reversed without the user's `--initial`.
+
+    With `tries_zero`, a refutation without that option would be subject to `find_zero_start`.
+    """
     if isinstance(verdict, Undecided):
         return verdict
-    other = _without_errors(recheck)(with_initial_value(history, MISSING), "nothing")
+    without = with_initial_value(history, MISSING)
+    other = _without_errors(recheck)(without, "nothing")
     if isinstance(other, Undecided | type(verdict)):
         return verdict
-    note = _reversal("without --initial", verdict_name(other))
+    outcome = verdict_name(other)
+    may_start_at_zero = tries_zero and is_start_assumed(without, "nothing")
+    if isinstance(other, Refuted) and may_start_at_zero and any(find_zero_start(without, [recheck])):
+        outcome = "undecided"
+    note = _reversal("without --initial", outcome)
     return replace(verdict, notes=(*verdict.notes, note), advice=(*verdict.advice, Advice(note, "initial")))
 
 

@@ -192,8 +192,10 @@ class _Tokenizer:
             return freeze(value, depth_max=self._depth_max)
         except RecursionError as error:
             raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT, code="depth") from error
-        except ValueError as error:
+        except json.JSONDecodeError as error:
             raise MalformedHistory(f"not JSON: {error}") from error
+        except ValueError as error:
+            raise MalformedHistory("a number has far too many digits") from error
 
     def _peek(self, length: int) -> str:
         return self._line[self._at : self._at + length]

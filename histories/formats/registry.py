@@ -107,7 +107,7 @@ def detect_format(source: Source, draft: PartialHistory, codecs: Sequence[Codec]
         MalformedHistory: The file is empty or its format is unknown.
     """
     if not source.head().strip():
-        raise empty_file_error()
+        raise MalformedHistory("the file is empty", hint="A history has at least one line")
     detected = _detect(source, codecs)
     draft.log_lines.is_log = detected is records and not records.recognize(source.head())
     if len(codecs) == 1:
@@ -252,10 +252,6 @@ def _match_at_start(text: bytes) -> Codec | None:
 def is_history(source: Source) -> bool:
     """Return whether `source` starts like a history, and if so set it up for reading."""
     return _detect(source) is not None
-
-
-def empty_file_error() -> MalformedHistory:
-    return MalformedHistory("the file is empty", hint="A history has at least one line")
 
 
 def _unknown_format_error(head: bytes) -> MalformedHistory:

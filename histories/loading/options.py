@@ -15,7 +15,7 @@ from ..errors import MalformedHistory, UsageError
 from ..event import MISSING, Missing
 from ..formats.codec import OTHER_LOG_LINES, FailedCas, PartialHistory, StartRows
 from ..formats.parsing.dates import DateOrder
-from ..formats.registry import CODECS, detect_format, empty_file_error, find_format, is_history
+from ..formats.registry import CODECS, detect_format, find_format, is_history
 from ..formats.third_party import etcd
 from ..header import EMPTY_HEADER, Header, NilRead, Order, key_name
 from ..history import History
@@ -160,7 +160,7 @@ class ReadingOptions(msgspec.Struct, frozen=True, kw_only=True):
     def _header(self, draft: PartialHistory) -> Header:
         """Return the file's header, overridden by these options."""
         if not len(draft) and draft.header == EMPTY_HEADER:
-            raise empty_file_error()
+            raise MalformedHistory("the file has no events", hint="A header or a comment alone is not a history")
         header = msgspec.structs.replace(draft.header, **self._overrides())
         if not isinstance(self.initial, Missing):
             draft.tally.discard("initial")

@@ -159,6 +159,14 @@ class TestAVerdictThatHangsOnAnAssumption:
         assert result.status == 0
         assert "this depends on the initial value: without --initial the verdict would be refuted" in notes(result)
 
+    def test_predicts_that_a_start_at_zero_would_be_undecided(self, upheld: Callable[..., Any]) -> None:
+        name = write(
+            "zero.txt", "0 invoke read\n0 ok read 0\n1 invoke write 6\n1 ok write\n0 invoke read\n0 ok read 6\n"
+        )
+        result = upheld("check", name, "--json", "--initial", "0")
+        assert "this depends on the initial value: without --initial the verdict would be undecided" in notes(result)
+        assert upheld("check", name).status == 3
+
     def test_says_nothing_when_no_assumption_matters(self, upheld: Callable[..., Any]) -> None:
         name = write(
             "stale.txt", "0 invoke write 7\n0 ok write\n0 invoke write 8\n0 ok write\n1 invoke read\n1 ok read 7\n"

@@ -164,6 +164,11 @@ BAD = {
     ),
     "an empty file": ("", "{path}: the file is empty. A history has at least one line"),
     "a blank file": ("\n \n", "{path}: the file is empty. A history has at least one line"),
+    "only a header": (
+        "process,type,f\n",
+        "{path}: the file has no events. A header or a comment alone is not a history",
+    ),
+    "a huge integer": (WRITE.replace("7", "7" * 4301), "{path}, line 1: a number is too large. Write it as a string"),
     "a deeply nested value": (
         WRITE.replace("7", "[" * 101 + "]" * 101),
         (

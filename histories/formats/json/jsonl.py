@@ -153,6 +153,8 @@ def decode_object(line: bytes) -> dict[str, Any]:
         fields = msgspec.json.decode(text)
     except RecursionError as error:
         raise MalformedHistory("a value is nested too deeply", hint=DEPTH_HINT) from error
+    except msgspec.ValidationError as error:  # without a type to match, only a number can be invalid
+        raise MalformedHistory("a number is too large", hint="Write it as a string") from error
     except (msgspec.DecodeError, ValueError) as error:
         raise MalformedHistory(f"not JSON: {error}", hint="Write one JSON object per line") from error
     if not isinstance(fields, dict):
