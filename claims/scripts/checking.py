@@ -40,6 +40,7 @@ from ...histories.event import MISSING, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.truth import require_upheld
 from ..claim import Claim, Trials
+from ..conformance.available.guarantees import WRITE_GUARANTEES
 from ..registry import Registry
 from ..sessions import SESSIONS_ENDED
 from .actions import plans_calls
@@ -113,7 +114,19 @@ def _names_by_explanation(verdicts: Mapping[str, Verdict], outcome: str) -> dict
     for name, verdict in verdicts.items():
         if verdict_name(verdict) == outcome:
             names.setdefault(_explain(verdict), []).append(name)
+    for lines, same in names.items():
+        names[lines] = [name for name in same if not _is_refuted_by_another_guarantee(name, verdicts[name])] or same
     return names
+
+
+def _is_refuted_by_another_guarantee(name: str, verdict: Verdict) -> bool:
+    """Return whether a claim is about a session guarantee that its counterexample does not need.
+
+    The claim about a guarantee on writes is checked together with the other declared guarantees.
+    """
+    guarantee = name.rpartition(".")[2].replace("_", "-")
+    violated = {each.removesuffix(".weak") for each in verdict.evidence.get("refuted", ())}
+    return guarantee in WRITE_GUARANTEES and bool(violated) and guarantee not in violated
 
 
 def _explain(verdict: Verdict) -> tuple[str, ...]:

@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 import pytest
-from chain_stores import KEEPING, WITH_OWN_CLIENT
+from chain_stores import GUARANTEES, KEEPING, WITH_OWN_CLIENT
 
-from upheld import SimulatedCluster
+from upheld import Refuted, SequentialNode, SimulatedCluster
+from upheld.conformance import Implementation, Result
 
 VARIANTS = pytest.mark.parametrize(("variant", "expected"), [("reference", "upheld"), ("as-written", "refuted")])
+
+
+class IgnoresWrites(SequentialNode):
+    async def handle(self, sender, message):
+        self.out.send(sender, Result(message.msg_id))
+
+
+IGNORING = Implementation(IgnoresWrites, features=GUARANTEES)
 
 
 def chat(variant: str, action: str = "reply", text: str = "Yes", client: str | None = None) -> SimulatedCluster:
@@ -97,6 +106,15 @@ def test_a_client_that_moves_is_outside_the_claims(names) -> None:
     result = cluster.check(*names)
     assert result.verdict == "undecided"
     assert "moves from n1 to n2" in str(result)
+
+
+def test_a_counterexample_names_only_the_guarantee_that_it_breaks() -> None:
+    cluster = SimulatedCluster(IGNORING, suite="available-store")
+    cluster.call("put", "x", 1, at="n1")
+    cluster.call("get", "x", at="n1")
+    result = cluster.check()
+    assert isinstance(result.verdicts["ap.monotonic_writes"], Refuted)
+    assert str(result).splitlines()[0] == "refuted: ap.read_your_writes"
 
 
 def test_an_undecided_model_names_claims_and_no_option() -> None:
