@@ -66,7 +66,7 @@ def format_faults(operations: Sequence[Operation], history: History) -> list[str
     during = [row for row in during if row not in omitted]
     events = [columns.event(row) for row in (*active, *during)]
     places = format_places([(event.index, None) for event in events], history)
-    remarks = ["  (began earlier, and had not ended)"] * len(active) + [""] * len(during)
+    remarks = ["  (began earlier)"] * len(active) + [""] * len(during)
     lines = align(
         [(_format_fault(e), place + remark) for e, place, remark in zip(events, places, remarks, strict=True)]
     )

@@ -247,6 +247,8 @@ class Note(msgspec.Struct, frozen=True):
         """Format the kind and the facts, without the node."""
         if self.kind == "crash" and not self.is_own and len(self.facts) == 1:
             return format_crash(str(self.facts[0])) + format_cause(self.fields)
+        if self.kind == "state" and not self.is_own and len(self.facts) == 2 and not self.fields:
+            return format_state(*self.facts)
         facts = self.describe_facts()
         return self.kind + (f" ({facts})" if facts else "")
 
@@ -263,6 +265,12 @@ def format_cause(fields: Map) -> str:
     """Return a suffix that names the cause among the fields of a crash, or "" if they have none."""
     words = CRASH_CAUSES.get(str(fields.get("cause")))
     return f" ({words})" if words else ""
+
+
+def format_state(digest: Value, fields: Value) -> str:
+    """Return the facts of a `state` note as a predicate."""
+    text = f"has the state {digest if isinstance(digest, str) else to_json(digest)}"
+    return f"{text} (fields {to_json(fields)})" if fields else text
 
 
 def format_crash(reason: str) -> str:

@@ -22,7 +22,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .delays import delays_of
-from .notes import milliseconds, quote
+from .notes import format_with_error, milliseconds, quote
 from .timeline import Timeline
 
 Bound: TypeAlias = int | Callable[[Evidence], int]
@@ -122,9 +122,10 @@ class Deadline:
             )
         kind, ending = "late", f"It had not happened when the run ended at {ended}."
         if ended_ns - quiet_since >= idle_ns:
-            idle = f"no node recorded a note from {milliseconds(quiet_since)} until the run ended at {ended}"
+            idle = f"the nodes recorded no change from {milliseconds(quiet_since)} until the run ended at {ended}"
             kind, ending = "stuck", f"It never happened: {idle}."
-        explanation = (self.describe(what), *map(quote, facts), *(f"  {each}" for each in operations), ending)
+        calls = (f"  {format_with_error(each)}" for each in operations)
+        explanation = (self.describe(what), *map(quote, facts), *calls, ending)
         return self.refuted(kind, explanation, operations=operations, facts=facts)
 
     def refuted(
@@ -142,7 +143,7 @@ class Deadline:
     def describe(self, what: str) -> str:
         """Return the first line of an explanation, which states the deadline."""
         at, bound, since = map(milliseconds, (self.at_ns, self.bound_ns, self.since_ns))
-        return f"Expected {what} by {at} ({bound} after {since})."
+        return f"Expected {what} within {bound}, between {since} and {at}."
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,7 +8,7 @@ from ...histories.event import Operation
 from ...histories.evidence import Evidence
 from ..verdict import Undecided, Upheld, Verdict
 from .deadline import METHOD, BoundedLiveness, ask_to_retry
-from .notes import milliseconds
+from .notes import format_with_error, milliseconds
 from .recovery import Recovery, find_unserved
 from .timeline import Timeline
 
@@ -68,7 +68,7 @@ class ServesAfterHeal(BoundedLiveness):
         explanation = (
             headline,
             *(
-                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: {each}"
+                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: {format_with_error(each)}"
                 for each in failed[:5]
             ),
             f"A connected majority must serve requests within {milliseconds(deadline.bound_ns)}.",

@@ -50,9 +50,10 @@ class BalancedRequests:
         stats = {"answered": dict(sorted(counts.items())), "most": limit}
         if count <= limit:
             return Upheld(checker=self.name, method=METHOD, operations=len(completed), evidence=stats)
+        others = ", ".join(f"{each} {counts[each] or 'none'}" for each in evidence.trace.nodes if each != node)
         explanation = (
-            f"{node} served {count} of {len(completed)} operations in a cluster of {nodes} nodes",
-            f"The limit is {limit:.1f}: twice an equal share, plus one per client",
+            f"{node} served {count} of {len(completed)} operations, {others}.",
+            f"No node may serve more than {int(limit)}: twice an equal share, plus one per client.",
         )
         served = tuple(operation for operation in completed if operation.node == node)
         return Refuted(

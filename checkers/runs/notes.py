@@ -5,14 +5,17 @@ from __future__ import annotations
 from typing import Final
 
 from ...histories.errors import MalformedHistory
+from ...histories.event import Kind, Operation
 from ...histories.trace import FACTS, Note
 from ...histories.values import Value
+from ..abbreviation import abbreviate
 from ..parts import Part
 from ..verdict import Anomaly
 
 FACT_INDEX: Final = {(kind, name): place for kind, names in FACTS.items() for place, name in enumerate(names)}
 """The index of each fact in a note, by (note kind, fact name)."""
 
+ERROR_WIDTH_MAX: Final = 80
 
 FACT_ORDER_HINT: Final = "Record the facts in the order given by `histories.trace.FACTS`"
 
@@ -48,6 +51,13 @@ def milliseconds(time_ns: int) -> str:
 def quote(note: Note) -> str:
     """Format a note as an indented line of an explanation."""
     return Part(f"  at {milliseconds(note.time)}: {note}", "note", note)
+
+
+def format_with_error(operation: Operation) -> str:
+    """Format an operation, followed by its error if it failed with one."""
+    if operation.outcome is not Kind.FAIL or operation.error is None:
+        return str(operation)
+    return f"{operation} {abbreviate(operation.error, width_max=ERROR_WIDTH_MAX)}"
 
 
 def anomaly_from_notes(kind: str, headline: str, *notes: Note, because: str) -> Anomaly:

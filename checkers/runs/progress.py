@@ -13,9 +13,9 @@ from ...histories.evidence import Evidence
 from ...histories.session_names import client_of_session
 from ...histories.values import identity
 from ..grouping import group_by
-from ..verdict import Undecided, Upheld, Verdict
+from ..verdict import Refuted, Undecided, Upheld, Verdict
 from .deadline import METHOD, BoundedLiveness, as_sent, ask_to_retry, is_cut_off, waited_ns
-from .notes import milliseconds
+from .notes import format_with_error, milliseconds
 from .timeline import Timeline, is_during
 
 
@@ -79,7 +79,11 @@ class Progress(BoundedLiveness):
         first = outage.failed[0]
         deadline = self.deadline(evidence, outage.begin_ns)
         if outage.recovered is None:
-            return deadline.missing("a successful response", operations=(first,))
+            verdict = deadline.missing("a successful response", operations=(first,))
+            if not isinstance(verdict, Refuted):
+                return verdict
+            explanation = _explain_lasting_outage(outage, deadline.bound_ns, evidence)
+            return deadline.refuted(verdict.anomaly.kind, explanation, operations=(first,))
         shown = tuple(dict.fromkeys((first, outage.failed[-1], outage.recovered)))
         explanation = (
             deadline.describe("a successful response"),
@@ -87,6 +91,28 @@ class Progress(BoundedLiveness):
             *(f"  {format_with_times(operation)}" for operation in shown),
         )
         return deadline.refuted("late", explanation, operations=shown)
+
+
+def _explain_lasting_outage(outage: Outage, bound_ns: int, evidence: Evidence) -> tuple[str, ...]:
+    """Return the explanation of an outage after which no request succeeded."""
+    first = outage.failed[0]
+    problem = "requests kept failing for more than" if len(outage.failed) > 1 else "a request did not succeed within"
+    lines = [f"After the heal, {problem} {milliseconds(bound_ns)}:"]
+    lines += [f"  {format_with_times(each)}" for each in dict.fromkeys((first, outage.failed[-1]))]
+    # A system that still answers, but only with errors, may have been left in that state by a race.
+    if first.outcome is Kind.FAIL and (racing := _find_race_before(first, evidence)):
+        lines.append("The last two successful requests before that were concurrent:")
+        lines += [f"  {format_with_times(each)}" for each in racing]
+    return tuple(lines)
+
+
+def _find_race_before(failed: Operation, evidence: Evidence) -> list[Operation]:
+    """Return the last two operations that succeeded before `failed` began, or [] unless they overlap."""
+    succeeded = (each for each in evidence.history.operations if each.outcome is Kind.OK)
+    earlier = [each for each in succeeded if (each.completion or 0) < failed.invocation]
+    if len(earlier) < 2 or (earlier[-2].completion or 0) < earlier[-1].invocation:
+        return []
+    return earlier[-2:]
 
 
 def requests_after_heal(timeline: Timeline) -> list[Operation]:
@@ -176,4 +202,6 @@ def format_with_times(operation: Operation) -> str:
     begin = f"invoked at {milliseconds(_begin_ns(operation))}"
     if operation.completed_ns is None:
         return f"{begin}, never completed: {operation}"
-    return f"{begin}, {operation.outcome.value} at {milliseconds(operation.completed_ns)}: {operation}"
+    return (
+        f"{begin}, {operation.outcome.value} at {milliseconds(operation.completed_ns)}: {format_with_error(operation)}"
+    )

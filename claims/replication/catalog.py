@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
@@ -13,7 +14,7 @@ from ...checkers.runs.delays import delays_of
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import RunChecker, Verdict, all_of, conclude, on_history
+from ...checkers.verdict import Refuted, RunChecker, Verdict, all_of, conclude, on_history
 from ...harness.system import Budget, Experiment, System, Variant
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
@@ -164,6 +165,21 @@ BOUND: Final = (
 
 _claim: Final = partial(Claim, chapter="replication")
 
+
+def check_missing_updates(evidence: Evidence) -> Verdict:
+    """Check that an update of an unknown product is rejected and crashes no client. A refutation shows both faults."""
+    verdict = all_of(on_history(REJECTS_UNKNOWN_PRODUCTS), ClientsSurvive())(evidence)
+    if not isinstance(verdict, Refuted) or verdict.anomaly.facts:
+        return verdict
+    crashed = ClientsSurvive()(evidence)
+    if not isinstance(crashed, Refuted):
+        return verdict
+    *accepted, rule = verdict.anomaly.parts
+    *crash, _ = crashed.anomaly.parts
+    anomaly = replace(verdict.anomaly, explanation=(*accepted, *crash, rule), facts=crashed.anomaly.facts)
+    return replace(verdict, anomaly=anomaly)
+
+
 CLAIMS: Final = (
     _claim(
         id="replication.reads_distributed",
@@ -218,7 +234,7 @@ CLAIMS: Final = (
         id="catalog.update_missing",
         statement="Updating a nonexistent product returns an error and does not crash the client.",
         source=f"{GUIDE}, `UpdateProduct`, which returns an error; the guide does not say when",
-        by=trials(all_of(on_history(REJECTS_UNKNOWN_PRODUCTS), ClientsSurvive())),
+        by=trials(check_missing_updates),
         must_kill=("answers-nil",),
     ),
     _claim(

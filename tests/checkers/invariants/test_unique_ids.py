@@ -101,4 +101,4 @@ def test_each_order_is_its_definition(history: History) -> None:
 def test_the_story_of_a_duplicate_tells_the_faults_between_the_two() -> None:
     text = "nemesis info pause; 0 invoke generate; 0 ok generate 7; nemesis info kill n1; 0 invoke generate; 0 ok generate 7"
     told = story(UniqueIds().check(parse(text.replace("; ", "\n"))))
-    assert '  pause      event 0  (began earlier, and had not ended)\n  kill "n1"  event 3\n' in told
+    assert '  pause      event 0  (began earlier)\n  kill "n1"  event 3\n' in told

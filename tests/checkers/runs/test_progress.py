@@ -273,10 +273,25 @@ def test_progress_needs_a_quorum_of_every_possible_configuration(faults: str, *,
         assert isinstance(verdict, Refuted) if has_quorum else is_vacuous(verdict)
 
 
+@pytest.mark.parametrize(
+    ("earlier", "is_race"),
+    [
+        pytest.param("1 0 invoke put; 2 1 invoke put; 3 0 ok put; 4 1 ok put;", True, id="concurrent"),
+        pytest.param("1 0 invoke put; 2 0 ok put; 3 1 invoke put; 4 1 ok put;", False, id="sequential"),
+    ],
+)
+def test_a_lasting_outage_shows_a_race_before_it(earlier, is_race):
+    failing = "1010 0 invoke put; 1020 0 fail put; 1200 0 invoke put; 1210 0 fail put; 2000 phases info final"
+    lines = story(Progress(bound=BOUND)(Evidence(history(earlier + HEAL + failing)))).splitlines()
+    assert lines[0] == "After the heal, requests kept failing for more than 100 ms:"
+    assert ("  invoked at 2 ms, ok at 4 ms: process 1: put() -> null" in lines) == is_race
+    assert len(lines) == (6 if is_race else 3)
+
+
 def test_the_stories_say_what_was_allowed_and_what_happened() -> None:
     late = Evidence(history(FAILING + "1130 20 invoke put; 1135 20 ok put"))
     assert story(Progress(bound=BOUND)(late)) == (
-        "Expected a successful response by 1110 ms (100 ms after 1010 ms).\n"
+        "Expected a successful response within 100 ms, between 1010 ms and 1110 ms.\n"
         "The response was late:\n"
         "  invoked at 1010 ms, info at 1060 ms: process 0: put() -> ?\n"
         "  invoked at 1060 ms, info at 1130 ms: process 10: put() -> ?\n"
@@ -284,10 +299,10 @@ def test_the_stories_say_what_was_allowed_and_what_happened() -> None:
     )
     stuck = Evidence(history(HEAL + "2000 phases info final"), trace("@10 n1 leads 1; @20 n1 crash fault"))
     assert story(Reelection(bound=BOUND)(stuck)) == (
-        "Expected a leader after n1 by 1100 ms (100 ms after 1000 ms).\n"
+        "Expected a leader after n1 within 100 ms, between 1000 ms and 1100 ms.\n"
         "  at 10 ms: n1 leads (term 1)\n"
         "  at 20 ms: n1 crashes\n"
-        "It never happened: no node recorded a note from 1000 ms until the run ended at 2000 ms."
+        "It never happened: the nodes recorded no change from 1000 ms until the run ended at 2000 ms."
     )
 
 

@@ -27,7 +27,7 @@ def test_the_story_tells_what_the_replica_showed_before() -> None:
     notes = trace('n1 state x {"a":5,"b":0}; n2 state x {"a":5,"b":0}; n2 state y {"a":3,"b":0}')
     assert story(Conserved().check(notes)) == (
         "n2 has a total of 3 instead of 5:\n"
-        '  at 2 ms: n2 state (digest x, fields {"a":5,"b":0})\n'
-        '  at 3 ms: n2 state (digest y, fields {"a":3,"b":0})\n'
+        '  at 2 ms: n2 has the state x (fields {"a":5,"b":0})\n'
+        '  at 3 ms: n2 has the state y (fields {"a":3,"b":0})\n'
         "A transfer must be atomic: every visible state has the same total."
     )

@@ -66,8 +66,8 @@ def test_without_a_heal_nobody_owes_anything() -> None:
 def test_a_state_that_comes_back_is_shown_with_the_one_after_it() -> None:
     assert story(ConsistentPrefix().check(trace(BEGIN + "n2 state 2 {}; n2 state 1 {}"))).splitlines() == [
         "n2 returns to an earlier state of the primary:",
-        "  at 3 ms: n1 state (digest 1, fields {})",
-        "  at 5 ms: n2 state (digest 2, fields {})",
-        "  at 6 ms: n2 state (digest 1, fields {})",
+        "  at 3 ms: n1 has the state 1",
+        "  at 5 ms: n2 has the state 2",
+        "  at 6 ms: n2 has the state 1",
         "A replica must pass through states of the primary, in the primary's order.",
     ]

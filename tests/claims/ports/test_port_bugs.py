@@ -78,7 +78,7 @@ def test_a_stored_failure_passes_once_its_bug_is_fixed(name: str) -> None:
     assert isinstance(trials.checker(fixed.evidence), Upheld)
 
 
-@pytest.mark.parametrize("name", FIXES)
+@pytest.mark.parametrize("name", [*FIXES, "as-written-catalog.prefix", "as-written-chat.causal_order"])
 def test_a_stored_failure_needs_only_delays_and_partitions(name: str) -> None:
     plan = read_entry(name)
     assert {each.fault for each in plan.faults} <= {"partition"}
@@ -104,6 +104,20 @@ def test_the_leader_with_an_incomplete_log_is_elected_only_by_old_votes() -> Non
 def test_the_stored_update_of_an_unknown_product_panics() -> None:
     (error,) = run_port(read_entry("as-written-catalog.update_missing")).errors
     assert "NoneType" in error.message
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("bank.recovers", '-> fail "system inconsistent, rejecting transaction"'),
+        ("bank.recovers", 'process 1: transfer({"from":"a","to":"c","amount":6})'),
+        ("catalog.update_missing", "c0 crashes: TypeError"),
+        ("replication.reads_distributed", "n2 served 12 of 12 operations, n1 none, n3 none."),
+    ],
+)
+def test_the_counterexample_shows_the_bug(name, expected):
+    verdict = REGISTRY.claim(name).by.checker(run_port(read_entry(f"as-written-{name}")).evidence)
+    assert expected in str(verdict.anomaly)
 
 
 def test_keys_spread_evenly_once_the_hash_is_not_a_sum() -> None:
