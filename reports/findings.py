@@ -28,7 +28,7 @@ HEADINGS: Final = {
 """The heading of each kind of finding, in the order in which they are shown."""
 
 SENTENCES_MAX: Final = 4
-QUOTED_MAX: Final = 3
+QUOTED_MAX: Final = 4
 """Limits of a short counterexample: its sentences, and the operations or notes that it quotes."""
 
 VARIANTS: Final = {
@@ -117,7 +117,7 @@ def reproduce_command(row: ClaimResult) -> str:
 def short_counterexample(row: ClaimResult) -> list[str]:
     """Return the start of the explanation: its first sentences, and the first lines that they quote.
 
-    Quoted lines are indented, as in the full explanation.
+    Quoted lines are indented, as in the full explanation. A second list follows if the next sentence introduces one.
     """
     lines = [line for piece in row.story for line in piece.split("\n") if line]
     sentences = list(takewhile(lambda line: line[0] != " ", lines))
@@ -126,9 +126,17 @@ def short_counterexample(row: ClaimResult) -> list[str]:
         return lines[:QUOTED_MAX] or [row.reason]
     if len(sentences) > SENTENCES_MAX:
         sentences, quoted = sentences[:SENTENCES_MAX], []
-    if len(quoted) > QUOTED_MAX:
-        quoted = [*quoted[: QUOTED_MAX - 1], f"  ... and {len(quoted) - QUOTED_MAX + 1} more"]
-    return [*sentences, *quoted]
+    shown = [*sentences, *_shorten(quoted)]
+    rest = lines[len(sentences) + len(quoted) :]
+    if quoted and rest and rest[0].endswith(":"):
+        shown += [rest[0], *_shorten(list(takewhile(lambda line: line[0] == " ", rest[1:])))]
+    return shown
+
+
+def _shorten(quoted: list[str]) -> list[str]:
+    if len(quoted) <= QUOTED_MAX:
+        return quoted
+    return [*quoted[: QUOTED_MAX - 1], f"  ... and {len(quoted) - QUOTED_MAX + 1} more"]
 
 
 def failure_rank(row: ClaimResult) -> tuple[bool, int]:

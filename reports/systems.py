@@ -19,7 +19,7 @@ from ..specs.protocols.registry import protocol_name
 from .findings import cites_guide, known_cause
 from .text import SIGNS
 
-GENERAL: Final = "(general)"
+GENERAL: Final = "all systems"
 """The name of the row for claims about several systems or none."""
 
 
@@ -104,7 +104,7 @@ def _columns(results: Sequence[ClaimResult]) -> tuple[Column, ...]:
     return (
         Column("claims", "Claims"),
         Column("runs", "Runs", is_figure=True),
-        Column("faults", "Faults", "kinds that had an effect.", is_figure=True),
+        Column("fault\nkinds", "Fault kinds", "those that had an effect.", is_figure=True),
         Column(heading, title, meaning, is_figure=True),
         Column("specification", "Specification", "what runs were checked against."),
     )

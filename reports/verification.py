@@ -61,7 +61,8 @@ def render_verify(
     table = table or build_table(results)
     has_several = len(table.rows) > 1
     is_brief = has_several and not has_details
-    summary = list(_summary(results, table.own_code or "references"))
+    references = [row for row in results if row.variant == "reference"]
+    summary = list(_summary(references if is_brief and references else results, table.own_code or "references"))
     caveats = first_screen_lines([_without_details(row) for row in results])
     problems = [*_render_failures(failures(results)), *_render_undecided(undecided_references(results))]
     if verified is not None:
@@ -80,14 +81,12 @@ def render_verify(
 
 
 def format_finished_system(results: Sequence[ClaimResult]) -> str:
-    """Return the progress line of a system, such as `✓ bank: 10 upheld (2 findings in other variants)`."""
+    """Return the progress line of a system, such as `✓ bank: 10 upheld`. It counts only the reference, if tested."""
     system = escape(results[0].system)
     references = [row.verdict for row in results if row.variant == "reference"]
     if not references:
         return f"{system}: {tally(row.verdict for row in results)}"
-    line = f"{SIGNS[most_severe_name(references)]} {system}: {tally(references)}"
-    findings = sum(row.verdict == "refuted" for row in results if row.variant != "reference")
-    return f"{line} ({counted(findings, 'finding')} in other variants)" if findings else line
+    return f"{SIGNS[most_severe_name(references)]} {system}: {tally(references)}"
 
 
 def _has_stored_error(row: ClaimResult) -> bool:
@@ -168,23 +167,18 @@ def _system_table(table: SystemTable, *, is_first: bool) -> Iterator[RenderableT
 
 
 def _findings(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[RenderableType]:
-    """Yield the findings by kind. Beside the guide's bugs, the other known causes are only named or counted."""
+    """Yield the findings by kind. Beside the guide's bugs, the other known causes are only named, or left out."""
     by_kind = findings_by_kind(results)
     bugs = by_kind.pop("bug", [])
     others = by_kind.pop("other", [])
     if bugs:
-        shown = _first_of_each_system(bugs) if is_brief else bugs
-        yield from _finding_list("bug", shown, has_explanations=not is_brief)
-        if len(shown) < len(bugs):
-            yield Text(f"Showing {len(shown)} of {len(bugs)} bugs; the report and --details have all.", "dim")
-        if unsimulated := unsimulated_bugs(bugs):
-            yield Text(f"The report lists {len(unsimulated)} more that the simulation does not show.", "dim")
+        yield from _finding_list("bug", bugs, has_explanations=not is_brief)
 
     if bugs and is_brief:
-        not_bugs = [*by_kind.get("assumed", ()), *by_kind.get("not-promised", ())]
-        if count := sum(len(each.rows) for each in not_bugs):
-            yield Text(f"Not counted: {counted(count, 'result')} caused by the ports, or never promised.", "dim")
+        yield Text("--details and the report have the counterexamples and the other results.", "dim")
     else:
+        if unsimulated := unsimulated_bugs(bugs):
+            yield Text(f"The report lists {len(unsimulated)} more that the simulation does not show.", "dim")
         for kind, findings in by_kind.items():
             yield from _finding_list(kind, findings, has_explanations=not is_brief and not bugs)
 
@@ -194,10 +188,6 @@ def _findings(results: Sequence[ClaimResult], *, is_brief: bool) -> Iterator[Ren
         if is_brief or len(others) < refuted:
             advice = "the report and --details have all, with replay commands"
             yield Text(f"Showing {len(others)} of {refuted}; {advice}.", "dim")
-
-
-def _first_of_each_system(findings: Sequence[Finding]) -> list[Finding]:
-    return [next(same) for _, same in groupby(findings, key=lambda each: each.rows[0].system)]
 
 
 def _finding_list(kind: str, findings: Sequence[Finding], *, has_explanations: bool) -> Iterator[RenderableType]:

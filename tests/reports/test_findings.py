@@ -40,10 +40,12 @@ def known_refutations() -> list[ClaimResult]:
 def test_the_table_the_terminal_and_the_report_count_the_same_bugs(drawn: Callable[..., str]) -> None:
     results = known_refutations()
     counts = {each.name: each.cells[0].text for each in build_table(results).rows}
-    assert counts.pop("(general)") == "-"
+    assert counts.pop("all systems") == "-"
     assert counts["chat"] == "0"
     assert sum(map(int, counts.values())) == 16
-    assert "Showing 6 of 16 bugs" in drawn(render_verify(results))
+    listed = [line for line in drawn(render_verify(results), width=120).splitlines() if line.startswith("- ")]
+    assert len(listed) == 16
+    assert sum(line.endswith("(minor).") for line in listed) == 4
     page = html.unescape(report_on_claims(results, []).decode())
     assert "Found: 16 bugs. The list has 6 more" in page
     assert "<h3>2. Consensus Algorithms</h3>" in page
@@ -104,7 +106,8 @@ def test_the_guide_is_never_quoted_as_refuted(name: str, drawn: Callable[..., st
     ("story", "expected"),
     [
         (("Two leaders:", "  n1", "  n2", "The rule.", "  more"), ["Two leaders:", "  n1", "  n2"]),
-        (("Four reads:", "  a\n  b", "  c", "  d"), ["Four reads:", "  a", "  b", "  ... and 2 more"]),
+        (("Five reads:", "  a\n  b", "  c", "  d", "  e"), ["Five reads:", "  a", "  b", "  c", "  ... and 2 more"]),
+        (("A read:", "  a", "Its writes:", "  b", "The rule."), ["A read:", "  a", "Its writes:", "  b"]),
         (("a is sent", "b arrives first"), ["a is sent", "b arrives first"]),
         ((), ["the reason"]),
     ],
@@ -166,16 +169,19 @@ def test_all_systems_fit_one_page_that_ends_with_what_needs_attention(drawn: Cal
     results += [each for each in known_refutations() if each.variant != "as-stated"]
     text = drawn(render_verify(results, build_table(results, (), REGISTRY)), width=80)
     lines = text.splitlines()
-    assert len(lines) <= 45
+    assert sum(not line.startswith("- ") for line in lines) <= 39
     assert "✗" not in text
-    assert lines[-3] == "? bank.total: too few runs"
-    assert lines[-2].startswith("? undecided  references:")
+    assert lines[-2] == "? bank.total: too few runs"
+    assert lines[-1].startswith("? undecided  references:")
+    assert "refuted" not in text
+    assert "ports of the guide's code: " in drawn(render_verify(results, has_details=True))
     assert text.count("references:") == 1
 
 
 def test_the_cap_picture_does_not_rule_out_a_class_while_a_system_is_undecided() -> None:
     page = report_on_claims([row("cap.experiment.bank", "reference", "undecided")], []).decode()
-    assert '<h3>Both</h3><p class="summary">none so far</p>' in page
+    assert '<h3>Consistent</h3><p class="summary">none so far</p>' in page
+    assert '<h3>Both</h3><p class="summary">ruled out by the theorem</p>' in page
 
 
 def test_the_name_of_a_refuted_system_is_escaped() -> None:
