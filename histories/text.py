@@ -1,11 +1,17 @@
 """Formats counts and untrusted text for messages, and splits lists of names."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 ERROR_WORDS: Final = re.compile(r"fatal|panic|error|exception", re.IGNORECASE)
 """The words by which a line of a program's output reports an error."""
+
+
+def join_all(names: Sequence[str]) -> str:
+    """Join one or more names as `a`, `a and b` or `a, b and c`."""
+    *first, last = names
+    return f"{', '.join(first)} and {last}" if first else last
 
 
 def as_names(names: str | Iterable[str]) -> tuple[str, ...]:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from ...histories.event import MISSING, Kind, Missing, Operation
 from ...histories.history import History
+from ...histories.text import join_all
 from ...specs.model import Model, acknowledgements, implies_acknowledgement
 from ..abbreviation import abbreviate
 from ..operation_table import format_call, format_operation_table, number_operations
@@ -93,5 +94,4 @@ def _overlaps(operation: Operation, earlier: Sequence[Operation]) -> str:
 def join_names(names: Sequence[str]) -> str:
     """Join names as `1`, `1 and 2`, or `1, 2, 3 and 5 more`."""
     more = len(names) - NAMES_MAX
-    *first, last = [*names[:NAMES_MAX], f"{more} more"] if more > 1 else names
-    return f"{', '.join(first)} and {last}" if first else last
+    return join_all([*names[:NAMES_MAX], f"{more} more"] if more > 1 else names)

@@ -71,6 +71,8 @@ EXECUTABLE_ADVICE: Final = (
     "or takes random numbers from the processor with rdrand)"
 )
 
+INTERMITTENT: Final = "its runs differ intermittently"
+
 
 class RunSnapshot(msgspec.Struct, frozen=True):
     """The parts of a run that must be identical in every run of its plan.
@@ -106,7 +108,7 @@ def check_digests(cases: Sequence[PlanWithSystem], pinned_hash_seed: str | None 
     for (plan, reference), digests, digest in zip(cases, local, fresh, strict=True):
         if {digest} != digests:
             check_determinism(plan, reference, pinned_hash_seed)
-            raise NondeterministicRun(_subject(plan), "its runs differ intermittently")
+            raise NondeterministicRun(_subject(plan), INTERMITTENT)
     return tuple(fresh)
 
 
@@ -156,7 +158,9 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
     system = load_system(system_reference)
     if plan.python:
         run = run_plan(plan, system, trace="full")
-        compare_with_fresh_process(run, system_reference)
+        fresh = _in_fresh_process(plan, system_reference, HASH_SEEDS[0])  # machines have the hash seed of the plan
+        if difference := _describe_service_difference(take_snapshot(run), fresh):
+            raise NondeterministicRun(_subject(plan), difference)
         return run
     check_program(plan, system, system_reference.rpartition(":")[0])
     run, first, *repeats = _run_repeatedly(plan, system)
@@ -187,18 +191,34 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
     return run
 
 
-def compare_with_fresh_process(run: Run, system_reference: str) -> None:
-    """Repeat the run of a service, which has a full trace, as a replay by another user would.
+def check_replay(run: Run, origin: str, earlier_digest: str) -> None:
+    """Repeat the run of a service in a fresh process, and make the full check if anything differs.
+
+    Args:
+        run: A run with a full trace.
+        origin: The module that defines the service.
+        earlier_digest: The digest of an earlier run of its plan.
 
     Raises:
-        NondeterministicRun: The digests differ, or anything does in the run of an executable. Python code may print an
-            address, which is harmless.
+        NondeterministicRun: The service is not deterministic.
     """
+    reference = f"{origin}:SYSTEM"
     first = take_snapshot(run)
-    fresh = _in_fresh_process(run.plan, system_reference, HASH_SEEDS[0])  # machines have the hash seed of the plan
-    if first.digest != fresh.digest or (first.calls and first != fresh):
-        advice = EXECUTABLE_ADVICE if first.calls else SERVICE_ADVICE
-        raise NondeterministicRun(_subject(run.plan), f"{advice}. {describe_difference(first, fresh)}")
+    fresh = _in_fresh_process(run.plan, reference, HASH_SEEDS[0])
+    has_same_digest = first.digest == fresh.digest == earlier_digest
+    if has_same_digest and not _describe_service_difference(first, fresh):
+        return
+    _check_alone(run.plan, reference, None)
+    # Otherwise only system calls have differed, as they do if a file is created in a folder that the server lists.
+    if not has_same_digest:
+        raise NondeterministicRun(_subject(run.plan), _describe_service_difference(first, fresh) or INTERMITTENT)
+
+
+def _describe_service_difference(first: RunSnapshot, second: RunSnapshot) -> str:
+    """Describe how two runs of a service differ, or return "". Python code may print an address, which is harmless."""
+    if first.digest == second.digest and (not first.calls or first == second):
+        return ""
+    return f"{EXECUTABLE_ADVICE if first.calls else SERVICE_ADVICE}. {describe_difference(first, second)}"
 
 
 def check_program(plan: Plan, system: System, origin: str) -> None:

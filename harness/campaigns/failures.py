@@ -33,7 +33,7 @@ from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from ..witnesses import describe_verdicts
 from ..world import PLAN_FILE
-from .determinism import check_program, compare_with_fresh_process
+from .determinism import check_program, check_replay
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
 from .originals import OriginalRun
@@ -198,6 +198,8 @@ def reproduce_failure(failing: FailingRun, store: Store | None, _seed: int) -> S
     if failing.draft is not None:
         plan = msgspec.structs.replace(parse_plan(failing.draft), expect=Expectation())
     run = reproduction.group.run(plan, trace="full" if plan.python else "notes")
+    if plan.python and failing.draft and failing.shrunk and run.digest != failing.shrunk.digest:
+        check_replay(run, failing.group.origin, failing.shrunk.digest)
     failure = reproduction.require_failure(run)
     result = ShrinkResult(failure.plan, failure.run, failing.shrunk.replays if failing.shrunk else 0)
     is_traced = plan.python is not None and failure.run is run
@@ -334,9 +336,7 @@ def _rerun(
     lacks_trace = minimal.python is not None and not (step.is_final or is_last)
     run = replace(shrunk.run, plan=minimal) if step.is_traced or lacks_trace else group.run(minimal, trace="full")
     if minimal.python and (checks_replay or run.digest != shrunk.run.digest):
-        compare_with_fresh_process(run, f"{group.origin}:SYSTEM")
-        if run.digest != shrunk.run.digest:
-            raise NondeterministicRun(minimal.system, "its runs differ intermittently")
+        check_replay(run, group.origin, shrunk.run.digest)
     if program and run.digest != shrunk.run.digest:
         check_program(minimal, group.system, group.origin)
         raise NondeterministicRun(minimal.system, f"the failure of seed {seed} {STATE_OUTLIVES_RUN}")

@@ -208,6 +208,10 @@ class Reproduction:
             return PYTHON_NODES
         return GOROUTINE_NODES if find_executable(program).has_goroutines else HOSTED_NODES
 
+    def has_equal_targets(self) -> bool:
+        """Return whether the workload is known to send any call to any of its nodes."""
+        return False
+
     def prepare_shrinking(self, failure: Failure, original: Plan) -> tuple[Failure, Self]:
         """Return the failure and predicate for shrinking, restricted to plans that keep the claim's preconditions.
 
@@ -224,6 +228,7 @@ class Reproduction:
             pinned_phases=find_pinned_phases(plan) if self.group.system.clients_pinned else frozenset(),
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=needs_heal and not self.overrides_outlast_heal(plan),
+            has_equal_targets=self.has_equal_targets(),
         )
         failure = replace(failure, preconditions=preconditions, recovery_ns=max(SECOND, recovery_ns(original)[0]))
         reproduce = replace(

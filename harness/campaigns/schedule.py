@@ -116,7 +116,7 @@ class Schedule:
         seed = self.options.seed
         repeat = f"to try the same seeds again, pass --seed {seed} (in pytest, seed={seed})"
         self.notify(f"searching for {duration_s:g} s; {repeat}")
-        # These finish before the clock starts, so that the time goes to seeds.
+        # These finish before the clock starts, so that the time goes to seeds. A service is checked after a few seeds.
         yield from self._calibrate({each: each.seeds for each in self.campaigns if not each.is_over})
         self.checks.start()
         yield []

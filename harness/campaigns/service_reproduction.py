@@ -12,10 +12,10 @@ extended to the real deadline, and if it passes then, the search goes on from th
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cache
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ...checkers.verdict import Undecided
 from ..plan import Plan
@@ -28,12 +28,19 @@ from ..simulator.run import Run
 from .reproduction import Reproduction, ShrinkStep
 from .source import describe_executables
 
+CONFIRMATION_REPLAYS: Final = 20
+"""A long search confirms its provisional failure after this many replays, so that a stop loses little."""
+
 
 class _Confirmed(NamedTuple):
     """A failure at the real deadline, and whether its run has a full trace."""
 
     failure: Failure
     is_traced: bool
+
+    def as_step(self, replays: int) -> ShrinkStep:
+        result = ShrinkResult(self.failure.plan, self.failure.run, replays)
+        return ShrinkStep(result, replays, is_traced=self.is_traced)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -57,20 +64,12 @@ class ServiceReproduction(Reproduction):
         if start is not None and self.is_expected(start):
             yield ShrinkStep(ShrinkResult(plan, run, 1), 0, is_final=True, is_complete=True)
             return
-        replays = 0
         if start is None and (provisional := self._provisional.judge_extended(run)):
-            search, reproduce = self._provisional.begin_search(provisional, plan)
-            accepted = self._list_accepted(search)
-            replays = search.replays
-            confirmed, is_smallest = replace(reproduce, prop=self.prop)._confirm_last(accepted)  # noqa: SLF001
-            if confirmed is not None and is_smallest:
-                result = ShrinkResult(confirmed.failure.plan, confirmed.failure.run, replays)
-                yield ShrinkStep(result, replays, True, search.is_complete, confirmed.is_traced)
-                return
-            start = confirmed.failure if confirmed else None
-        yield from self._shrink_exactly(start or self.require_failure(run), plan, replays)
+            yield from self._shrink_provisionally(provisional, run)
+        else:
+            yield from self._shrink_exactly(start or self.require_failure(run), plan)
 
-    def _shrink_exactly(self, start: Failure, original: Plan, replays: int) -> Iterator[ShrinkStep]:
+    def _shrink_exactly(self, start: Failure, original: Plan, replays: int = 0) -> Iterator[ShrinkStep]:
         search, _ = self.begin_search(start, original)
         search.replays = found_after = replays
         smallest = search.failure
@@ -82,16 +81,37 @@ class ServiceReproduction(Reproduction):
         result = ShrinkResult(smallest.plan, smallest.run, search.replays)
         yield ShrinkStep(result, found_after, is_final=True, is_complete=search.is_complete)
 
+    def _shrink_provisionally(self, start: Failure, first_run: Run) -> Iterator[ShrinkStep]:
+        search, provisional = self._provisional.begin_search(start, first_run.plan)
+        real = replace(provisional, prop=self.prop, failure_id=self.found.failure if self.found else "")
+        accepted = [search.failure]
+
+        @cache
+        def confirm(index: int) -> _Confirmed | None:
+            return real.confirm(accepted[index].run)
+
+        confirmed_after = 0
+        for failure in self._search_steps(search):
+            if failure is accepted[-1]:
+                continue
+            accepted.append(failure)
+            if search.replays >= confirmed_after + CONFIRMATION_REPLAYS:
+                confirmed_after = search.replays
+                if (confirmed := confirm(len(accepted) - 1)) is None:
+                    break
+                yield confirmed.as_step(search.replays)
+
+        last = len(accepted) - 1
+        if confirmed := confirm(last):
+            yield confirmed.as_step(search.replays)._replace(is_final=True, is_complete=search.is_complete)
+            return
+        first_passing = bisect_left(range(last), True, key=lambda index: confirm(index) is None)
+        confirmed = confirm(first_passing - 1) if first_passing else None
+        real_start = confirmed.failure if confirmed else self.require_failure(first_run)
+        yield from self._shrink_exactly(real_start, first_run.plan, search.replays)
+
     def _search_steps(self, search: ShrinkSearch) -> Iterator[Failure]:
         return search.steps(SERVICE_STRATEGIES if self.limits_work else THOROUGH_SERVICE_STRATEGIES)
-
-    def _list_accepted(self, search: ShrinkSearch) -> list[Failure]:
-        """Run a search, and return its first failure and each smaller one."""
-        accepted = [search.failure]
-        for failure in self._search_steps(search):
-            if failure is not accepted[-1]:
-                accepted.append(failure)
-        return accepted
 
     @property
     def _provisional(self) -> ServiceReproduction:
@@ -99,30 +119,21 @@ class ServiceReproduction(Reproduction):
         checker = self.prop.checker
         return replace(self, prop=replace(self.prop, checker=lambda evidence: checker(with_early_deadline(evidence))))
 
-    def _confirm_last(self, accepted: Sequence[Failure]) -> tuple[_Confirmed | None, bool]:
-        """Return the last of these provisional failures that is real, if any, and whether it is the last of all."""
-
-        @cache
-        def confirm(index: int) -> _Confirmed | None:
-            return self._confirm(accepted[index].run)
-
-        last = len(accepted) - 1
-        if confirmed := confirm(last):
-            return confirmed, True
-        first_passing = bisect_left(range(last), True, key=lambda index: confirm(index) is None)
-        return (confirm(first_passing - 1) if first_passing else None), False
-
-    def _confirm(self, run: Run) -> _Confirmed | None:
+    def confirm(self, run: Run) -> _Confirmed | None:
         """Extend a run to the real deadline. The extension has a full trace, so that it can be saved as it is."""
         verdict = self.group.check(self.prop, run)
         traced = []
         if isinstance(verdict, Undecided) and verdict.until_ns:
             traced.append(self.group.run(extend_for(run.plan, verdict), trace="full"))
         decided, _ = self.group.decide(self.prop, run, list(traced))
-        failure = replace(self, failure_id=self.found.failure if self.found else "").judge(decided)
+        failure = self.judge(decided)
         if failure is None:
             return None
         return _Confirmed(failure, is_traced=any(decided is each for each in traced))
 
     def choose_weights(self) -> Weights:
         return EXECUTABLE_MACHINES if describe_executables(self.group.origin) else SERVICE_MACHINES
+
+    def has_equal_targets(self) -> bool:
+        workload = self.group.system.variant(self.group.variant).workloads.get(self.group.workload)
+        return getattr(workload, "given_workload", workload) is None  # the user's own may route its calls by key

@@ -40,6 +40,7 @@ class Preconditions:
         heals_links: Whether delivery overrides must not affect a message after the heal. Only a run can show this.
         crash_limits: The result of `kept_crash_limits` must include these. Only a run can show this.
         pinned_phases: The result of `find_pinned_phases` must include these.
+        has_equal_targets: Whether the workload may send any call to any node that it contacts.
     """
 
     sizes: frozenset[int] = frozenset()
@@ -49,6 +50,7 @@ class Preconditions:
     heals_links: bool = False
     crash_limits: frozenset[str] = frozenset()
     pinned_phases: frozenset[str] = frozenset()
+    has_equal_targets: bool = False
 
     def allows(self, plan: Plan) -> bool:
         """Return whether `plan` meets all preconditions."""

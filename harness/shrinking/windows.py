@@ -55,7 +55,7 @@ def keep_window(failure: Failure) -> Proposals:
             continue
         has_earlier = any((each.at_ns or 0) < window.start_ns for each in outages)
         has_victims = any(each.fault in OUTAGES and len(each.nodes) < candidate.nodes for each in kept)
-        for each in (candidate, *(_rotations(candidate, failure.plan) if has_earlier and has_victims else ())):
+        for each in (candidate, *(_rotations(candidate, failure) if has_earlier and has_victims else ())):
             if (yield each):
                 return
 
@@ -187,19 +187,15 @@ def _find_first_success_ns(failure: Failure) -> int:
     return min(starts_ns, default=failure.at_ns)
 
 
-def _rotations(plan: Plan, original: Plan) -> Iterator[Plan]:
-    """Yield the plan with its nodes' names rotated, separately among those that clients contact and the others.
-
-    No node gets an action that it does not get in the original, since a workload may write to only one.
-    """
-    requests = {(each.node, each.action) for each in original.operations}
-    contacted = {node for node, _ in requests}
+def _rotations(plan: Plan, failure: Failure) -> Iterator[Plan]:
+    """Yield the plan with its nodes' names rotated, separately among those that clients contact and the others."""
+    if not failure.preconditions.has_equal_targets:
+        return
+    contacted = {each.node for each in failure.plan.operations}
     groups = [[node for node in plan.node_ids if (node in contacted) == is_in] for is_in in (True, False)]
     for shift in range(1, max(map(len, groups))):
         names = {node: group[(at + shift) % len(group)] for group in groups for at, node in enumerate(group)}
-        rotated = with_renamed_nodes(plan, names)
-        if all((each.node, each.action) in requests for each in rotated.operations):
-            yield rotated
+        yield with_renamed_nodes(plan, names)
 
 
 def _span_of(fault: Fault) -> Span:

@@ -47,7 +47,7 @@ def calibrated_group():
     policy = choose_run_policy(Options())
     campaign = Campaign(group, policy, Quota(seeds=range(3), runs=3))
     with running([campaign], policy, Options()) as runner:
-        runner.checks.start = lambda: None  # it starts a process
+        runner.checks.start = lambda **_: None  # it starts a process
         runner.run()
     return campaign.group
 

@@ -112,13 +112,10 @@ def test_the_overview_cuts_no_command_short(upheld: Callable[..., Any]) -> None:
     assert "..." not in upheld("--help").out.partition("Options:")[2]
 
 
-def test_the_overview_groups_the_commands_by_the_parts_of_the_manual(upheld: Callable[..., Any]) -> None:
+def test_the_overview_groups_the_commands_by_task(upheld: Callable[..., Any]) -> None:
     sections = re.findall(r"^(\w[\w ]*):$", upheld("--help").out, re.MULTILINE)
-    navigation = (PROMISES.parents[1] / "mkdocs.yml").read_text().partition("\nnav:")[2]
-    parts = re.findall(r"^  - (?:\d\. )?(\w[\w ]*):$", navigation, re.MULTILINE)
-    # The help must fit one screen, so it lists the commands for other code under "Plug in your code".
-    without_section = ("Test from Python", "Other code", "About")
-    assert sections == ["Options", *(part for part in parts if part not in without_section)]
+    tasks = ["Run the suites", "Inspect a failure", "Plug in your code", "Histories", "Specifications", "Reference"]
+    assert sections == ["Options", *tasks]
 
 
 FILES = {

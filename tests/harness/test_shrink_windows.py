@@ -4,7 +4,6 @@ from dataclasses import replace as replace_fields
 from importlib import import_module
 
 import pytest
-from msgspec.structs import replace
 
 from upheld import Refuted, Undecided, Upheld, run_plan
 from upheld.checkers.runs.timeline import Timeline
@@ -55,15 +54,14 @@ def test_the_outage_of_the_counterexample_moves_to_the_start_with_its_timing():
 
 
 def test_each_node_becomes_the_victim_if_earlier_outages_may_have_changed_the_leader():
-    candidates = list(keep_window(failure_of([3, 4])))[:3]
+    candidates = list(keep_window(failure_of([3, 4], preconditions=Preconditions(has_equal_targets=True))))[:3]
     assert [each.faults[0].sides for each in candidates] == [(("n2",),), (("n3",),), (("n1",),)]
     assert [each.operations[-2].node for each in candidates] == ["n2", "n3", "n1"]
 
 
-def test_no_node_gets_an_action_that_the_workload_never_sent_it():
-    operations = [replace(each, node="n2") for each in OPERATIONS]
-    candidates = list(keep_window(failure_of([3, 4], operations)))
-    assert {each.node for plan in candidates for each in plan.operations} == {"n2"}
+def test_the_calls_of_a_workload_that_may_route_them_keep_their_nodes():
+    calls = {(each.argument, each.node) for plan in keep_window(failure_of([3, 4])) for each in plan.operations}
+    assert {(3, "n2"), (4, "n3")} <= calls <= {(each.argument, each.node) for each in OPERATIONS}
 
 
 def test_a_crash_of_all_nodes_is_tried_alone_first():

@@ -55,6 +55,8 @@ RESTART_DELAYS_NS: Final = tuple(100 * MS << doublings for doublings in range(5)
 TIMEOUTS_PER_SCALE: Final = 4
 """The time scale of a service in the timeouts by which plan styles measure their faults."""
 BURSTS: Final = 8
+INTENSITY_MIN: Final = 5
+"""The lowest `Stage.intensity` that a workload must expect."""
 
 SCHEDULES: Final[Mapping[str, type[Turns]]] = {TURNS: Turns, CLASSIC_OUTAGES: ClassicOutages}
 """The styles whose operations are timed by their outages."""
@@ -325,7 +327,7 @@ class Planner:
             quiet_ns=plan.phases.quiet_ns,
             final_ns=plan.phases.final_ns,
             settings=plan.settings,
-            intensity=max(1, (steps or rng.logarithmic(20, 60)) // clients),
+            intensity=max(INTENSITY_MIN, (steps or rng.logarithmic(20, 60)) // clients),
         )
         service, model = self._service, self._model
         if service.workload is not None:

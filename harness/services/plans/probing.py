@@ -26,7 +26,7 @@ from msgspec.structs import replace
 from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
-from ....histories.text import escape
+from ....histories.text import escape, join_all
 from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
@@ -325,14 +325,14 @@ class Probe:
         failed = [each for each in evidence.history.operations if each.action in actions]
         advice = self.advice
         if actions and len(find_down(evidence)) == self.plan.nodes:
-            problem = f"{_join_names(actions)} never succeeded"
+            problem = f"{join_all(actions)} never succeeded"
         elif down:
-            problem = f"{_join_names(down)} {'keeps' if len(down) == 1 else 'keep'} crashing"
+            problem = f"{join_all(down)} {'keeps' if len(down) == 1 else 'keep'} crashing"
             advice = CRASH_ADVICE
         elif why_unready:
             problem = f"{unready or 'the cluster'} never became ready"
         else:
-            problem = f"{_join_names(actions)} never succeeded"
+            problem = f"{join_all(actions)} never succeeded"
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
         lines = [f"{problem} without faults, even {waited_s:g} s after the start"]
         if why_unready and not down:
@@ -354,11 +354,6 @@ class Probe:
         if blamed or self.quotes_output:
             output = self._quote_output(run, blamed[0] if blamed else self.targets[0], unsplit)
         return "\n".join([*map(_wrap, lines), *map(escape, output), _wrap(advice)])
-
-
-def _join_names(names: Sequence[str]) -> str:
-    *first, last = names
-    return f"{', '.join(first)} and {last}" if first else last
 
 
 def _wrap(sentence: str) -> str:
