@@ -135,6 +135,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         at_ns: The start time, or None if `on` triggers the fault.
         on: The event that triggers the fault.
         after_ns: The time from that event to the start. With 0, the fault starts in the middle of the handler.
+        armed_ns: The time from which the occurrences of that event are counted.
         undo_after_ns: The time until the fault is undone (restart, heal). If None, it lasts until the plan's heal.
         nodes: The affected nodes. Empty means all nodes or, with `on`, the node where the event occurred. "leader" is
             resolved when the fault starts, to the most recent leader or else the first node.
@@ -161,6 +162,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     at_ns: int | None = None
     on: Occurrence | None = None
     after_ns: int = 0
+    armed_ns: int = 0
     undo_after_ns: int | None = None
     nodes: tuple[str, ...] = ()
     sides: tuple[tuple[str, ...], ...] = ()

@@ -6,7 +6,9 @@ removing any earlier operation moves the sync away from a fixed time, and change
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
+from math import ceil
 from typing import Final
 
 from msgspec.structs import replace
@@ -14,12 +16,15 @@ from msgspec.structs import replace
 from ...checkers.minimal import ddmin
 from ..plan import Fault, Occurrence, Plan
 from .edits import with_faults
-from .failure import Failure, Proposals
-from .faults import list_started_faults
-from .windows import close_gaps, keep_only, list_timed_faults
+from .failure import Call, Failure, Proposals, Span
+from .started_faults import StartedFault, list_faults_until
+from .windows import close_gaps, keep_only, list_rotations
 
 SUSPECTS_MAX: Final = 3
 """The number of crashes that are tried alone."""
+
+FEW_OPERATIONS: Final = 12
+"""With more, the operations cost so much of a replay that they are reduced before the faults."""
 
 EARLY_COUNTS: Final = (1, 2)
 """The occurrences of a trigger that a plan with a few operations can reach."""
@@ -31,51 +36,82 @@ BACKGROUND_EVENTS: Final = frozenset({"send", "message", "timer", "set_timer", "
 
 
 def keep_counterexample_and_trigger(failure: Failure) -> Proposals:
-    """Keep only the operations of the counterexample, and one crash at an early occurrence of its trigger."""
+    """Keep only the operations of the counterexample, and one crash that an event during them triggers."""
     needed = failure.select_calls("counterexample")
     if not needed:
         return
-    # The first crash among the calls only keeps the time between them that a restart needs.
-    crashes = [each for each in list_timed_faults(failure) if each.fault == "crash"]
-    crashes = [each for each in crashes if (each.at_ns or 0) >= needed[0].planned.at_ns]
-    candidate = close_gaps(failure, needed, crashes[:1])
-    for fault in _list_suspects(failure):
-        if fault.on and (yield with_faults(candidate, [fault])):
-            return
+    begin_ns = needed[0].span.start_ns
+    faults = list_faults_until(failure)
+    is_leader_unknown = any(each.is_outage and each.span.start_ns < begin_ns for each in faults)
+    crashes = [each for each in faults if each.timed.fault == "crash" and each.span.start_ns >= begin_ns]
+    for crash in crashes[:SUSPECTS_MAX]:
+        for fault in _list_triggered(crash, needed):
+            candidate = close_gaps(failure, needed, [crash._replace(armed=fault)])
+            for each in (candidate, *(list_rotations(candidate, failure) if is_leader_unknown else ())):
+                if (yield each):
+                    return
+
+
+def _list_triggered(crash: StartedFault, needed: Sequence[Call]) -> Iterator[Fault]:
+    """Yield the forms of a crash that follow an event of these calls, if it began during one."""
+    if not any(each.span.overlaps(Span(crash.span.start_ns, crash.span.start_ns)) for each in needed):
+        return
+    armed, timed = crash.armed, crash.timed
+    if armed.on is not None and not _is_background(armed.on):
+        yield armed
+    if timed.cause == "power-loss" and (armed.on is None or armed.on.event != EARLY_REPLY):
+        # It may have hit such a reply by chance.
+        nodes = () if len(timed.nodes) == 1 else timed.nodes
+        yield replace(timed, at_ns=None, on=Occurrence("*", EARLY_REPLY), after_ns=1, undo_after_ns=0, nodes=nodes)
 
 
 def keep_counterexample(failure: Failure) -> Proposals:
-    """Keep the operations of the counterexample, or else more and more of the others. No time changes.
-
-    A fault with an unstable trigger gets the time at which it started. If that does not work, the run is only cut off.
-    """
-    plan = failure.plan
-    started = list_started_faults(failure)
-    triggered = [plan.faults[at] for at in started]
-    stable = [plan.faults[at] if has_stable_trigger(plan.faults[at]) else timed for at, timed in started.items()]
-    choices = [(failure.select_calls(relevance), stable) for relevance in ("counterexample", "write", "key", "any")]
-    for calls, faults in (*choices, (failure.select_calls("any"), triggered)):
+    """Keep the operations of the counterexample, or else more and more of the others. No time changes."""
+    faults = list_faults_until(failure)
+    for relevance in ("counterexample", "write", "key", "any"):
+        calls = failure.select_calls(relevance)
         candidate = keep_only(failure, calls, faults)
-        if calls and (candidate.size == plan.size or (yield candidate)):
+        if calls and (candidate.size == failure.plan.size or (yield candidate)):
             return
+
+
+def remove_quarters_of_operations(failure: Failure) -> Proposals:
+    """Remove quarters of the operations outside the counterexample, while there are many and one of them can go."""
+    others = _list_others(failure)
+    while len(others) > FEW_OPERATIONS:
+        size = ceil(len(others) / 4)
+        kept = others
+        for start in reversed(range(0, len(others), size)):
+            rest = [at for at in kept if at not in others[start : start + size]]
+            if (yield _with_others(failure, rest)):
+                kept = rest
+        if kept is others:
+            return
+        others = kept
 
 
 def remove_other_operations(failure: Failure) -> Proposals:
     """Remove operations outside the counterexample by delta debugging."""
-    calls = failure.select_calls("any")
+    yield from ddmin(_list_others(failure), partial(_with_others, failure))
 
-    def keep(others: Sequence[int]) -> Plan:
-        kept = (each.planned for at, each in enumerate(calls) if each.is_needed or at in others)
-        return replace(failure.plan, operations=tuple(kept))
 
-    yield from ddmin([at for at, each in enumerate(calls) if not each.is_needed], keep)
+def _list_others(failure: Failure) -> list[int]:
+    """Return the indices of the ordinary calls that the counterexample does not need."""
+    return [at for at, each in enumerate(failure.calls) if each.relevance not in {"counterexample", "probe"}]
+
+
+def _with_others(failure: Failure, others: Sequence[int]) -> Plan:
+    kept = (each.planned for at, each in enumerate(failure.calls) if each.is_needed or at in others)
+    return replace(failure.plan, operations=tuple(kept))
 
 
 def keep_one_trigger(failure: Failure) -> Proposals:
-    """Keep all operations, and one crash at an early occurrence of its trigger."""
-    if len(failure.plan.faults) == 1 and has_stable_trigger(failure.plan.faults[0]):
+    """Keep all operations, and one of the last triggered crashes. That is for a failure without a counterexample."""
+    if failure.counterexample or len(failure.plan.faults) <= 1:
         return
-    for fault in filter(has_stable_trigger, _list_suspects(failure)):
+    crashes = [each.armed for each in list_faults_until(failure) if each.timed.fault == "crash"]
+    triggered = [each for each in crashes if each.on is not None and not _is_background(each.on)]
+    for fault in reversed(triggered[-SUSPECTS_MAX:]):
         if (yield with_faults(failure.plan, [fault])):
             return
 
@@ -87,26 +123,3 @@ def has_stable_trigger(fault: Fault) -> bool:
 
 def _is_background(on: Occurrence) -> bool:
     return on.event.partition(":")[0] in BACKGROUND_EVENTS
-
-
-def _list_suspects(failure: Failure) -> list[Fault]:
-    """Return crashes to try alone: the first during the counterexample, or the last if there is no counterexample."""
-    operations = failure.run.evidence.history.operations
-    starts_ns = [each.invoked_ns or 0 for each in operations if each.invocation in failure.counterexample]
-    begin_ns = min(starts_ns, default=0)
-    started = list_started_faults(failure)
-    suspects = []
-    for at in started if starts_ns else reversed(started):
-        fault, timed = failure.plan.faults[at], started[at]
-        if fault.fault != "crash" or not begin_ns <= (timed.at_ns or 0) <= failure.at_ns:
-            continue
-        follows_reply = fault.on is not None and fault.on.event == EARLY_REPLY
-        if starts_ns and fault.cause == "power-loss" and not follows_reply:  # it may have hit such a reply by chance
-            on = Occurrence("*", EARLY_REPLY)
-            nodes = () if len(timed.nodes) == 1 else timed.nodes
-            suspects.append(replace(timed, at_ns=None, on=on, after_ns=1, undo_after_ns=0, nodes=nodes))
-        if fault.on and not _is_background(fault.on):
-            suspects += [replace(fault, on=replace(fault.on, k=k)) for k in EARLY_COUNTS]
-        else:
-            suspects.append(timed)
-    return list(dict.fromkeys(suspects))[:SUSPECTS_MAX]

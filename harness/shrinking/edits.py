@@ -109,7 +109,7 @@ def map_times(plan: Plan, move: Callable[[int], int]) -> Plan:
 
 def _map_fault_times(fault: Fault, move: Callable[[int], int]) -> Fault:
     if fault.at_ns is None:
-        return fault
+        return replace(fault, armed_ns=move(fault.armed_ns)) if fault.armed_ns else fault
     at_ns = move(fault.at_ns)
     if fault.undo_after_ns is None:
         return replace(fault, at_ns=at_ns)

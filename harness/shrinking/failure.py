@@ -129,6 +129,16 @@ def reads_all(plan: Plan) -> bool:
     return targets >= set(plan.node_ids) - set(plan.forsaken)
 
 
+class Span(NamedTuple):
+    """An interval of virtual time, with both ends."""
+
+    start_ns: int
+    end_ns: int
+
+    def overlaps(self, other: Span) -> bool:
+        return self.start_ns <= other.end_ns and other.start_ns <= self.end_ns
+
+
 Relevance: TypeAlias = Literal["counterexample", "write", "key", "any", "probe"]
 """How an operation relates to a failure, from the closest on.
 
@@ -153,6 +163,10 @@ class Call(NamedTuple):
     ended_ns: int
     is_ok: bool
     relevance: Relevance
+
+    @property
+    def span(self) -> Span:
+        return Span(self.planned.at_ns, self.ended_ns)
 
     @property
     def is_needed(self) -> bool:

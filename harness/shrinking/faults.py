@@ -21,7 +21,7 @@ from .failure import Failure, Proposals, descend_greedily
 SINGLE_KINDS: Final = {"crash-loop": "crash"}
 """Maps a repeating fault kind to the kind of a single repetition."""
 
-COMMON_FIELDS: Final = ("fault", "at_ns", "on", "after_ns", "undo_after_ns", "joins", "nodes")
+COMMON_FIELDS: Final = ("fault", "at_ns", "on", "after_ns", "armed_ns", "undo_after_ns", "joins", "nodes")
 
 
 def remove_faults(failure: Failure) -> Proposals:
@@ -193,7 +193,7 @@ def list_started_faults(failure: Failure) -> dict[int, Fault]:
         fault = failure.plan.faults[at]
         if fault.on is not None:
             nodes = fault.nodes if fault.nodes or fault.sides or fault.cut else _affected_nodes(event)
-            fault = replace(fault, on=None, after_ns=0, at_ns=event.time, nodes=nodes)
+            fault = replace(fault, on=None, after_ns=0, armed_ns=0, at_ns=event.time, nodes=nodes)
         started[at] = fault
     return started
 

@@ -19,6 +19,7 @@ from .counterexample import (
     keep_counterexample_and_trigger,
     keep_one_trigger,
     remove_other_operations,
+    remove_quarters_of_operations,
 )
 from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
@@ -99,10 +100,11 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
 
 
 CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_counterexample, keep_one_trigger)
-REMOVAL_PASSES: Final = (remove_few_faults, use_observed_fault_times, remove_other_operations)
+REMOVAL_PASSES: Final = (remove_quarters_of_operations, remove_few_faults, remove_other_operations)
 POLISHING_PASSES: Final = (
     remove_idle_time,
     shorten_counterexample,
+    use_observed_fault_times,
     replace_random_faults,
     simplify_environment,
     remove_nodes,

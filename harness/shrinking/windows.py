@@ -11,18 +11,15 @@ are rotated until the same role is hit.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from msgspec.structs import replace
 
 from ...specs.workloads.cell_calls import READS
-from ..plan import Fault, Phases, Plan
+from ..plan import Phases, Plan
 from .edits import map_times, truncate_at, with_renamed_nodes
-from .failure import Call, Failure, Proposals
-from .faults import list_started_faults
-
-OUTAGES: Final = frozenset({"partition", "crash", "crash-loop", "pause"})
-"""The faults whose length matters. Others, such as loss, only accompany what happens meanwhile."""
+from .failure import Call, Failure, Proposals, Span
+from .started_faults import StartedFault, list_faults_until
 
 MARGINS_PER_RECOVERY: Final = 8
 """The idle time that is kept after an operation is this fraction of the recovery time."""
@@ -34,35 +31,25 @@ SHORTENING_MIN: Final = 0.8
 """A candidate must cut the time up to the failure or the heal to this fraction."""
 
 
-class Span(NamedTuple):
-    """An interval of virtual time, with both ends."""
-
-    start_ns: int
-    end_ns: int
-
-    def overlaps(self, other: Span) -> bool:
-        return self.start_ns <= other.end_ns and other.start_ns <= self.end_ns
-
-
 def keep_window(failure: Failure) -> Proposals:
     """Keep the counterexample, and the faults and the related writes of one window. Try the narrowest first."""
-    faults = list_timed_faults(failure)
-    outages = [each for each in faults if each.fault in OUTAGES]
+    faults = list_faults_until(failure)
+    outages = [each for each in faults if each.is_outage]
     for window in dict.fromkeys(_choose_windows(failure, outages)):
         kept = [each for each in faults if _is_within(each, window)]
         candidate = close_gaps(failure, _choose_calls(failure, window), kept)
         if not _is_much_shorter(candidate, failure):
             continue
-        has_earlier = any((each.at_ns or 0) < window.start_ns for each in outages)
-        has_victims = any(each.fault in OUTAGES and len(each.nodes) < candidate.nodes for each in kept)
-        for each in (candidate, *(_rotations(candidate, failure) if has_earlier and has_victims else ())):
+        has_earlier = any(each.span.start_ns < window.start_ns for each in outages)
+        has_victims = any(each.is_outage and len(each.timed.nodes) < candidate.nodes for each in kept)
+        for each in (candidate, *(list_rotations(candidate, failure) if has_earlier and has_victims else ())):
             if (yield each):
                 return
 
 
 def remove_idle_time(failure: Failure) -> Proposals:
     """Close the gaps that the removal of operations and faults has left, if that saves much of the run."""
-    candidate = close_gaps(failure, failure.select_calls("any"), list_timed_faults(failure))
+    candidate = close_gaps(failure, failure.select_calls("any"), list_faults_until(failure))
     if _is_much_shorter(candidate, failure):
         yield candidate
 
@@ -72,23 +59,9 @@ def _is_much_shorter(candidate: Plan, failure: Failure) -> bool:
     return candidate.phases.heal_ns < SHORTENING_MIN * min(failure.at_ns, failure.plan.phases.heal_ns)
 
 
-def list_timed_faults(failure: Failure) -> list[Fault]:
-    """Return the faults that started before the failure, each with a start time and a duration."""
-    heal_ns = failure.plan.phases.heal_ns
-    faults = []
-    for fault in list_started_faults(failure).values():
-        start_ns = fault.at_ns or 0
-        if start_ns <= failure.at_ns:
-            length_ns = heal_ns - start_ns
-            if fault.undo_after_ns is not None:
-                length_ns = min(length_ns, fault.undo_after_ns)
-            faults.append(replace(fault, undo_after_ns=length_ns))
-    return faults
-
-
-def _choose_windows(failure: Failure, outages: Sequence[Fault]) -> Iterator[Span]:
+def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterator[Span]:
     """Yield single outages that are likely to be the cause, then all from there to the failure, and then earlier ones."""
-    spans = sorted(map(_span_of, outages))
+    spans = sorted(each.span for each in outages)
     pivot = _find_pivot(failure)
     if pivot is None:
         last_ns = max((each.start_ns for each in spans), default=failure.at_ns)
@@ -99,7 +72,9 @@ def _choose_windows(failure: Failure, outages: Sequence[Fault]) -> Iterator[Span
         first = _join([pivot, *(during or [each for each in spans if each.start_ns == next_ns])])
 
     # A crash of all nodes can destroy what was written long before, and needs no rotations.
-    blackouts = [_span_of(each) for each in outages if each.fault == "crash" and len(each.nodes) == failure.plan.nodes]
+    blackouts = [
+        each.span for each in outages if each.timed.fault == "crash" and len(each.timed.nodes) == failure.plan.nodes
+    ]
     yield from [each for each in blackouts if pivot is None or each.start_ns >= pivot.start_ns][:1]
     yield first
     yield Span(first.start_ns, failure.at_ns)
@@ -114,7 +89,7 @@ def _find_pivot(failure: Failure) -> Span | None:
     earlier = [each for each in failure.select_calls("counterexample")[:-1] if each.planned.at_ns < heal_ns]
     writes = [each for each in earlier if each.planned.action not in READS]
     candidates = writes or earlier
-    return _span_of_call(candidates[-1]) if candidates else None
+    return candidates[-1].span if candidates else None
 
 
 def _choose_calls(failure: Failure, window: Span) -> list[Call]:
@@ -123,13 +98,13 @@ def _choose_calls(failure: Failure, window: Span) -> list[Call]:
     related = failure.select_calls("write")
     earlier = [each for each in related if each.is_ok and each.ended_ns < window.start_ns]
     last = [] if any(each.is_needed for each in earlier) else earlier[-1:]
-    return [each for each in related if each.is_needed or each in last or around.overlaps(_span_of_call(each))]
+    return [each for each in related if each.is_needed or each in last or around.overlaps(each.span)]
 
 
-def _is_within(fault: Fault, window: Span) -> bool:
+def _is_within(fault: StartedFault, window: Span) -> bool:
     """Return whether a window needs a fault. An outage that only touches it belongs to a neighboring one."""
-    span = _span_of(fault)
-    if fault.fault in OUTAGES and span.start_ns < span.end_ns:
+    span = fault.span
+    if fault.is_outage and span.start_ns < span.end_ns:
         return span.start_ns < window.end_ns and window.start_ns < span.end_ns
     return span.overlaps(window)
 
@@ -138,14 +113,15 @@ def _join(spans: Sequence[Span]) -> Span:
     return Span(min(each.start_ns for each in spans), max(each.end_ns for each in spans))
 
 
-def close_gaps(failure: Failure, calls: Sequence[Call], faults: Sequence[Fault]) -> Plan:
+def close_gaps(failure: Failure, calls: Sequence[Call], faults: Sequence[StartedFault]) -> Plan:
     """Return the plan of a failure with only these of its calls and faults, and little idle time between them."""
     plan = failure.plan
     needs_heal = any(failure.preconditions.recovery_ns)
     margin_ns = failure.recovery_ns // MARGINS_PER_RECOVERY
     last_ns = plan.phases.heal_ns if needs_heal else failure.at_ns
-    busy = [(_span_of_call(each), margin_ns) for each in calls]
-    busy += [(_span_of(each), failure.recovery_ns) for each in faults if each.fault in OUTAGES and each.on is None]
+    busy = [(each.span, margin_ns) for each in calls]
+    busy += [(each.span, failure.recovery_ns) for each in faults if each.is_outage]
+    busy += [(Span(each.armed.armed_ns, each.span.start_ns), 0) for each in faults if each.armed.armed_ns]
     busy = [(span, wait_ns) for span, wait_ns in busy if span.start_ns < last_ns]
 
     gaps = []
@@ -162,9 +138,11 @@ def close_gaps(failure: Failure, calls: Sequence[Call], faults: Sequence[Fault])
     return map_times(keep_only(failure, calls, faults), _without_gaps(gaps))
 
 
-def keep_only(failure: Failure, calls: Sequence[Call], faults: Sequence[Fault]) -> Plan:
+def keep_only(failure: Failure, calls: Sequence[Call], faults: Sequence[StartedFault]) -> Plan:
     """Return the plan of a failure with only these calls and faults. It ends after the failure, if the claim allows."""
-    plan = replace(failure.plan, operations=tuple(each.planned for each in calls), faults=tuple(faults))
+    plan = replace(
+        failure.plan, operations=tuple(each.planned for each in calls), faults=tuple(each.armed for each in faults)
+    )
     if any(failure.preconditions.recovery_ns):
         return plan
     # The run ends with its last operation, which gets time to finish if a change makes it slower.
@@ -187,7 +165,7 @@ def _find_first_success_ns(failure: Failure) -> int:
     return min(starts_ns, default=failure.at_ns)
 
 
-def _rotations(plan: Plan, failure: Failure) -> Iterator[Plan]:
+def list_rotations(plan: Plan, failure: Failure) -> Iterator[Plan]:
     """Yield the plan with its nodes' names rotated, separately among those that clients contact and the others."""
     if not failure.preconditions.has_equal_targets:
         return
@@ -196,12 +174,3 @@ def _rotations(plan: Plan, failure: Failure) -> Iterator[Plan]:
     for shift in range(1, max(map(len, groups))):
         names = {node: group[(at + shift) % len(group)] for group in groups for at, node in enumerate(group)}
         yield with_renamed_nodes(plan, names)
-
-
-def _span_of(fault: Fault) -> Span:
-    start_ns = fault.at_ns or 0
-    return Span(start_ns, start_ns + (fault.undo_after_ns or 0))
-
-
-def _span_of_call(call: Call) -> Span:
-    return Span(call.planned.at_ns, call.ended_ns)

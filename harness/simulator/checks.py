@@ -159,7 +159,7 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise no_such("fault", fault.fault, FAULTS)
     if (fault.at_ns is None) == (fault.on is None):
         raise UsageError(f"a {fault.fault} needs exactly one of `at_ns` and `on`: {fault}")
-    if min(fault.at_ns or 0, fault.after_ns, fault.undo_after_ns or 0) < 0 or (
+    if min(fault.at_ns or 0, fault.after_ns, fault.armed_ns, fault.undo_after_ns or 0) < 0 or (
         fault.amount_ns < 0 and fault.fault not in SIGNED_AMOUNT_FAULTS
     ):
         raise UsageError(f"a {fault.fault} has a negative time: {fault}")
@@ -172,6 +172,8 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} waits for {fault.on.event!r}, but a sync has no kinds; use sync or resync")
     if fault.after_ns and fault.on is None:
         raise UsageError(f"a {fault.fault} with `after_ns` needs an event in `on`: {fault}")
+    if fault.armed_ns and fault.on is None:
+        raise UsageError(f"a {fault.fault} with `armed_ns` needs an event in `on`: {fault}")
     if fault.messages and "messages" not in FAULTS[fault.fault].reads:
         raise UsageError(f"a {fault.fault} cannot select `messages`; only a partition can: {fault}")
     if fault.mode in {"replay", "stale"} and fault.fault != "duplication":

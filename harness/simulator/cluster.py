@@ -111,7 +111,7 @@ class Cluster:
     def __init__(self, kernel: Kernel) -> None:
         self.kernel, self.network = kernel, Network(kernel)
         triggers = [fault.on for fault in kernel.plan.faults if fault.on]
-        self.counters = {(on.node, on.event): EventCounter(on.event) for on in triggers}
+        self.counters = {(on.node, on.event): EventCounter(on.event, lambda: kernel.now) for on in triggers}
         self.machines: dict[str, Machine] = {}
         for name in kernel.plan.node_ids:
             self._install(name)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 
 import msgspec
@@ -25,24 +25,32 @@ class Nemesis:
 
     Attributes:
         began_ns: The start time of each fault, by its index in the plan.
+        counted_ns: For each fault whose trigger has occurred, the times of its event up to then.
     """
 
     def __init__(self, cluster: Cluster, actions: Mapping[str, Action]) -> None:
         self._cluster, self._kernel, self._actions = cluster, cluster.kernel, actions
         self._healed = False
         self.began_ns: dict[int, int] = {}
+        self.counted_ns: dict[int, Sequence[int]] = {}
         self._undo: dict[int, tuple[Fault, Undo]] = {}
         for number, fault in enumerate(self._kernel.plan.faults):
-            if fault.on is not None:
-                counter = cluster.counters[fault.on.node, fault.on.event]
-                counter.on_count(fault.on.k, partial(self._begin_at, number, fault))
+            if fault.on is not None and not fault.armed_ns:
+                self._arm(number, fault)
+
+    def _arm(self, number: int, fault: Fault) -> None:
+        assert fault.on is not None
+        counter = self._cluster.counters[fault.on.node, fault.on.event]
+        counter.on_count(fault.on.k, partial(self._begin_at, number, fault, counter.times_ns))
 
     def prepare(self) -> None:
-        """Schedule the faults that have a start time."""
+        """Schedule the faults that have a start time, or a time from which they wait for their event."""
         plan = self._kernel.plan
         for number, fault in enumerate(plan.faults):
             if fault.at_ns is not None and fault.at_ns < plan.phases.heal_ns:
                 self.schedule_start(fault.at_ns, number, fault)
+            elif fault.armed_ns:
+                self._kernel.at(fault.armed_ns, self._arm, number, fault)
 
     def schedule_start(self, time: int, number: int, fault: Fault) -> None:
         """Schedule the start of the fault with this index in the plan."""
@@ -52,8 +60,9 @@ class Nemesis:
         """Schedule the end of the fault with this index in the plan."""
         self._kernel.at(time, self._end, number)
 
-    def _begin_at(self, number: int, fault: Fault, node: str) -> None:
+    def _begin_at(self, number: int, fault: Fault, times_ns: Sequence[int], node: str) -> None:
         """Start a fault whose trigger occurred at `node`. If the fault names no nodes, it targets that one."""
+        self.counted_ns[number] = tuple(times_ns)
         fault = fault if fault.nodes else msgspec.structs.replace(fault, nodes=(node,))
         if fault.after_ns:
             self._kernel.at(self._kernel.now + fault.after_ns, self._begin, number, fault)

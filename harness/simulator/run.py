@@ -167,6 +167,7 @@ class Run:
         busy: For each action, the number of successful operations that were invoked while a fault was active. For a
             fault that takes no time, the next operation of each client counts, unless it is after the heal.
         began_ns: The start time of each fault, by its index in the plan. Faults that never started are omitted.
+        counted_ns: For each fault whose trigger has occurred, by its index, the times of its event up to then.
         invoked: The planned operation for each operation of a client in the history, in order. Clients skip some.
         findings: One line for each exception in a handler. The exception crashed its node.
         messages: The number of messages sent.
@@ -185,6 +186,7 @@ class Run:
     fired: Mapping[str, int]
     busy: Mapping[str, int]
     began_ns: Mapping[int, int] = field(default_factory=dict)
+    counted_ns: Mapping[int, Sequence[int]] = field(default_factory=dict, repr=False)
     invoked: Sequence[PlannedOperation] = field(default=(), repr=False)
     findings: tuple[str, ...] = ()
     messages: int = 0
@@ -307,6 +309,7 @@ class Simulator(PlanRunner[Plan, Run]):
             fired=dict(kernel.fired),
             busy=dict(kernel.busy),
             began_ns=simulation.nemesis.began_ns,
+            counted_ns=simulation.nemesis.counted_ns,
             invoked=kernel.invoked,
             findings=tuple(kernel.findings),
             messages=simulation.cluster.network.messages,

@@ -33,23 +33,28 @@ Observer: TypeAlias = Callable[[str, tuple[Any, ...]], None]
 
 
 class EventCounter:
-    """Counts the occurrences of an event, and runs callbacks at given counts."""
+    """Counts the occurrences of an event, and runs callbacks at given counts.
 
-    def __init__(self, event: str) -> None:
+    Attributes:
+        times_ns: The time of each occurrence so far.
+    """
+
+    def __init__(self, event: str, read_now_ns: Callable[[], int]) -> None:
         self.name, _, self._kind = event.partition(":")
+        self.times_ns: list[int] = []
+        self._read_now_ns = read_now_ns
         self._callbacks: dict[int, list[Callable[[str], None]]] = {}
-        self._count = 0
 
     def on_count(self, k: int, callback: Callable[[str], None]) -> None:
-        """Call `callback` with the node at which the k-th occurrence happens."""
-        self._callbacks.setdefault(k, []).append(callback)
+        """Call `callback` with the node at which the k-th occurrence from now on happens."""
+        self._callbacks.setdefault(len(self.times_ns) + k, []).append(callback)
 
     def record(self, node: str, kind: str, _: tuple[Any, ...]) -> None:
         """Count an occurrence at `node`, unless it is of another kind."""
         if self._kind and kind != self._kind:
             return
-        self._count += 1
-        for callback in self._callbacks.get(self._count, ()):
+        self.times_ns.append(self._read_now_ns())
+        for callback in self._callbacks.get(len(self.times_ns), ()):
             callback(node)
 
 

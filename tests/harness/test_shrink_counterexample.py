@@ -24,8 +24,8 @@ NEEDED = (ADDING[2], ADDING[17])
 PAUSE = Fault(fault="pause", at_ns=10 * MS, undo_after_ns=MS, nodes=("n2",))
 
 
-def crash_at_sync(k):
-    return Fault(fault="crash", on=Occurrence("n1", "sync", k), after_ns=MS, undo_after_ns=0)
+def crash_at_sync(k, after_ns=MS):
+    return Fault(fault="crash", on=Occurrence("n1", "sync", k), after_ns=after_ns, undo_after_ns=0)
 
 
 PLAN = toys.plan_of(PAUSE, crash_at_sync(7), operations=ADDING)
@@ -41,26 +41,40 @@ def reproduce(plan):
     return Failure(run, found[-1].completed_ns, counterexample=frozenset(each.invocation for each in found))
 
 
+def armed(plan):
+    """Return the time and the count of the trigger of a plan's last fault."""
+    fault = plan.faults[-1]
+    return fault.armed_ns, fault.on.k
+
+
 @pytest.mark.parametrize("skipped", [(), (PlannedOperation(1, 0, "release", undoes="acquire"),)])
-def test_the_first_candidate_is_the_counterexample_with_one_crash(skipped):
-    candidate = next(keep_counterexample_and_trigger(reproduce(replace(PLAN, operations=skipped + ADDING))))
-    assert [each.argument for each in candidate.operations] == [each.argument for each in NEEDED]
-    assert candidate.faults == (crash_at_sync(1),)
+def test_the_first_candidate_is_the_counterexample_with_the_crash_during_it(skipped):
+    plan = replace(PLAN, operations=skipped + ADDING, faults=(PAUSE, crash_at_sync(3, after_ns=1)))
+    run = run_plan(plan, toys.COUNTERS)
+    found = [run.evidence.history.operations[at] for at in (2, -1)]
+    failure = Failure(run, found[-1].completed_ns, counterexample=frozenset(each.invocation for each in found))
+    candidate = next(keep_counterexample_and_trigger(failure))
+    assert [each.argument for each in candidate.operations] == [3, 20]
+    assert len(candidate.faults) == 1
+    assert armed(candidate) == (candidate.operations[0].at_ns, 1)
 
 
-def test_the_counterexample_keeps_its_times_and_the_last_candidate_its_triggers():
+def test_an_armed_trigger_fires_as_before_whichever_earlier_operations_remain():
     failure = reproduce(PLAN)
-    first, *_, last = keep_counterexample(failure)
-    assert first.operations == NEEDED
-    assert [each.at_ns for each in first.faults] == list(failure.run.began_ns.values())
-    assert (last.operations, last.faults) == (ADDING[:18], PLAN.faults)
+    *_, whole = keep_counterexample(failure)
+    assert whole.operations == ADDING[:18]
+    assert armed(whole) == (ADDING[6].at_ns, 1)
+    for operations in (whole.operations, whole.operations[6:]):
+        began_ns = run_plan(replace(whole, operations=operations), toys.COUNTERS).began_ns[1]
+        assert abs(began_ns - failure.run.began_ns[1]) < 3 * MS
 
 
-def test_a_failure_without_operations_tries_its_last_crash_earlier():
+def test_a_failure_without_a_counterexample_tries_its_triggered_crash_alone():
     run = run_plan(PLAN, toys.COUNTERS)
     failure = Failure(run, run.ended_ns)
     assert not list(keep_counterexample_and_trigger(failure))
-    assert [each.faults for each in keep_one_trigger(failure)] == [(crash_at_sync(1),), (crash_at_sync(2),)]
+    (candidate,) = keep_one_trigger(failure)
+    assert (len(candidate.faults), armed(candidate)) == (1, (ADDING[6].at_ns, 1))
 
 
 def test_only_an_early_trigger_is_kept():
