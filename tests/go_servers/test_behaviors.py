@@ -110,6 +110,49 @@ BEHAVIORS = {
     "mmap without access": "save a x; open f a O_RDONLY; mmap f 1 PROT_READ|PROT_WRITE MAP_SHARED -> EACCES",
 }
 
+MAPPED = f"{OPENED}; mmap f 6 PROT_READ MAP_SHARED"
+RAW_CALLS = {
+    "descriptor out of range": f"{OPENED}; call fcntl f F_DUPFD 2000000000 -> EINVAL; call dup3 f 2000000000 0 -> EBADF",
+    "flags of a duplicate": f"""
+        {OPENED}; call dup3 f 90 0; call fcntl 90 F_GETFD; result -> 0; call fcntl f F_GETFD; result -> 1
+        call dup3 f 90 O_CLOEXEC; call fcntl 90 F_GETFD; result -> 1; call dup3 f f 0 -> EINVAL
+    """,
+    "status flags": """
+        open f a O_RDWR|O_CREAT|O_DSYNC; call fcntl f F_GETFL; result-has O_DSYNC -> true; result-has O_NOFOLLOW -> false
+    """,
+    "unknown flags": "call pipe2 buffer 1 -> EINVAL; call fstatat -100 x:2e buffer 1 -> EINVAL",
+    "empty read": "pipe r w; call read r buffer 0; result -> 0",
+    "status of a descriptor": f"{OPENED}; call fstatat f x: buffer 4096; buffer-int 48 -> 6",
+    "status of the file system": f"{OPENED}; call fstatfs f buffer; buffer-has 80 32 -> true",
+    "times of a descriptor": f"{OPENED}; call utimensat f 0 x:{'00' * 16}07 0; modified a -> 7",
+    "small buffer for a listing": "save a x; open d . O_RDONLY; call getdents64 d buffer 8 -> EINVAL",
+    "limits": f"""
+        call prlimit64 0 4 x:05{"00" * 7}01 0 -> EINVAL; call prlimit64 0 7 x:50{"00" * 7}51 0
+        call prlimit64 0 7 0 buffer; buffer-int 0 -> 80; buffer-int 8 -> 81
+    """,
+    "map at a taken address": f"{MAPPED}; call mmap memory 1 PROT_READ MAP_SHARED f 0; result-is memory -> false",
+    "mremap": f"""
+        {MAPPED}; call mremap memory 6 3 1; result-is memory -> true; call mremap memory 3 3 64 -> EINVAL
+    """,
+    "unknown advice": f"{MAPPED}; call madvise memory 6 MADV_RANDOM; call madvise memory 6 999 -> EINVAL",
+    "errors of msync": f"""
+        {MAPPED}; call msync memory 6 MS_SYNC; call msync memory 6 64 -> EINVAL; call msync 1 1 MS_SYNC -> EINVAL
+        call msync memory 6 MS_SYNC|MS_ASYNC -> EINVAL; call msync 65536 1 MS_SYNC -> ENOMEM
+    """,
+    "wrong protocol": "call socket AF_INET SOCK_STREAM IPPROTO_UDP -> EPROTONOSUPPORT",
+    "negative backlog": f"{BOUND}; call listen l -1; connect c l; socket d {TCP}; connect d l",
+    "socket options": f"""
+        {BOUND}; option l 999 1 -> ENOPROTOOPT; call setsockopt l SOL_SOCKET SO_LINGER buffer 4 -> EINVAL
+        call getsockopt l SOL_SOCKET SO_PROTOCOL buffer x:04; buffer-int 0 -> 6
+        listen l; call getsockopt l IPPROTO_TCP TCP_INFO buffer x:01; buffer-int 0 -> 10
+    """,
+    "empty error queue": f"{DATAGRAMS}; sendto a b x; call recvfrom b buffer 9 MSG_ERRQUEUE -> EAGAIN",
+    "size of a cut datagram": f"{DATAGRAMS}; sendto a b abcd; recvmsg-all b 2 -> 4",
+    "udp disconnect": f"{DATAGRAMS}; connect a b; call connect a x: 16; write a x -> EDESTADDRREQ",
+    "length of a unix address": f"socket l {UNIX}; bind l path; call getsockname l buffer x:40; input-int -> 7",
+}
+"""Only the Go server makes these calls."""
+
 
 @pytest.fixture(scope="module")
 def prebuilt(scripted):
@@ -125,11 +168,14 @@ def real_command(request):
     return [request.getfixturevalue("prebuilt")]
 
 
+def check_on_real_linux(command, script, folder):
+    output = subprocess.check_output(command, input=json.dumps(encode(script)), text=True, cwd=folder)
+    assert_observed(script, json.loads(output))
+
+
 @pytest.mark.parametrize("behavior", BEHAVIORS)
 def test_real_linux(real_command, behavior, tmp_path):
-    script = BEHAVIORS[behavior]
-    output = subprocess.check_output(real_command, input=json.dumps(encode(script)), text=True, cwd=tmp_path)
-    assert_observed(script, json.loads(output))
+    check_on_real_linux(real_command, BEHAVIORS[behavior], tmp_path)
 
 
 @pytest.mark.parametrize("behavior", BEHAVIORS)
@@ -144,3 +190,17 @@ def test_simulated_machine(scripted, service, behavior):
 @pytest.mark.parametrize("service", ["GO_EXECUTABLE", "PYTHON_EXECUTABLE"])
 def test_executable(scripted, service, behavior):
     scripted.check(BEHAVIORS[behavior], service=service, seed=len(behavior))
+
+
+@pytest.mark.parametrize("behavior", RAW_CALLS)
+def test_raw_calls_on_real_linux(prebuilt, behavior, tmp_path):
+    check_on_real_linux([prebuilt], RAW_CALLS[behavior], tmp_path)
+
+
+@pytest.mark.usefixtures("prebuilt")
+@pytest.mark.parametrize("behavior", RAW_CALLS)
+@pytest.mark.parametrize("service", ["GO", "GO_EXECUTABLE"])
+def test_raw_calls_on_a_simulated_machine(scripted, service, behavior):
+    if service == "GO_EXECUTABLE" and not STUB.exists():
+        pytest.skip("upheld was installed without the stub")
+    scripted.check(RAW_CALLS[behavior], service=service)

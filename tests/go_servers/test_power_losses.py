@@ -25,6 +25,10 @@ CASES = {
     "no sync": ("save a x", "load a -> ENOENT"),
     "fsync": (f"save b x; {SYNCED}; write f d; fsync f; write f e", "load a -> abcd; size b -> 0"),
     "O_SYNC": ("open f a O_WRONLY|O_CREAT|O_SYNC; write f ab; pwrite f 0 x", "load a -> xb"),
+    "synchronous append with an offset": (
+        f"{SIZED}; open g a O_WRONLY|O_APPEND|O_DSYNC; call pwrite64 g x:78 1 0",
+        f"open f a O_RDONLY; pread f {2 * PAGESIZE} 1 -> x",
+    ),
     "overwrite": (f"{SYNCED}; pwrite f 1 x; fsync f; pwrite f 0 y", "load a -> axc"),
     "overwrite at an earlier position": (f"{SYNCED}; seek f 1; fsync f; write f x; fsync f", "load a -> axc"),
     "overwrite by another descriptor": (f"open g a O_RDWR|O_CREAT; {SYNCED}; write g x; fsync f", "load a -> xbc"),

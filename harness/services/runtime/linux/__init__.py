@@ -15,8 +15,12 @@ until the call can continue (`waits`).
 - It fails as on a kernel or file system without it, if programs can be expected to do without (see `absent`).
 - It is refused by name, which ends the command. This is the default for a call without a handler.
 
-Saved runs of Go servers depend on the exact results that they got. A handler therefore tests `PROCESS.is_executable`
-if C libraries need a more complete answer than Go has had.
+A handler may be corrected to act as Linux does, for all runtimes at once (see "Compatibility" in CONTRIBUTING.md).
+It tests `PROCESS.is_executable` only where the runtimes differ: in process IDs, record locks, blocking socket calls
+and the view of the real files.
+
+In this package, `os` is the patched module that a Python program would use. A call such as `os.lseek` or `os.rename`
+also informs the journal of syncs, so it is needed even if its result is unused. `originals` has the real functions.
 
 `paths` decides which real files a server may read and change, and `system_files` replaces those that describe the
 computer. `resources` has the state that `fork` copies. Most other modules register a group of calls.

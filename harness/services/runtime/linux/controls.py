@@ -37,7 +37,7 @@ def _fcntl(number: int, command: int, argument: int) -> int:
     argument &= 0xFFFF_FFFF  # the other commands take an `int`
     match command:
         case fcntl.F_DUPFD | fcntl.F_DUPFD_CLOEXEC:
-            if argument >= DESCRIPTORS_MAX and PROCESS.is_executable:
+            if argument >= DESCRIPTORS_MAX:
                 raise os_error(EINVAL)
             return add(file, argument, 0 if command == fcntl.F_DUPFD else os.O_CLOEXEC)
         case fcntl.F_GETFL:
@@ -57,14 +57,13 @@ def _fcntl(number: int, command: int, argument: int) -> int:
 
 def _get_status_flags(file: OpenFile) -> int:
     flags = fcntl.fcntl(file.descriptor, fcntl.F_GETFL)
-    if PROCESS.is_executable:
-        flags &= ~SIMULATED_FLAGS
-        flags |= file.flags & SIMULATED_FLAGS
+    flags &= ~SIMULATED_FLAGS
+    flags |= file.flags & SIMULATED_FLAGS
     return flags & ~os.O_NONBLOCK if file.is_blocking else flags | os.O_NONBLOCK
 
 
 def _set_status_flags(file: OpenFile, flags: int) -> None:
-    if flags & os.O_ASYNC and PROCESS.is_executable:
+    if flags & os.O_ASYNC:
         refuse_feature("signal-driven I/O (O_ASYNC)")
     file.is_blocking = not flags & os.O_NONBLOCK
     file.flags &= ~os.O_DIRECT
@@ -73,8 +72,6 @@ def _set_status_flags(file: OpenFile, flags: int) -> None:
 
 
 def _control_descriptor_flags(number: int, command: int, flags: int) -> int:
-    if not PROCESS.is_executable:
-        return fcntl.fcntl(lookup(number).descriptor, command, flags & fcntl.FD_CLOEXEC)
     if command == fcntl.F_GETFD:
         return int(CLOSE_ON_EXEC[number])
     CLOSE_ON_EXEC[number] = bool(flags & fcntl.FD_CLOEXEC)

@@ -19,7 +19,7 @@ from typing import Final
 
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
-from .dispatch import EXECUTABLE, GO, check_flags, system_call
+from .dispatch import EXECUTABLE, check_flags, system_call
 from .process import PROCESS, Blocked, Resume
 from .waits import CLOCK, NEVER, Wait, deadline_after
 
@@ -109,7 +109,7 @@ class Pollable(OpenFile):
     def read(self, size: int, offset: int | None = None) -> bytes:
         if offset is not None or self.file.access == os.O_WRONLY:
             raise os_error(EBADF if offset is None else ESPIPE)
-        if not size and PROCESS.is_executable:
+        if not size:
             return b""
         self.require(POLLIN)
         return self.file.take(size)
@@ -231,10 +231,9 @@ def _dup(number: int) -> int:
 
 
 @system_call("dup2")
-@system_call("dup3", only=GO)
 def _dup2(number: int, target: int) -> int:
     file = lookup(number)
-    if not 0 <= target < DESCRIPTORS_MAX and PROCESS.is_executable:
+    if not 0 <= target < DESCRIPTORS_MAX:
         raise os_error(EBADF)
     if target == number:
         return target
@@ -243,7 +242,7 @@ def _dup2(number: int, target: int) -> int:
     return add(file, target, flags=0)
 
 
-@system_call("dup3", only=EXECUTABLE)
+@system_call("dup3")
 def _dup3(number: int, target: int, flags: int) -> int:
     check_flags(flags, os.O_CLOEXEC)
     if target == number:

@@ -74,6 +74,6 @@ def refuse_feature(name: str) -> NoReturn:
 
 
 def check_flags(flags: int, known: int) -> None:
-    """Fail as Linux does if an executable passes a flag that is not known."""
-    if flags & ~known and PROCESS.is_executable:
+    """Fail as Linux does if the server passes a flag that is not known."""
+    if flags & ~known:
         raise os_error(EINVAL)

@@ -54,7 +54,7 @@ class DiskFile(OpenFile):
         on_contents_changed("write", self.descriptor, is_synchronous=self._is_synchronous)
         if self._is_synchronous:
             end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
-            if PROCESS.is_executable and fcntl.fcntl(self.descriptor, fcntl.F_GETFL) & os.O_APPEND:
+            if fcntl.fcntl(self.descriptor, fcntl.F_GETFL) & os.O_APPEND:
                 end = originals.fstat(self.descriptor).st_size  # Linux ignores the offset
             if is_synced := begin_fsync(self.descriptor, whole_pages(end - written, end)):
                 raise Blocked(is_synced, lambda: written)
@@ -126,7 +126,7 @@ def _seek(number: int, offset: int, whence: int) -> int:
     file = lookup_file(number, ESPIPE)
     if whence > os.SEEK_END:  # holes depend on the real file system
         raise os_error(EINVAL)
-    if offset and file.unlisted is not None and PROCESS.is_executable:
+    if offset and file.unlisted is not None:
         refuse_feature("seekdir()")
     file.unlisted = None
     return os.lseek(file.descriptor, offset, whence)

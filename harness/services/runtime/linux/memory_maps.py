@@ -14,7 +14,7 @@ from .. import originals
 from ..network.descriptors import os_error
 from ..paths import is_own, path_of
 from ..syncs import JOURNAL, begin_fsync
-from .dispatch import EXECUTABLE, system_call
+from .dispatch import EXECUTABLE, check_flags, system_call
 from .files import lookup_file, whole_pages
 from .process import PROCESS, Blocked
 from .system import MEMORY_BYTES
@@ -37,6 +37,8 @@ MAP_SYNC: Final = 0x80000
 MAP_FIXED_NOREPLACE: Final = 0x100000
 MREMAP_MAYMOVE: Final = 1
 MREMAP_FIXED: Final = 2
+MS_ASYNC: Final = 1
+MS_INVALIDATE: Final = 2
 MS_SYNC: Final = 4
 
 MADV_FREE: Final = 8
@@ -89,7 +91,7 @@ class _Placement:
 
     def place(self, size: int) -> int:
         """Return an address that no map has had, until all have been used."""
-        if self._next + size > self.addresses.stop and PROCESS.is_executable:
+        if self._next + size > self.addresses.stop:
             self._next = self.addresses.start
         address = self._next
         self._next += (size // mmap.PAGESIZE + 2) * mmap.PAGESIZE
@@ -126,8 +128,6 @@ def map_memory(address: int, size: int, protection: int, flags: int, number: int
 
 def _create(address: int, size: int, protection: int, flags: int, lent: int, offset: int) -> int:
     """Create a map whose address and success do not depend on the real computer."""
-    if not PROCESS.is_executable:
-        return PROCESS.execute("mmap", address or place(size), size, protection, flags, lent, offset)
     if flags & MAP_HUGETLB or size < 0:
         raise os_error(ENOMEM)
     if flags & MAP_SYNC:
@@ -207,11 +207,9 @@ def _unmap(address: int, size: int) -> None:
 
 @system_call("mremap")
 def _remap(address: int, size: int, new_size: int, flags: int, target: int) -> int:
-    if PROCESS.is_executable:
-        if flags & ~(MREMAP_MAYMOVE | MREMAP_FIXED):
-            raise os_error(EINVAL)
-        if flags == MREMAP_MAYMOVE and new_size <= size:  # Linux shrinks a map in place
-            flags = 0
+    check_flags(flags, MREMAP_MAYMOVE | MREMAP_FIXED)
+    if flags == MREMAP_MAYMOVE and new_size <= size:  # Linux shrinks a map in place
+        flags = 0
     if flags == MREMAP_MAYMOVE:
         flags |= MREMAP_FIXED
         target = map_memory(0, new_size, 0, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, 0)  # reserves the range
@@ -243,9 +241,9 @@ def _move_break(wanted: int) -> int:
 
 @system_call("madvise")
 def _advise(address: int, size: int, advice: int) -> None:
-    if advice == mmap.MADV_DONTNEED or (advice in FORK_ADVICE and PROCESS.is_executable):
+    if advice == mmap.MADV_DONTNEED or advice in FORK_ADVICE:
         PROCESS.execute("madvise", address, size, advice)
-    elif advice not in HINTS and PROCESS.is_executable:
+    elif advice not in HINTS:
         raise os_error(EINVAL)
 
 
@@ -259,10 +257,11 @@ def _report_resident(address: int, size: int, buffer: int) -> None:
 
 @system_call("msync")
 def _sync(address: int, size: int, flags: int) -> None:
-    if address % mmap.PAGESIZE:
+    check_flags(flags, MS_ASYNC | MS_INVALIDATE | MS_SYNC)
+    if flags & MS_ASYNC and flags & MS_SYNC:
         raise os_error(EINVAL)
-    if PROCESS.is_executable:  # this checks the flags, and that the range is mapped
-        PROCESS.execute("msync", address, size, flags & ~MS_SYNC)
+    # This has no effect, but fails like `msync` if the range is unaligned or unmapped. Go's filter forbids `msync`.
+    PROCESS.execute("madvise", address, size, mmap.MADV_NORMAL)
     if not flags & MS_SYNC:
         return
     is_synced = None

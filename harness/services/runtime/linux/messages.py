@@ -23,9 +23,9 @@ BATCH_ENTRY_BYTES: Final = struct.calcsize(f"{MESSAGE_HEADER}I0P")
 def _lookup(number: int, flags: int) -> OpenSocket:
     """Return the socket, unless the flags need a feature that is off. Linux ignores flags that it does not know."""
     file = lookup_socket(number)
-    if flags & MSG_ERRQUEUE and PROCESS.is_executable:
+    if flags & MSG_ERRQUEUE:
         raise os_error(EAGAIN)
-    if flags & MSG_FASTOPEN and PROCESS.is_executable:
+    if flags & MSG_FASTOPEN:
         raise os_error(EOPNOTSUPP)
     return file
 
@@ -70,7 +70,7 @@ def _recvmsg(number: int, header: int, flags: int) -> int:
     length = PROCESS.scatter(vectors, data)
     if _waits_for_all(file, flags):
         return _receive_rest(file, vectors, length)
-    if flags & result_flags & MSG_TRUNC and PROCESS.is_executable:
+    if flags & result_flags & MSG_TRUNC:
         return whole_size
     return length
 

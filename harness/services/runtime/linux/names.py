@@ -158,7 +158,7 @@ def _chown(directory: int, address: int, user: int, group: int, flags: int) -> N
 def _set_times(directory: int, address: int, times: int, flags: int) -> None:
     """Set the modification time, which `stat` reports as all three times."""
     check_flags(flags, AT_SYMLINK_NOFOLLOW)
-    if not address and PROCESS.is_executable:
+    if not address:
         path = require_own("changing the times of", path_of(lookup_file(directory).descriptor))
     else:
         path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)

@@ -1,4 +1,4 @@
-"""The options of sockets. For an executable, any that is not listed here fails as on a kernel without it."""
+"""The options of sockets. Any that is not listed here fails as on a kernel without it."""
 
 from __future__ import annotations
 
@@ -64,10 +64,9 @@ def _require_known(level: int, name: int) -> None:
 @system_call("setsockopt")
 def _setsockopt(number: int, level: int, name: int, address: int, size: int) -> None:
     socket = lookup_socket(number).socket
-    if PROCESS.is_executable:
-        _require_known(level, name)
-        if size < STRUCTURE_BYTES.get((level, name), 1):
-            raise os_error(EINVAL)
+    _require_known(level, name)
+    if size < STRUCTURE_BYTES.get((level, name), 1):
+        raise os_error(EINVAL)
     socket.setsockopt(level, name, PROCESS.read(address, size))
 
 
@@ -75,7 +74,7 @@ def _setsockopt(number: int, level: int, name: int, address: int, size: int) -> 
 def _getsockopt(number: int, level: int, name: int, buffer: int, size_address: int) -> None:
     file = lookup_socket(number)
     size = PROCESS.unpack("I", size_address)[0]
-    value = _read_option(file, level, name) if PROCESS.is_executable else file.socket.getsockopt(level, name, size)
+    value = _read_option(file, level, name)
     if isinstance(value, bytes):  # unless the buffer is empty
         PROCESS.pack("I", size_address, PROCESS.write(buffer, value[:size]))
 

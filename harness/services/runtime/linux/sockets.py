@@ -129,7 +129,7 @@ def write_address(socket: Socket, value: Any, buffer: int, size_address: int) ->
         data += struct.pack("!H4s8x", value[1], inet_aton(value[0]))
     else:
         data += os.fsencode(to_virtual(os.fsdecode(value)))
-        if value and isinstance(value, str) and PROCESS.is_executable:  # a path, not an abstract name
+        if value and isinstance(value, str):  # a path, not an abstract name
             data += b"\0"
     PROCESS.write(buffer, data[: PROCESS.unpack("I", size_address)[0]])
     PROCESS.pack("I", size_address, len(data))
@@ -139,7 +139,7 @@ def write_address(socket: Socket, value: Any, buffer: int, size_address: int) ->
 def _socket(family: int, kind: int, protocol: int) -> int:
     if protocol == IPPROTO_MPTCP:  # Go tries it first
         raise os_error(EPROTONOSUPPORT)
-    if family == AF_INET and protocol not in {0, PROTOCOLS.get(kind & ~CREATION_FLAGS)} and PROCESS.is_executable:
+    if family == AF_INET and protocol not in {0, PROTOCOLS.get(kind & ~CREATION_FLAGS)}:
         raise os_error(EPROTONOSUPPORT)
     if family == AF_NETLINK and not protocol:
         return add(OpenSocket(allocate(NetlinkSocket(family)), kind))
@@ -161,7 +161,7 @@ def _bind(number: int, address: int, size: int) -> None:
 
 @system_call("listen")
 def _listen(number: int, backlog: int) -> None:
-    if backlog < 0 and PROCESS.is_executable:
+    if backlog < 0:
         backlog = BACKLOG_MAX
     lookup_socket(number).socket.listen(backlog)
 
@@ -178,13 +178,12 @@ def _accept(number: int, buffer: int, size_address: int, flags: int) -> int:
 @system_call("connect")
 def _connect(number: int, address: int, size: int) -> None:
     file = lookup_socket(number)
-    if PROCESS.is_executable:
-        family = PROCESS.unpack("H", address)[0]
-        if family == AF_UNSPEC and file.socket.type == SOCK_DGRAM:
-            file.endpoint.remote = None
-            return
-        if family == AF_UNIX and _is_system_socket(read_address(address, size)):
-            raise os_error(ENOENT)
+    family = PROCESS.unpack("H", address)[0]
+    if family == AF_UNSPEC and file.socket.type == SOCK_DGRAM:
+        file.endpoint.remote = None
+        return
+    if family == AF_UNIX and _is_system_socket(read_address(address, size)):
+        raise os_error(ENOENT)
     file.attempt(POLLOUT, 0, file.socket.connect, read_address(address, size))
 
 

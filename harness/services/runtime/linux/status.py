@@ -92,7 +92,7 @@ def _status_of(number: int) -> _Status:
 def _status_at(directory: int, address: int, flags: int) -> _Status:
     check_flags(flags, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE)
     name = read_name(address)
-    if not name and flags & AT_EMPTY_PATH and PROCESS.is_executable:
+    if not name and flags & AT_EMPTY_PATH:
         return _simulate(os.stat("."), os.getcwd()) if directory == AT_FDCWD else _status_of(directory)
     if status := system_status(name):
         return _simulate(status, name)
@@ -142,7 +142,7 @@ def _list(number: int, buffer: int, size: int) -> int:
         with suppress(FileNotFoundError):  # it was removed in the meantime
             entry = _encode_entry(folder, directory.unlisted[0])
             if len(entries) + len(entry) > size:
-                if not entries and PROCESS.is_executable:
+                if not entries:
                     raise os_error(EINVAL)
                 break
             entries += entry
@@ -165,7 +165,7 @@ def _encode_entry(folder: str, name: str) -> bytes:
     status = LINK_STATUS if folder == OWN_DESCRIPTORS else os.lstat(path)
     encoded = os.fsencode(name)
     length = (DIRECTORY_ENTRY.size + len(encoded)) // 8 * 8 + 8  # with a final zero, and aligned
-    position = int(PROCESS.is_executable)  # `lseek` refuses any but 0, so `seekdir` cannot rewind by mistake
+    position = 1  # `lseek` refuses any but 0, so `seekdir` cannot rewind by mistake
     header = DIRECTORY_ENTRY.pack(_inode_of(status, path), position, length, stat.S_IFMT(status.st_mode) >> 12)
     return (header + encoded).ljust(length, b"\0")
 
@@ -174,8 +174,7 @@ def _encode_entry(folder: str, name: str) -> bytes:
 def _fstatfs(_: int, buffer: int) -> None:
     free = DISK_BLOCKS // 2
     PROCESS.pack(STATFS, buffer, EXT4_MAGIC, BLOCK_BYTES, DISK_BLOCKS, free, free, free, free, NAME_MAX, BLOCK_BYTES)
-    if PROCESS.is_executable:
-        PROCESS.pack("q32x", buffer + struct.calcsize(STATFS), ST_VALID)
+    PROCESS.pack("q32x", buffer + struct.calcsize(STATFS), ST_VALID)
 
 
 @system_call("statfs")

@@ -24,7 +24,7 @@ DEFAULT_PRIORITY: Final = 20
 WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and its coarse version
 
 LIMITS: Final = {RLIMIT_STACK: (STACK_BYTES, STACK_BYTES)}
-"""The soft and hard limits of the running executable, unless they are the defaults. They are not enforced."""
+"""The soft and hard limits of the running process, unless they are the defaults. They are not enforced."""
 
 
 def wall_ns() -> int:
@@ -97,17 +97,15 @@ def _setrlimit(resource: int, address: int) -> None:
 
 @system_call("prlimit64")
 def _prlimit(process: int, resource: int, new: int, old: int) -> None:
+    if process not in {0, getpid()}:
+        raise os_error(EPERM)
     default = DESCRIPTORS_MAX if resource == RLIMIT_NOFILE else RLIM_INFINITY % 2**64
-    before = default, default
-    if PROCESS.is_executable:
-        if process not in {0, getpid()}:
-            raise os_error(EPERM)
-        before = LIMITS.get(resource, before)
-        if new:
-            soft, hard = PROCESS.unpack("QQ", new)
-            if soft > hard:
-                raise os_error(EINVAL)
-            LIMITS[resource] = soft, hard
+    before = LIMITS.get(resource, (default, default))
+    if new:
+        soft, hard = PROCESS.unpack("QQ", new)
+        if soft > hard:
+            raise os_error(EINVAL)
+        LIMITS[resource] = soft, hard
     PROCESS.pack("QQ", old, *before)
 
 
