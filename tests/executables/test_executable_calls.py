@@ -18,6 +18,8 @@ from c_programs import SECOND, SOURCES, output
 from upheld import Fault, UsageError
 from upheld.harness.services.machine import address_of
 
+LINKER_CACHE = Path("/etc/ld.so.cache")
+
 
 def list_behaviors(prefix):
     return re.findall(rf"void ({prefix}_\w+)", (SOURCES / "calls.c").read_text())
@@ -124,6 +126,14 @@ def test_a_real_name_in_tmp_is_hidden_unless_the_command_has_its_path(perform):
         assert perform("create_in_tmp", Path(leftover).name) == ["ok"]
 
 
+@pytest.mark.skipif(not LINKER_CACHE.exists(), reason="the dynamic linker has no cache")
+@pytest.mark.parametrize("revision", [1, 2])
+def test_the_size_of_the_linker_cache_is_fixed_from_revision_2_on(perform, revision):
+    real = LINKER_CACHE.read_bytes()
+    size = 1 << 20 if revision == 2 else len(real)
+    assert perform("print_linker_cache", machine_revision=revision) == [f"{size} {real[:5].decode()}", "ok"]
+
+
 def test_the_mode_of_the_folder_ignores_the_real_umask(perform):
     crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
     before = os.umask(0o077)
@@ -134,7 +144,10 @@ def test_the_mode_of_the_folder_ignores_the_real_umask(perform):
     assert lines == ["755", "755"]
 
 
-@pytest.mark.parametrize("step", ["sync_parts_of_a_file", "sync_parts_asynchronously", "sync_an_append_with_an_offset"])
+@pytest.mark.parametrize(
+    "step",
+    ["sync_parts_of_a_file", "sync_parts_asynchronously", "sync_an_append_with_an_offset", "sync_parts_with_flags"],
+)
 def test_a_power_loss_keeps_the_pages_that_were_synced(perform, step):
     crash = Fault(fault="crash", nodes=("n1",), at_ns=SECOND, undo_after_ns=SECOND)
     lines = perform(step, faults=(crash,), settings={"power_loss": True}, until_s=3)

@@ -121,6 +121,10 @@ RAW_CALLS = {
         open f a O_RDWR|O_CREAT|O_DSYNC; call fcntl f F_GETFL; result-has O_DSYNC -> true; result-has O_NOFOLLOW -> false
     """,
     "unknown flags": "call pipe2 buffer 1 -> EINVAL; call fstatat -100 x:2e buffer 1 -> EINVAL",
+    "write with flags": f"""
+        {OPENED}; call pwritev2 f v:78 1 3 0 RWF_DSYNC; call pwritev2 f v:79 1 -1 0 RWF_SYNC; read f 9 -> bcxef
+        load a -> ybcxef; call pwritev2 f v:78 1 0 0 1073741824 -> ENOTSUP
+    """,
     "empty read": "pipe r w; call read r buffer 0; result -> 0",
     "status of a descriptor": f"{OPENED}; call fstatat f x: buffer 4096; buffer-int 48 -> 6",
     "status of the file system": f"{OPENED}; call fstatfs f buffer; buffer-has 80 32 -> true",
@@ -152,13 +156,6 @@ RAW_CALLS = {
     "length of a unix address": f"socket l {UNIX}; bind l path; call getsockname l buffer x:40; input-int -> 7",
 }
 """Only the Go server makes these calls."""
-
-
-@pytest.fixture(scope="module")
-def prebuilt(scripted):
-    executable = scripted.here.parent / "prebuilt"
-    subprocess.run(["go", "build", "-buildvcs=false", "-ldflags=-w", "-o", executable], cwd=SOURCES, check=True)
-    return executable
 
 
 @pytest.fixture(scope="module", params=["GO", "PYTHON"])

@@ -29,6 +29,10 @@ CASES = {
         f"{SIZED}; open g a O_WRONLY|O_APPEND|O_DSYNC; call pwrite64 g x:78 1 0",
         f"open f a O_RDONLY; pread f {2 * PAGESIZE} 1 -> x",
     ),
+    "RWF_DSYNC": (
+        f"{SIZED}; call pwritev2 f v:78 1 0 0 0; call pwritev2 f v:79 1 {PAGESIZE} 0 RWF_DSYNC",
+        pages(".", "y"),
+    ),
     "overwrite": (f"{SYNCED}; pwrite f 1 x; fsync f; pwrite f 0 y", "load a -> axc"),
     "overwrite at an earlier position": (f"{SYNCED}; seek f 1; fsync f; write f x; fsync f", "load a -> axc"),
     "overwrite by another descriptor": (f"open g a O_RDWR|O_CREAT; {SYNCED}; write g x; fsync f", "load a -> xbc"),

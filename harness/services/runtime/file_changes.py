@@ -12,9 +12,11 @@ from contextlib import suppress
 from os import stat
 from typing import Final
 
+from ..machine import OUTPUT_SUFFIX
 from .file_status import settle_time
 from .link import LINK
 from .paths import is_own, path_of
+from .write_limits import WRITE_LIMITS
 
 _counts: Final = Counter[str]()
 
@@ -27,13 +29,22 @@ def stamp(file: str | int) -> None:
             settle_time(file, stat(file, follow_symlinks=is_open), follow_symlinks=is_open)
 
 
-def on_contents_changed(kind: str, file: str | int, *, is_synchronous: bool = False) -> None:
-    """Handle a write or truncation. No crash falls between a synchronous write and its sync, which are one call."""
-    path = path_of(file) if isinstance(file, int) else file
+def on_written(descriptor: int, size: int, *, is_synchronous: bool = False) -> None:
+    """Handle a write. No crash falls between a synchronous write and its sync, which are one call."""
+    path = path_of(descriptor)
     if is_own(path):
-        stamp(file)
+        WRITE_LIMITS.count_file_write(descriptor, size)
+        stamp(descriptor)
         if not is_synchronous:
-            _report(kind, path)
+            _report("write", path)
+    elif path.endswith(OUTPUT_SUFFIX):
+        WRITE_LIMITS.count_output(size)
+
+
+def on_truncated(path: str) -> None:
+    if is_own(path):
+        stamp(path)
+        _report("truncate", path)
 
 
 def on_names_changed(kind: str, *paths: str) -> None:

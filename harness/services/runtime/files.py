@@ -24,13 +24,14 @@ from ..tree import HOME, TEMPORARY
 from . import file_status, syncs
 from .audit import on_event
 from .errors import refuse
-from .file_changes import on_contents_changed, on_names_changed, stamp
+from .file_changes import on_names_changed, on_truncated, on_written, stamp
 from .imports import machine_dependent
 from .link import LINK
 from .patching import patch
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
 from .scheduler import SCHEDULER, wait
 from .syncs import JOURNAL, fsync
+from .write_limits import WRITE_LIMITS
 
 RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
 CHANGE_FLAGS: Final = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -132,7 +133,7 @@ def _write(
 ) -> int:
     written = write(descriptor, *arguments, **keywords)
     is_synchronous = _is_synchronous(descriptor)
-    on_contents_changed("write", descriptor, is_synchronous=is_synchronous or sync_follows)
+    on_written(descriptor, written, is_synchronous=is_synchronous or sync_follows)
     if is_synchronous:
         fsync(descriptor)
     return written
@@ -140,13 +141,14 @@ def _write(
 
 def _write_stream(self: io.FileIO, data: Any, /, *, write: Any = io.FileIO.write) -> Any:
     written = write(self, data)
-    on_contents_changed("write", self.fileno())
+    on_written(self.fileno(), written or 0)
     return written
 
 
 def _write_from_buffer(descriptor: int, data: Any) -> int:
     """Write and sync without switching threads, because the caller holds the real lock of a buffered file."""
     written = real_write(descriptor, data)
+    WRITE_LIMITS.count_file_write(descriptor, written)
     fsync(descriptor, is_exclusive=True)
     return written
 
@@ -241,7 +243,7 @@ def _track_truncation(name: Any, length: int) -> None:
 
 def _on_truncated(name: Any, length: int) -> None:
     _track_truncation(name, length)
-    on_contents_changed("truncate", resolve(name))
+    on_truncated(resolve(name))
 
 
 def _truncate(truncate: Callable[[Any, int], None], path: Any, length: int) -> None:

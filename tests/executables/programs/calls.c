@@ -299,6 +299,31 @@ void linux_asynchronous_io(void) {
     FAILS(submit(file, 99, 0, 0, 0, 0), EINVAL);
 }
 
+static void *wait_for_event(void *context) {
+    FAILS(syscall(SYS_io_getevents, context, 1L, 1L, buffer, NULL), EINVAL);
+    return 0;
+}
+
+void linux_destroying_a_context_ends_its_waits(void) {
+    aio_context_t context = 0;
+    pthread_t waiter;
+    CHECK(!syscall(SYS_io_setup, 1, &context) && !pthread_create(&waiter, 0, wait_for_event, (void *)context));
+    usleep(50000);
+    CHECK(!syscall(SYS_io_destroy, context) && !pthread_join(waiter, 0));
+}
+
+void linux_write_with_flags(void) {
+    struct iovec parts[] = {{"x", 1}, {"y", 1}};
+    CHECK(pwritev2(file, parts, 2, 3, RWF_DSYNC) == 2 && lseek(file, 0, SEEK_CUR) == 0);
+    CHECK(pwritev2(file, parts, 2, -1, RWF_SYNC) == 2 && lseek(file, 0, SEEK_CUR) == 2);
+    CHECK(pread(file, buffer, 9, 0) == 6 && !strcmp(buffer, "xycxyf"));
+    CHECK(pwritev2(far, parts, 2, -1, RWF_DSYNC) == 2 && read(near, buffer, 9) == 2);
+    FAILS(pwritev2(far, parts, 2, 0, RWF_DSYNC), ESPIPE);
+    FAILS(pwritev2(file, parts, 2, -2, RWF_DSYNC), EINVAL);
+    FAILS(pwritev2(file, parts, 2, 0, 1 << 30), EOPNOTSUPP);
+    FAILS(pwritev2(open("a", O_RDONLY), parts, 2, 0, RWF_DSYNC), EBADF);
+}
+
 void linux_record_locks_after_fork(void) {
     CHECK(!lock(F_SETLK, F_WRLCK, 0, 5) && !lock(F_SETLK, F_WRLCK, 5, 5) && !lock(F_SETLK, F_UNLCK, 2, 1));
     CHECK(!fsync(file));
@@ -473,6 +498,22 @@ void sync_an_append_with_an_offset(void) {
     CHECK(write(data, buffer, 3 * PAGE) == 3 * PAGE);
     CHECK(pwrite(data, "\1", 1, 0) == 1);  // Linux ignores the offset
     pause();
+}
+
+void sync_parts_with_flags(void) {
+    if (!access("data", F_OK)) return sync_parts_of_a_file();  // it prints what is left
+    int data = open("data", O_RDWR | O_CREAT, 0600);
+    struct iovec one = {"\1", 1};
+    CHECK(!ftruncate(data, 4 * PAGE) && !fsync(data));
+    CHECK(pwritev2(data, &one, 1, 0, 0) == 1 && pwritev2(data, &one, 1, PAGE, RWF_DSYNC) == 1);
+    CHECK(lseek(data, 3 * PAGE, SEEK_SET) > 0 && pwritev2(data, &one, 1, -1, RWF_SYNC) == 1);
+    pause();
+}
+
+void print_linker_cache(void) {
+    int cache = open("/etc/ld.so.cache", O_RDONLY);
+    CHECK(!fstat(cache, &status) && read(cache, buffer, 5) == 5);
+    dprintf(1, "%ld %s\n", status.st_size, buffer);
 }
 
 void print_folder_mode(void) {

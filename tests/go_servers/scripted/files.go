@@ -66,6 +66,11 @@ var fileSteps = map[string]any{
 		_, err := f.WriteAt([]byte(text), offset)
 		return err
 	},
+	"write-forever": func(f *os.File, size int) {
+		for block := make([]byte, size); ; {
+			must(f.Write(block)) // line: write-forever
+		}
+	},
 	"pread": func(f *os.File, offset int64, size int) ([]byte, error) {
 		buffer := make([]byte, size)
 		n, err := syscall.Pread(fd(f), buffer, offset)

@@ -77,6 +77,12 @@ def poke(offset, text):
     state.memory[offset : offset + len(text)] = text.encode()
 
 
+def write_forever(name, size):
+    block = bytes(size)
+    while True:
+        os.write(fd(name), block)
+
+
 def start(*words):
     state.background = pool.submit(perform, *words)
     return state.background.result() if wait([state.background], 0.05).done else "waits"
@@ -128,6 +134,7 @@ COMMANDS = {
     "mmap": lambda f, size, protection, flags: setattr(state, "memory", mmap.mmap(fd(f), size, flags, protection)),
     "munmap": lambda: state.memory.close(),  # noqa: PLW0108  # it is set later
     "poke": poke,
+    "write-forever": write_forever,
 }
 
 QUERIES = {
@@ -148,6 +155,8 @@ QUERIES = {
     "links": lambda path: Path(path).stat().st_nlink,
     "modified": lambda path: int(Path(path).stat().st_mtime),
     "list": lambda path: " ".join(sorted(each.name for each in Path(path).iterdir())),
+    "order": lambda path: f"[{' '.join(each.name for each in Path(path).iterdir())}]",
+    "monotonic": time.monotonic_ns,
     "pread": lambda f, offset, size: os.pread(fd(f), size, offset),
     "peek": lambda offset, size: state.memory[offset : offset + size],
 }

@@ -9,7 +9,7 @@ from ..network.descriptors import os_error
 from .dispatch import EXECUTABLE, GO, system_call
 
 NEWER_FORMS: Final = (
-    *("copy_file_range", "epoll_pwait2", "faccessat2", "fchmodat2", "mlock2", "preadv2", "pwritev2"),
+    *("copy_file_range", "epoll_pwait2", "faccessat2", "fchmodat2", "mlock2", "preadv2"),
     *("clone3", "futex_waitv", "io_pgetevents", "sched_getattr", "sched_setattr"),
 )
 OPTIONAL_FEATURES: Final = (

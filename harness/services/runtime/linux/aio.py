@@ -16,7 +16,7 @@ from ..network.descriptors import os_error
 from ..network.pipes import EventCounter
 from .descriptors import Pollable, lookup
 from .dispatch import EXECUTABLE, perform, system_call
-from .files import DiskFile, lookup_file
+from .files import RWF_DSYNC, RWF_HIPRI, RWF_SYNC, DiskFile, lookup_file
 from .memory_maps import map_memory
 from .process import PROCESS, Blocked
 from .waits import read_deadline, wait_until
@@ -25,9 +25,6 @@ COMMANDS: Final = {0: "pread64", 1: "pwrite64", 2: "fsync", 3: "fdatasync", 7: "
 """The system call that does the work of each command."""
 
 IOCB_FLAG_RESFD: Final = 1
-RWF_HIPRI: Final = 1
-RWF_DSYNC: Final = 2
-RWF_SYNC: Final = 4
 RWF_NOWAIT: Final = 8
 
 REQUEST_LAYOUT: Final = "Q4xIH2xiqqq8xIi"
@@ -151,13 +148,20 @@ def _collect(context: int, count_min: int, count_max: int, address: int, timeout
     if not 0 <= count_min <= count_max:
         raise os_error(EINVAL)
 
+    key = PROCESS.id, context
+
+    def is_ready() -> bool:
+        return len(events) >= count_min or key not in CONTEXTS
+
     def take() -> int:
+        if key not in CONTEXTS and not events:  # another thread has destroyed it
+            raise os_error(EINVAL)
         taken = events[:count_max]
         PROCESS.write(address, b"".join(taken))
         del events[:count_max]
         return len(taken)
 
-    return wait_until(lambda: len(events) >= count_min, take, read_deadline(timeout))
+    return wait_until(is_ready, take, read_deadline(timeout))
 
 
 @system_call("io_cancel", only=EXECUTABLE)

@@ -17,8 +17,10 @@ from select import POLLIN, POLLOUT
 from stat import S_IFIFO
 from typing import Final
 
+from .. import originals
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
+from ..write_limits import WRITE_LIMITS
 from .dispatch import EXECUTABLE, check_flags, system_call
 from .process import PROCESS, Blocked, Resume
 from .waits import CLOCK, NEVER, Wait, deadline_after
@@ -144,6 +146,7 @@ class Output(File):
         return POLLOUT
 
     def put(self, data: memoryview) -> int:
+        WRITE_LIMITS.count_output(len(data))
         self.copy_from_runtime()
         self._record(bytes(data))
         return len(data)
@@ -171,7 +174,7 @@ class Output(File):
         self._latest.append(data)
         self.on_write(data)
         if LINK.is_traced:
-            os.write(1, data)
+            originals.write(1, data)  # `os.write` would count it again
 
 
 OUTPUT: Final = Output()

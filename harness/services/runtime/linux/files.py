@@ -11,7 +11,7 @@ from stat import S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
 from .. import originals
-from ..file_changes import on_contents_changed
+from ..file_changes import on_written
 from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
 from ..network.file_calls import SENDFILE_MAX_BYTES
@@ -27,6 +27,9 @@ from .system_files import system_file
 from .waits import follow_with
 
 FALLOC_FL_KEEP_SIZE: Final = 1
+RWF_HIPRI: Final = 1
+RWF_DSYNC: Final = 2
+RWF_SYNC: Final = 4
 
 
 class DiskFile(OpenFile):
@@ -51,7 +54,7 @@ class DiskFile(OpenFile):
         else:
             JOURNAL.note_position(self.descriptor, offset)
             written = originals.pwrite(self.descriptor, data, offset)
-        on_contents_changed("write", self.descriptor, is_synchronous=self._is_synchronous)
+        on_written(self.descriptor, written, is_synchronous=self._is_synchronous)
         if self._is_synchronous:
             end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
             if fcntl.fcntl(self.descriptor, fcntl.F_GETFL) & os.O_APPEND:
@@ -130,6 +133,18 @@ def _seek(number: int, offset: int, whence: int) -> int:
         refuse_feature("seekdir()")
     file.unlisted = None
     return os.lseek(file.descriptor, offset, whence)
+
+
+@system_call("pwritev2")
+def _write_with_flags(number: int, address: int, length: int, offset: int, _offset_high: int, flags: int) -> int:
+    """Write at the offset, or at the file's position if that is -1."""
+    file = lookup(number)
+    if flags & ~(RWF_HIPRI | RWF_DSYNC | RWF_SYNC):
+        raise os_error(EOPNOTSUPP)
+    if flags & (RWF_DSYNC | RWF_SYNC) and isinstance(file, DiskFile):
+        file = DiskFile(file.descriptor, os.O_DSYNC)
+    data = PROCESS.gather(PROCESS.read_vectors(address, length))
+    return file.write(data, None if offset == -1 else offset)
 
 
 @system_call("ftruncate")

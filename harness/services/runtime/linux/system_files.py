@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import stat
 from collections.abc import Callable
+from functools import cache
 from mmap import PAGESIZE
+from pathlib import Path
 from typing import Final
 
 from ....commands.addresses import LOOPBACK
@@ -22,6 +24,9 @@ from .system import BACKLOG_MAX, MEMORY_BYTES, PROCESSORS, STACK_BYTES, USER_ID,
 RESIDENT_BYTES: Final = 64 << 20
 RESIDENT_PAGES: Final = RESIDENT_BYTES // PAGESIZE
 PROCESS_STATUS_FIELDS: Final = 52
+
+LINKER_CACHE: Final = "/etc/ld.so.cache"
+LINKER_CACHE_UNIT_BYTES: Final = 1 << 20
 
 
 def _list_hosts() -> str:
@@ -59,6 +64,20 @@ def _list_maps() -> str:
     return f"{PROCESS.stack_end - STACK_BYTES:x}-{PROCESS.stack_end:x} rw-p 00000000 00:00 0 [stack]\n"
 
 
+@cache
+def _read_linker_cache() -> bytes | None:
+    """Return the real file with zeros at its end, or None if there is none.
+
+    The dynamic linker maps the whole file, so its size decides the addresses of all later maps. The zeros keep that size
+    the same when an unrelated package is installed.
+    """
+    try:
+        contents = Path(LINKER_CACHE).read_bytes()
+    except OSError:
+        return None
+    return contents + bytes(-len(contents) % LINKER_CACHE_UNIT_BYTES)
+
+
 GO_FILES: Final[dict[str, Callable[[], str]]] = {
     "/etc/hosts": _list_hosts,
     "/etc/nsswitch.conf": lambda: "hosts: files\n",
@@ -90,6 +109,8 @@ FOLDERS: Final = frozenset({"/dev", "/proc", "/proc/self", OWN_DESCRIPTORS})
 
 def system_file(name: str) -> bytes | None:
     """Return the contents of a simulated file, or None if this is not one."""
+    if name == LINKER_CACHE and PROCESS.is_executable and LINK.machine_revision >= 2:
+        return _read_linker_cache()
     files = EXECUTABLE_FILES if PROCESS.is_executable else GO_FILES
     return os.fsencode(files[name]()) if name in files else None
 
