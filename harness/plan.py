@@ -113,7 +113,8 @@ class Occurrence(msgspec.Struct, frozen=True):
     that follows another in the same handler. A suffix selects one kind of note (`note:leads`), message (`send:vote`),
     key (`store:log`) or timer (`timer:election`). For `resync`, it is the kind of the input that is being handled.
     A service has two more effects: `reply_during_sync`, when it writes to a client while a sync is in flight, and
-    `file_change`, whose kinds are `create`, `write`, `truncate`, `rename` and `remove`.
+    `file_change`, whose kinds are `create`, `write`, `truncate`, `rename` and `remove`. From `machine_revision` 2 on,
+    a change is an `early_file_change` until the cluster is ready and the node has first received data.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
     "*", occurrences are counted across all nodes.
@@ -419,6 +420,9 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             looked at, and what the call has sent does not matter. With 2, which generated plans have, a client that is
             killed or replaced begins a new session, every result names the node that sent it, and a client's first
             operation follows the faults and the phase that begin at the same instant.
+            Also with 2, the order of a listing follows the seed, each boot of a machine gives its monotonic clock a new
+            origin, `file_change` counts from readiness, the dynamic linker's cache has a fixed size, and endless writes
+            meet a limit.
             The script of a suite has 2 if its client is the user's.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.

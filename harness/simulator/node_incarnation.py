@@ -82,6 +82,9 @@ class NodeIncarnation(Incarnation):
     def file_change(self, kind: str) -> None:
         """Report that a service has changed a file, and has done nothing since. Faults can wait for this."""
 
+    def early_file_change(self, kind: str) -> None:
+        """Report such a change by a node that is not ready yet. Faults can wait for this."""
+
     def _complete_sync(self, _: None, __: None) -> None:
         """Complete the sync, even if the node is paused."""
         if self.alive:

@@ -23,7 +23,11 @@ FILE_CHANGES: Final = {
 }
 """The kinds of `file_change`, with their verbs."""
 
-SERVICE_EFFECTS: Final = ("reply_during_sync", "file_change", *(f"file_change:{kind}" for kind in FILE_CHANGES))
+EARLY: Final = "early_"
+"""The prefix that turns an event of `FILE_EVENTS` into that of a node that is not ready yet."""
+
+FILE_EVENTS: Final = ("file_change", *(f"file_change:{kind}" for kind in FILE_CHANGES))
+SERVICE_EFFECTS: Final = ("reply_during_sync", *FILE_EVENTS, *(EARLY + event for event in FILE_EVENTS))
 """The further effects of a service's nodes."""
 
 NAME_PREFIX: Final = re.compile(r"[A-Za-z]+(?:[_-][A-Za-z]+(?![A-Za-z0-9]))*")
@@ -107,6 +111,6 @@ KINDS: Final[dict[str, Callable[[tuple[Any, ...]], str]]] = {
     **dict.fromkeys(("message", "send"), lambda arguments: message_kind(arguments[1])),
     **dict.fromkeys(("timer", "set_timer", "cancel_timer", "store", "erase"), _name_kind),
     **dict.fromkeys(("sync", "reply_during_sync"), lambda _: ""),
-    **dict.fromkeys(("note", "file_change"), lambda arguments: arguments[0]),
+    **dict.fromkeys(("note", "file_change", "early_file_change"), lambda arguments: arguments[0]),
 }
 """For each event, the function that finds its kind in the arguments of its method."""

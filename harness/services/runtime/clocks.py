@@ -4,20 +4,16 @@ from __future__ import annotations
 
 import time
 from functools import partial
-from typing import Final
 
 from ....usercode.clocks import clock_functions, patch_methods
 from .link import LINK
 from .patching import patch
 from .scheduler import step, wait
 
-UPTIME_NS: Final = 1_000 * 10**9
-"""The monotonic time at the start of a run. Programs often use 0 to mean "long ago"."""
-
 
 class _MachineClock:
     def monotonic_ns(self) -> int:
-        return step() + UPTIME_NS
+        return step() + LINK.uptime_ns
 
     def wall_ns(self) -> int:
         return step() + LINK.wall_offset_ns

@@ -19,6 +19,7 @@ from .paths import is_own, path_of
 from .write_limits import WRITE_LIMITS
 
 _counts: Final = Counter[str]()
+LINK.handlers["recount"] = _counts.clear  # the simulator sends it after each change of a node that is not ready
 
 
 def stamp(file: str | int) -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 import stat
 from collections.abc import Callable
+from hashlib import blake2b
 from itertools import count
 from os import DirEntry, listdir, scandir, utime
 from os import stat as real_stat
@@ -81,12 +82,13 @@ class _Entry:
 
 
 class _Listing:
-    """The sorted result of `os.scandir`."""
+    """The result of `os.scandir`, in the order of `_position`."""
 
     def __init__(self, path: Any = None) -> None:
-        check_read("os.scandir()", resolve(path or "."))
+        folder = resolve(path or ".")
+        check_read("os.scandir()", folder)
         self._dir_fd = path if isinstance(path, int) else None
-        self._entries = iter(sorted(scandir(path), key=lambda each: each.name))
+        self._entries = iter(sorted(scandir(path), key=lambda each: _position(folder, each.name)))
 
     def __iter__(self) -> Self:
         return self
@@ -101,8 +103,20 @@ class _Listing:
 
 
 def _listdir(path: Any = None) -> list[Any]:
-    check_read("os.listdir()", resolve(path or "."))
-    return sorted(listdir(path))
+    folder = resolve(path or ".")
+    check_read("os.listdir()", folder)
+    return sorted(listdir(path), key=lambda name: _position(folder, name))
+
+
+def _position(folder: str, name: str | bytes) -> str | bytes:
+    """Return the key that orders a name in a listing.
+
+    Like ext4, a machine orders the names in its own folders by a hash whose seed belongs to the disk. Other folders are
+    sorted, because imports read them.
+    """
+    if LINK.machine_revision < 2 or not is_own(folder):
+        return name
+    return blake2b(os.fsencode(name), digest_size=8, salt=LINK.listing_seed.to_bytes(8)).digest()
 
 
 def patch_os(**replacements: Callable[..., Any]) -> None:

@@ -20,7 +20,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-	"unsafe"
 )
 
 var certificate []byte
@@ -104,11 +103,6 @@ var librarySteps = map[string]any{
 	"math-rand":   mathrand.Int,
 	"print":       func(text string) { fmt.Println(text); println(text) },
 	"now":         func() int64 { return time.Now().UnixMilli() },
-	"monotonic": func() int64 {
-		const clockMonotonic = 1
-		check(call("clock_gettime", fmt.Sprint(clockMonotonic), "buffer"))
-		return (*syscall.Timespec)(unsafe.Pointer(&buffer)).Nano()
-	},
 	"clock-lag": func() time.Duration {
 		var now syscall.Timeval
 		check(syscall.Gettimeofday(&now))

@@ -23,7 +23,7 @@ var (
 )
 
 func main() {
-	for _, group := range []map[string]any{controlSteps, socketSteps, fileSteps, callSteps, librarySteps, failureSteps} {
+	for _, group := range []map[string]any{controlSteps, socketSteps, fileSteps, callSteps, storeSteps, librarySteps, failureSteps} {
 		maps.Copy(steps, group)
 	}
 	if len(os.Args) == 1 {

@@ -1,4 +1,4 @@
-"""The steps of sockets.go and files.go, in Python."""
+"""The steps of sockets.go, files.go and stores.go, in Python."""
 
 import fcntl
 import json
@@ -83,6 +83,21 @@ def write_forever(name, size):
         os.write(fd(name), block)
 
 
+def list_names(path="."):
+    return [each.name for each in Path(path).iterdir()]
+
+
+def add_version(number, text):
+    Path(f"{number:020}").write_text(text)
+
+
+def initialize():
+    for _ in range(20):
+        Path("scratch").mkdir(exist_ok=True)
+        Path("scratch").rmdir()
+    Path("at-start").unlink()
+
+
 def start(*words):
     state.background = pool.submit(perform, *words)
     return state.background.result() if wait([state.background], 0.05).done else "waits"
@@ -96,7 +111,7 @@ def listen_udp(name, at):
 def relay(to, step):
     host, port = to.split(":")
     with socket.create_connection((host, int(port))) as connection, connection.makefile() as replies:
-        connection.sendall(json.dumps([step]).encode())
+        connection.sendall(json.dumps([step]).encode() + b"\n")
         return json.loads(replies.readline())[0]
 
 
@@ -134,6 +149,10 @@ COMMANDS = {
     "mmap": lambda f, size, protection, flags: setattr(state, "memory", mmap.mmap(fd(f), size, flags, protection)),
     "munmap": lambda: state.memory.close(),  # noqa: PLW0108  # it is set later
     "poke": poke,
+    "sync": os.sync,
+    "put-numbered": lambda text: add_version(len(list_names()), text),
+    "put-timed": lambda text: add_version(time.monotonic_ns(), text),
+    "initialize": initialize,
     "write-forever": write_forever,
 }
 
@@ -155,8 +174,10 @@ QUERIES = {
     "links": lambda path: Path(path).stat().st_nlink,
     "modified": lambda path: int(Path(path).stat().st_mtime),
     "list": lambda path: " ".join(sorted(each.name for each in Path(path).iterdir())),
-    "order": lambda path: f"[{' '.join(each.name for each in Path(path).iterdir())}]",
+    "order": lambda path: f"[{' '.join(list_names(path))}]",
     "monotonic": time.monotonic_ns,
+    "get-sorted": lambda: Path(max(list_names())).read_bytes(),
+    "get-unsorted": lambda: Path(list_names()[-1]).read_bytes(),
     "pread": lambda f, offset, size: os.pread(fd(f), size, offset),
     "peek": lambda offset, size: state.memory[offset : offset + size],
 }
@@ -180,6 +201,8 @@ def serve(stream, replies):
 if len(sys.argv) == 1:
     serve(sys.stdin, sys.stdout)
 else:
+    if Path("at-start").exists():
+        perform(Path("at-start").read_text())
     listener = socket.create_server(("", int(sys.argv[1])))
     while True:
         with listener.accept()[0] as accepted, accepted.makefile("rw") as lines:

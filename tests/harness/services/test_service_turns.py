@@ -164,6 +164,14 @@ def test_consecutive_seeds_kill_a_single_node_at_each_of_its_first_changes_to_fi
     assert all(len(set(changes)) > 3 for changes in series)
 
 
+def test_the_start_of_a_node_gets_its_own_crashes_between_changes_to_files(draw):
+    for plan in draw(nodes=1):
+        triggers = [each.on for each in plan.faults if each.on]
+        late = [(each.event, each.k) for each in triggers if each.event.startswith("file_change")]
+        early = [(each.event.removeprefix("early_"), each.k) for each in triggers if each.event.startswith("early_")]
+        assert sorted(early) == sorted(late) != []
+
+
 def find_chains(plan):
     """Yield the cause of each effect that a node reads first, although only the cause's link to it is cut."""
     early = [each for each in plan.operations if each.at_ns < plan.phases.heal_ns]

@@ -8,7 +8,6 @@ from functools import cache
 from signal import ITIMER_PROF, ITIMER_REAL, ITIMER_VIRTUAL, SIGALRM
 from typing import Final, NoReturn
 
-from ..clocks import UPTIME_NS
 from ..link import LINK
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS
@@ -45,7 +44,7 @@ def _get_resolution(clock: int, address: int) -> None:
 @system_call("times", only=EXECUTABLE)
 def _get_times(address: int) -> int:
     PROCESS.pack("4q", address, 0, 0, 0, 0)
-    return (CLOCK.now_ns + UPTIME_NS) * TICKS_PER_SECOND // SECOND_NS
+    return (CLOCK.now_ns + LINK.uptime_ns) * TICKS_PER_SECOND // SECOND_NS
 
 
 @system_call("clock_nanosleep", only=EXECUTABLE)

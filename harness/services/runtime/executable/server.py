@@ -11,7 +11,6 @@ from pathlib import Path
 from signal import SIGPIPE
 from typing import Final, NoReturn
 
-from ..clocks import UPTIME_NS
 from ..errors import refusing
 from ..link import LINK
 from ..linux.descriptors import HELD, OUTPUT
@@ -111,7 +110,7 @@ class _Server:
         if result == KEEP:
             kind = RESUME
             result = 0
-        request = PROCESS.reply(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, UPTIME_NS, thread.pointer)
+        request = PROCESS.reply(kind, result, CLOCK.now_ns, LINK.wall_offset_ns, LINK.uptime_ns, thread.pointer)
         number, CLOCK.now_ns, *words = request
         thread.call = self._names.get(number) or str(number)
         thread.arguments = decode(thread.call, words)

@@ -6,11 +6,10 @@ import os
 from errno import ESRCH
 
 from ..errors import refuse
-from ..link import LINK
 from ..linux.dispatch import GO, system_call
 from ..linux.ending import name_signal
 from ..linux.process import PROCESS
-from ..linux.system import PROCESSORS, WALL_CLOCKS, getpid, wall_ns
+from ..linux.system import PROCESSORS, WALL_CLOCKS, getpid, monotonic_ns, wall_ns
 from ..network.descriptors import os_error
 
 
@@ -42,7 +41,7 @@ def _gettimeofday(buffer: int) -> None:
 
 @system_call("clock_gettime", only=GO)
 def _clock_gettime(clock: int, buffer: int) -> None:
-    now_ns = wall_ns() if clock in WALL_CLOCKS else LINK.now_ns
+    now_ns = wall_ns() if clock in WALL_CLOCKS else monotonic_ns()
     PROCESS.pack("qq", buffer, *divmod(now_ns, 10**9))
 
 

@@ -31,6 +31,10 @@ def wall_ns() -> int:
     return LINK.now_ns + LINK.wall_offset_ns
 
 
+def monotonic_ns() -> int:
+    return LINK.now_ns + LINK.uptime_ns
+
+
 def getpid() -> int:
     if PROCESS.is_executable:
         return PROCESS.id
@@ -77,7 +81,7 @@ def _uname(buffer: int) -> None:
 
 @system_call("sysinfo")
 def _sysinfo(buffer: int) -> None:
-    PROCESS.pack("q24xQQ56xI", buffer, LINK.now_ns // 10**9, MEMORY_BYTES, MEMORY_BYTES // 2, 1)
+    PROCESS.pack("q24xQQ56xI", buffer, monotonic_ns() // 10**9, MEMORY_BYTES, MEMORY_BYTES // 2, 1)
 
 
 @system_call("getrusage")

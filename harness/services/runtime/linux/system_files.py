@@ -12,7 +12,6 @@ from typing import Final
 
 from ....commands.addresses import LOOPBACK
 from ...tree import HOME
-from ..clocks import UPTIME_NS
 from ..link import LINK
 from ..network.declared import NAMES
 from ..network.names import hosts
@@ -50,7 +49,7 @@ def _describe_processors() -> str:
 
 def _describe_activity() -> str:
     lines = [f"cpu{suffix}{' 0' * 10}\n" for suffix in (" ", *range(PROCESSORS))]
-    return "".join(lines) + f"btime {(LINK.wall_offset_ns - UPTIME_NS) // 10**9}\n"
+    return "".join(lines) + f"btime {(LINK.wall_offset_ns - LINK.uptime_ns) // 10**9}\n"
 
 
 def _describe_process() -> str:

@@ -17,7 +17,6 @@ from errno import EINTR, EINVAL
 from functools import partial
 from typing import Final, TypeVar
 
-from ..clocks import UPTIME_NS
 from ..link import LINK
 from ..network.descriptors import os_error
 from .process import PROCESS, Blocked, Resume
@@ -34,7 +33,7 @@ TIMEVAL_BYTES: Final = 16
 
 @dataclass
 class Clock:
-    """The time of an executable, without `UPTIME_NS`. Each reading advances it, so it may be ahead of `LINK.now_ns`."""
+    """The time of an executable, without the uptime. Each reading advances it, so it may be ahead of `LINK.now_ns`."""
 
     now_ns: int = 0
 
@@ -114,7 +113,7 @@ def read_deadline(address: int, *, is_absolute: bool = False, is_wall: bool = Fa
     time_ns = read_duration(address)
     if not is_absolute:
         return deadline_after(time_ns)
-    offset_ns = LINK.wall_offset_ns if is_wall else UPTIME_NS
+    offset_ns = LINK.wall_offset_ns if is_wall else LINK.uptime_ns
     return min(NEVER, time_ns - offset_ns)
 
 
