@@ -112,13 +112,16 @@ BEHAVIORS = {
 
 MAPPED = f"{OPENED}; mmap f 6 PROT_READ MAP_SHARED"
 RAW_CALLS = {
-    "descriptor out of range": f"{OPENED}; call fcntl f F_DUPFD 2000000000 -> EINVAL; call dup3 f 2000000000 0 -> EBADF",
+    "descriptor out of range": f"""
+        {OPENED}; call fcntl f F_DUPFD 2000000000 -> EINVAL; call dup3 f 2000000000 0 -> EBADF
+    """,
     "flags of a duplicate": f"""
         {OPENED}; call dup3 f 90 0; call fcntl 90 F_GETFD; result -> 0; call fcntl f F_GETFD; result -> 1
         call dup3 f 90 O_CLOEXEC; call fcntl 90 F_GETFD; result -> 1; call dup3 f f 0 -> EINVAL
     """,
     "status flags": """
-        open f a O_RDWR|O_CREAT|O_DSYNC; call fcntl f F_GETFL; result-has O_DSYNC -> true; result-has O_NOFOLLOW -> false
+        open f a O_RDWR|O_CREAT|O_DSYNC; call fcntl f F_GETFL
+        result-has O_DSYNC -> true; result-has O_NOFOLLOW -> false
     """,
     "unknown flags": "call pipe2 buffer 1 -> EINVAL; call fstatat -100 x:2e buffer 1 -> EINVAL",
     "write with flags": f"""

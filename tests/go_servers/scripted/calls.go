@@ -44,8 +44,8 @@ var (
 	lastResult uintptr
 )
 
-// argument returns the value of a word: a number, a named file, `buffer`, the mapped `memory`, the `last` result, or the
-// address of bytes such as `x:00ff`. With `v:`, it is that of a vector with these bytes. A call may have one of the two.
+// argument returns the value of a word: a number, a named file, `buffer`, the mapped `memory`, or the address of bytes
+// such as `x:00ff`. With `v:`, it is that of a vector with these bytes. A call may have only one word with bytes.
 func argument(word string) uintptr {
 	if file, ok := files[word]; ok {
 		return uintptr(fd(file))
@@ -55,8 +55,6 @@ func argument(word string) uintptr {
 		return uintptr(unsafe.Pointer(&buffer))
 	case "memory":
 		return uintptr(unsafe.Pointer(&memory[0]))
-	case "last":
-		return lastResult
 	}
 	kind, digits, hasBytes := strings.Cut(word, ":")
 	if !hasBytes {

@@ -68,7 +68,7 @@ var fileSteps = map[string]any{
 	},
 	"write-forever": func(f *os.File, size int) {
 		for block := make([]byte, size); ; {
-			must(f.Write(block)) // line: write-forever
+			must(f.Write(block))
 		}
 	},
 	"pread": func(f *os.File, offset int64, size int) ([]byte, error) {

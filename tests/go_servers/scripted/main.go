@@ -23,7 +23,8 @@ var (
 )
 
 func main() {
-	for _, group := range []map[string]any{controlSteps, socketSteps, fileSteps, callSteps, storeSteps, librarySteps, failureSteps} {
+	groups := []map[string]any{controlSteps, socketSteps, fileSteps, callSteps, storeSteps, librarySteps, failureSteps}
+	for _, group := range groups {
 		maps.Copy(steps, group)
 	}
 	if len(os.Args) == 1 {

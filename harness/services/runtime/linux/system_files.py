@@ -67,8 +67,8 @@ def _list_maps() -> str:
 def _read_linker_cache() -> bytes | None:
     """Return the real file with zeros at its end, or None if there is none.
 
-    The dynamic linker maps the whole file, so its size decides the addresses of all later maps. The zeros keep that size
-    the same when an unrelated package is installed.
+    The dynamic linker maps the whole file, so its size decides the addresses of all later maps. The zeros keep that
+    size the same when an unrelated package is installed.
     """
     try:
         contents = Path(LINKER_CACHE).read_bytes()
