@@ -17,9 +17,11 @@ from select import POLLIN, POLLOUT
 from stat import S_IFIFO
 from typing import Final
 
+from .. import originals
 from ..link import LINK
 from ..network.descriptors import ALWAYS_REPORTED, FILES, File, allocate, os_error
-from .dispatch import EXECUTABLE, GO, check_flags, system_call
+from ..write_limits import WRITE_LIMITS
+from .dispatch import EXECUTABLE, check_flags, system_call
 from .process import PROCESS, Blocked, Resume
 from .waits import CLOCK, NEVER, Wait, deadline_after
 
@@ -109,7 +111,7 @@ class Pollable(OpenFile):
     def read(self, size: int, offset: int | None = None) -> bytes:
         if offset is not None or self.file.access == os.O_WRONLY:
             raise os_error(EBADF if offset is None else ESPIPE)
-        if not size and PROCESS.is_executable:
+        if not size:
             return b""
         self.require(POLLIN)
         return self.file.take(size)
@@ -144,6 +146,7 @@ class Output(File):
         return POLLOUT
 
     def put(self, data: memoryview) -> int:
+        WRITE_LIMITS.count_output(len(data))
         self.copy_from_runtime()
         self._record(bytes(data))
         return len(data)
@@ -171,7 +174,7 @@ class Output(File):
         self._latest.append(data)
         self.on_write(data)
         if LINK.is_traced:
-            os.write(1, data)
+            originals.write(1, data)  # `os.write` would count it again
 
 
 OUTPUT: Final = Output()
@@ -231,10 +234,9 @@ def _dup(number: int) -> int:
 
 
 @system_call("dup2")
-@system_call("dup3", only=GO)
 def _dup2(number: int, target: int) -> int:
     file = lookup(number)
-    if not 0 <= target < DESCRIPTORS_MAX and PROCESS.is_executable:
+    if not 0 <= target < DESCRIPTORS_MAX:
         raise os_error(EBADF)
     if target == number:
         return target
@@ -243,7 +245,7 @@ def _dup2(number: int, target: int) -> int:
     return add(file, target, flags=0)
 
 
-@system_call("dup3", only=EXECUTABLE)
+@system_call("dup3")
 def _dup3(number: int, target: int, flags: int) -> int:
     check_flags(flags, os.O_CLOEXEC)
     if target == number:

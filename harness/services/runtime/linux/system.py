@@ -24,11 +24,15 @@ DEFAULT_PRIORITY: Final = 20
 WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and its coarse version
 
 LIMITS: Final = {RLIMIT_STACK: (STACK_BYTES, STACK_BYTES)}
-"""The soft and hard limits of the running executable, unless they are the defaults. They are not enforced."""
+"""The soft and hard limits of the running process, unless they are the defaults. They are not enforced."""
 
 
 def wall_ns() -> int:
     return LINK.now_ns + LINK.wall_offset_ns
+
+
+def monotonic_ns() -> int:
+    return LINK.now_ns + LINK.uptime_ns
 
 
 def getpid() -> int:
@@ -77,7 +81,7 @@ def _uname(buffer: int) -> None:
 
 @system_call("sysinfo")
 def _sysinfo(buffer: int) -> None:
-    PROCESS.pack("q24xQQ56xI", buffer, LINK.now_ns // 10**9, MEMORY_BYTES, MEMORY_BYTES // 2, 1)
+    PROCESS.pack("q24xQQ56xI", buffer, monotonic_ns() // 10**9, MEMORY_BYTES, MEMORY_BYTES // 2, 1)
 
 
 @system_call("getrusage")
@@ -97,17 +101,15 @@ def _setrlimit(resource: int, address: int) -> None:
 
 @system_call("prlimit64")
 def _prlimit(process: int, resource: int, new: int, old: int) -> None:
+    if process not in {0, getpid()}:
+        raise os_error(EPERM)
     default = DESCRIPTORS_MAX if resource == RLIMIT_NOFILE else RLIM_INFINITY % 2**64
-    before = default, default
-    if PROCESS.is_executable:
-        if process not in {0, getpid()}:
-            raise os_error(EPERM)
-        before = LIMITS.get(resource, before)
-        if new:
-            soft, hard = PROCESS.unpack("QQ", new)
-            if soft > hard:
-                raise os_error(EINVAL)
-            LIMITS[resource] = soft, hard
+    before = LIMITS.get(resource, (default, default))
+    if new:
+        soft, hard = PROCESS.unpack("QQ", new)
+        if soft > hard:
+            raise os_error(EINVAL)
+        LIMITS[resource] = soft, hard
     PROCESS.pack("QQ", old, *before)
 
 
