@@ -112,8 +112,9 @@ class Occurrence(msgspec.Struct, frozen=True):
     The event is an effect (`send`, `store`, `sync`, `note`, ...), an input (`message`, `timer`), or `resync`: a sync
     that follows another in the same handler. A suffix selects one kind of note (`note:leads`), message (`send:vote`),
     key (`store:log`) or timer (`timer:election`). For `resync`, it is the kind of the input that is being handled.
-    A service has two more effects: `reply_during_sync`, when it writes to a client while a sync is in flight, and
-    `file_change`, whose kinds are `create`, `write`, `truncate`, `rename` and `remove`.
+    A service has three more effects: `reply_during_sync`, when it writes to a client while a sync is in flight,
+    `dirty_sync`, when it begins a sync of changed data, and `file_change`, whose kinds are `create`, `write`,
+    `truncate`, `rename` and `remove`.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
     "*", occurrences are counted across all nodes.
@@ -411,8 +412,9 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         fences: The mode of the determinism guards.
         all_clocks: Whether the guards also cover `datetime`, and clock functions that were saved outside the module of
             a node, or as a default. Generated plans set it; plans of earlier releases do not.
-        disk_revision: How the files of a service behave. With 1, which generated plans have, a sync blocks only its
-            caller, and a torn overwrite ends at a sector boundary. With 0, it blocks the machine, and there are no sectors.
+        disk_revision: How the files of a service behave. With 2, which generated plans have, a power loss follows ext4
+            (see `harness.services.tears`). With 1, a tear keeps a prefix of each file's changes, and every sync makes
+            all names durable. With 0, moreover, a sync blocks the whole machine, and there are no sectors.
         machine_revision: How the machines of a service behave. From 1 on, a node that exits is like one that is
             killed, a file has the time of its last change, and a refused connection is definite by default only if the
             call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time when it is next
@@ -452,7 +454,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     phases: Phases = Phases()
     fences: Fences = "strict"
     all_clocks: bool = False
-    disk_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
+    disk_revision: Annotated[int, msgspec.Meta(ge=0, le=2)] = 0
     machine_revision: Annotated[int, msgspec.Meta(ge=0, le=2)] = 0
     whole_writes: bool = False
     expect: Expectation = Expectation()

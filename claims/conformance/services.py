@@ -14,7 +14,7 @@ from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.definition import DEFAULT_FAULTS, Service
 from ...harness.services.nodes import ServiceClient
-from ...harness.services.plans.faults import POWER_LOSS, fault_kinds
+from ...harness.services.plans.faults import POWER_LOSS, ROT, fault_kinds
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.system import Budget, Experiment, System
 from ...histories.coverage import CoverageEntry
@@ -128,6 +128,8 @@ def _budget(service: Service, default: Budget) -> Budget:
     """Return the suite's budget, with the service's faults if it has chosen any."""
     has_chosen = set(service.faults) != set(DEFAULT_FAULTS)
     kinds = frozenset(fault_kinds(service, ",".join(service.faults) or "calm")) if has_chosen else default.faults
+    if has_chosen and ROT in kinds:  # the claims of a suite would refute a node that stops on damage
+        raise UsageError(f"a suite cannot inject {ROT} into a service; remove it from `faults`, or use `upheld run`")
     return replace(
         default, faults=kinds - {"delivery-after-restart"}, torn="torn" in kinds, crashed_max=service.crashed_max
     )

@@ -22,6 +22,7 @@ from ..applicability import why_not_applicable
 from ..claim import Claim, Trials
 from ..conformance.exceptions import exception_claim
 from ..conformance.suite import needed_notes
+from ..services.damage import damaged_nodes
 from ..sessions import SESSIONS_ENDED
 from .actions import find_unplanned_repeat, plans_all_calls, unplanned_actions
 from .ending import FINISH_FIRST
@@ -66,6 +67,8 @@ def check_claim(claim: Claim, plan: Plan, evidence: Evidence, system: System, *,
                 f"the script writes {repeat}; write distinct values, or check a consistency model"
             )
             return Undecided(reason, checker=claim.id)
+        return verdict
+    if is_vacuous(verdict) and damaged_nodes(evidence):  # its reason names the damage
         return verdict
     own = without_final_writes(evidence, system)
     reason = _why_not_at_risk(claim, own)

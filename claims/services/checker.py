@@ -43,6 +43,7 @@ from ...specs.workloads.cell_calls import OVERWRITES
 from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from ..sessions import account_for_ended_sessions
+from .damage import damaged_nodes, excuse_if_damaged
 from .exceptions import find_violation
 from .recovery import (
     RECOVERY_ADVICE,
@@ -95,13 +96,14 @@ class ServiceChecker:
             return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
         may_block = isinstance(self.workload, LockWorkload | ContainerWorkload | None)
         if (hang := check_calls_finish(self.service, evidence, may_block=may_block)) is not None:
-            return hang
+            return excuse_if_damaged(hang, evidence)
         # A failed final read leaves convergence undecided, but may show that the service has not recovered.
         unrecovered = self._check_final_phase(before_probes, probes, fields)
         if unrecovered is not None:
-            return unless_unsent(unrecovered, evidence)
+            return excuse_if_damaged(unless_unsent(unrecovered, evidence), evidence)
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
-            return verdict
+            is_unread = self._must_converge and _has_unread_damage(before_probes)
+            return excuse_if_damaged(verdict, evidence) if is_unread else verdict
         return self._unless_untested(verdict, evidence)
 
     @property
@@ -227,6 +229,12 @@ class ServiceChecker:
             is_brief = deadline is None or deadline.timeline.ended_ns - unchecked[node] < deadline.period_ns
             return Undecided(reason, is_vacuous=is_brief, **finding_fields(verdict))
         return _unless_kept_whole(verdict, evidence)
+
+
+def _has_unread_damage(evidence: Evidence) -> bool:
+    """Return whether a final operation failed on a node whose files were damaged."""
+    damaged = damaged_nodes(evidence)
+    return any(each.node in damaged and each.outcome is not Kind.OK for each in _split_at(evidence.history, "final")[1])
 
 
 def _find_unchecked(evidence: Evidence) -> dict[str, int]:

@@ -30,6 +30,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.trace import LIFECYCLE, Note
 from ...specs.workloads.cell_calls import OVERWRITES, READS
+from .damage import damaged_nodes
 from .lost_elements import is_lost_element, may_be_lag
 
 CRASHES_MIN: Final = 3
@@ -209,11 +210,17 @@ def _refute_recovery(failed: Sequence[Operation], deadline: Deadline, evidence: 
 
 
 def find_crash_loop(evidence: Evidence) -> Anomaly | None:
-    """Return an anomaly if a node crashed at every attempt to restart, until after the recovery period."""
+    """Return an anomaly if a node crashed at every attempt to restart, until after the recovery period.
+
+    A node whose files were damaged may refuse to start.
+    """
     heal_ns, quiet_ns = map(Timeline(evidence).begin_ns, ("heal", "quiet"))
     if heal_ns is None or quiet_ns is None:
         return None
+    damaged = damaged_nodes(evidence)
     for node in evidence.trace.nodes:
+        if node in damaged:
+            continue
         notes = [each for each in evidence.trace.of_kind(*LIFECYCLE) if each.node == node]
         crashes = [each for each in notes if each.kind == "crash"][-CRASHES_MIN:]
         if (

@@ -3,10 +3,13 @@
 The model is a file system with one ordered journal for metadata, such as ext4 with `noauto_da_alloc`:
 
 - A file has the contents and length that it had when its last completed sync began. Without a sync, it is empty.
-- Names (creation, rename, link, deletion) are as they were when the last completed sync of anything began.
+- Names (creation, rename, link, deletion) are as they were when the last completed sync that commits the journal
+  began. Every sync does so, except an `fdatasync` that only overwrites data. Source: `ext4_sync_file` in the kernel's
+  fs/ext4/fsync.c waits for the transaction that last changed the inode. For `fdatasync`, a new time does not count.
 - Syncs may overlap, and complete in the order in which they began.
-- A torn power loss also keeps each file's truncations and a prefix of its changed range (see `tears`), and either all or
-  none of the changes to names.
+- A torn power loss also keeps a part of the later changes; see `tears`.
+
+With a `disk_revision` below 2, every sync commits the journal.
 
 Syncs in C code other than the sqlite3 module are invisible. A file that such code created, or that has the format of an
 embedded database, is therefore kept whole. All names are then kept too, since such a sync may just have happened.
@@ -19,15 +22,16 @@ import re
 import shutil
 import stat
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from ...histories.trace import UNSYNCED
 from ..randomness import SeededRng
 from .contents import Contents
-from .tears import tear, tear_at_any_byte
+from .damage import Damage
+from .tears import fills_hole, tear, tear_at_any_byte, tear_pages
 from .tree import HOME, TEMPORARY, Tree, scan
 
 MEMORY_FOLDER: Final = "/dev/shm"  # noqa: S108  # only the parent of a private folder
@@ -38,6 +42,9 @@ DATABASE_HEADER: Final = re.compile(
     re.DOTALL,
 )
 """The first bytes of SQLite, its write-ahead log, GDBM, Berkeley DB and LMDB."""
+
+COMMIT_ODDS: Final = (3, 4)
+"""How often the journal has committed before a torn power loss. Otherwise, little differs from a plain power loss."""
 
 HEADER_BYTES: Final = 20
 KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
@@ -58,16 +65,41 @@ class _File:
         data: Its durable contents.
         time_ns: The time of their last change.
         is_sqlite: Whether the sqlite3 module has opened it.
-        truncations: The lengths to which it was cut since, by the number of the machine's syncs that had begun then.
+        resizes: The sizes that calls such as `ftruncate` gave it since, in order. Each follows the number of the
+            machine's syncs that had begun then.
     """
 
     data: Contents = field(default_factory=Contents)
     time_ns: int = 0
     is_sqlite: bool = False
-    truncations: dict[int, int] = field(default_factory=dict)
+    resizes: list[tuple[int, int]] = field(default_factory=list)
 
 
 _Names: TypeAlias = dict[str, tuple[int, _File | None, str]]
+
+
+class _Write(NamedTuple):
+    """What a sync makes durable of one file. The last four fields are the arguments of `Contents.replace`."""
+
+    file: _File
+    time_ns: int
+    start: int
+    end: int
+    size: int
+    data: bytes
+
+    @property
+    def is_change(self) -> bool:
+        durable = self.file.data
+        return self.size != durable.size or self.data != durable.data[self.start : self.end].rstrip(b"\0")
+
+
+class _Sync(NamedTuple):
+    """A sync in flight. `names` is None if they have not changed since the previous one."""
+
+    names: _Names | None
+    writes: list[_Write]
+    is_data_only: bool
 
 
 class Folder:
@@ -77,11 +109,12 @@ class Folder:
         path: The working directory. Its parent also holds the home and temporary folders.
         sees_all_syncs: Whether the program has no C code, as a Go server, so that no file has to be kept whole.
         is_dirty: Whether an earlier process may have left changes that are not synced.
+        is_damaged: Whether the fault `rot` has damaged a file.
     """
 
-    def __init__(self, root: Path, rng: SeededRng, *, has_sectors: bool, keeps_times: bool) -> None:
+    def __init__(self, root: Path, rng: SeededRng, *, disk_revision: int, keeps_times: bool) -> None:
         self._keeps_times = keeps_times
-        self._has_sectors = has_sectors
+        self._revision = disk_revision
         self.sees_all_syncs = False
         self._ignores_umask = False
         self._syncs_begun = 0
@@ -90,8 +123,10 @@ class Folder:
 
     def _create(self) -> None:
         self.is_dirty = False
+        self.is_damaged = False
         self._files: dict[int, _File] = {}
-        self._syncs: deque[tuple[_Names | None, list[tuple[_File, list[Any]]]]] = deque()
+        self._syncs: deque[_Sync] = deque()
+        self._uncommitted_names: _Names | None = None
         self._names: _Names = {f"{self.path}{each}": (stat.S_IFDIR | 0o755, None, "") for each in ("", HOME, TEMPORARY)}
         self._restore_names()
 
@@ -109,6 +144,31 @@ class Folder:
         shutil.rmtree(self._root)
         self._create()
 
+    def rot(self, is_eligible: Callable[[str], bool], rate: float, rng: SeededRng) -> list[str]:
+        """Damage one file, and each other with probability `rate`, and describe that. No process may be running.
+
+        `is_eligible` takes the path of a file from the working directory. Files that have only zeros are spared.
+        """
+        texts: list[str] = []
+        tree = scan(str(self._root))
+        for path in rng.shuffled(list(tree)):
+            mode, inode, _ = tree[path]
+            name = os.path.relpath(path, self.path)
+            if not stat.S_ISREG(mode) or not is_eligible(name) or (texts and rng.random() >= rate):
+                continue
+            contents = Contents.read(Path(path))
+            if not contents.data:
+                continue
+            damage = Damage.draw(contents, rng)
+            time_ns = os.lstat(path).st_mtime_ns
+            _rewrite(Path(path), damage.apply(contents))
+            os.utime(path, ns=(time_ns, time_ns))
+            if file := self._files.get(inode):  # otherwise a power loss would repair it
+                file.data = damage.apply(file.data)
+            self.is_damaged = True
+            texts.append(damage.describe(name, contents.size))
+        return texts
+
     def track(self, inode: int, is_created: bool, time_ns: int) -> None:  # noqa: FBT001  # from the process
         """Record that Python created a file, or that this inode number no longer stands for such a file."""
         if is_created:
@@ -121,29 +181,55 @@ class Folder:
             file.is_sqlite = True
 
     def track_truncation(self, inode: int, length: int) -> None:
-        """Record that a file was cut to this length, so that later writes beyond it are appends."""
-        if self._has_sectors and (file := self._files.get(inode)):
-            earlier = file.truncations.get(self._syncs_begun, length)
-            file.truncations[self._syncs_begun] = min(earlier, length)
+        """Record that a file was cut or extended to this length, so that later writes beyond it are appends."""
+        if self._revision and (file := self._files.get(inode)):
+            file.resizes.append((self._syncs_begun, length))
 
-    def begin_sync(self, tree: Tree | None, tails: list[tuple[int, int, int, int, int, bytes]]) -> None:
-        """Queue the names if they have changed, and for each inode its time and the arguments of `Contents.replace`."""
-        writes = [(self._files[inode], change) for inode, *change in tails if inode in self._files]
-        self._syncs.append((None if tree is None else self._resolve(tree), writes))
+    def begin_sync(
+        self,
+        tree: Tree | None,
+        tails: list[tuple[int, int, int, int, int, bytes]],
+        is_data_only: bool,  # noqa: FBT001  # from the process
+    ) -> bool:
+        """Queue a sync, and return whether it has changed data to write.
+
+        Args:
+            tree: The names, if they have changed.
+            tails: For each inode, its time and the arguments of `Contents.replace`.
+            is_data_only: Whether it is an `fdatasync`.
+        """
+        writes = [_Write(self._files[tail[0]], *tail[1:]) for tail in tails if tail[0] in self._files]
+        self._syncs.append(_Sync(None if tree is None else self._resolve(tree), writes, is_data_only))
         self._syncs_begun += 1
+        return any(write.is_change for write in writes)
 
     def complete_sync(self) -> None:
         """Make the oldest queued sync durable."""
-        names, writes = self._syncs.popleft()
+        sync = self._syncs.popleft()
         number = self._syncs_begun - len(self._syncs)
-        if names is not None:
+        if sync.names is not None:
+            self._uncommitted_names = sync.names
+        names = self._uncommitted_names
+        if names is not None and self._commits_journal(sync, names):
             self._names = names
-        for file, (time_ns, *change) in writes:
-            file.time_ns = time_ns
-            if lengths := [length for begun, length in file.truncations.items() if begun < number]:
+            self._uncommitted_names = None
+        for write in sync.writes:
+            file = write.file
+            file.time_ns = write.time_ns
+            if lengths := [length for begun, length in file.resizes if begun < number]:
                 file.data = file.data.prefix(min(lengths))  # the sync may cover only a part of what followed
-            file.data.replace(*change)
-            file.truncations = {begun: length for begun, length in file.truncations.items() if begun >= number}
+            file.data.replace(write.start, write.end, write.size, write.data)
+            file.resizes = [(begun, length) for begun, length in file.resizes if begun >= number]
+
+    def _commits_journal(self, sync: _Sync, names: _Names) -> bool:
+        """Return False if a sync needs no metadata: it only overwrites data, in a file that has kept its names."""
+        if self._revision < 2 or not sync.is_data_only or not sync.writes:  # a directory has no writes
+            return True
+        write = sync.writes[0]
+        file = write.file
+        if file.resizes or write.size != file.data.size or fills_hole(file.data, write.start, write.data):
+            return True
+        return _paths_of(file, names) != _paths_of(file, self._names)
 
     def _resolve(self, tree: Tree) -> _Names:
         return {path: (mode, self._files.get(inode), target) for path, (mode, inode, target) in tree.items()}
@@ -157,6 +243,7 @@ class Folder:
     def lose_power(self, out: Any) -> None:
         """Drop what was not synced. `out` is the simulator's incarnation, whose process must have ended."""
         self._syncs.clear()
+        self._uncommitted_names = None
         self.is_dirty = False
         tree = scan(str(self._root))
         for path, (_, inode, _) in tree.items():
@@ -170,14 +257,16 @@ class Folder:
         paths = {file: Path(path) for path, (_, file, _) in names.items() if file}
         times_ns = {path: os.lstat(path).st_mtime_ns for path in names}
         contents = ((file, Contents.read(path)) for file, path in paths.items())
-        changed = {file: data for file, data in contents if data != file.data or file.truncations}
+        changed = {file: data for file, data in contents if data != file.data or file.resizes}
         out.endpoint.disk.crash()  # its pending write only stands for a sync, and must not count as torn
         if out.endpoint.torn and (changed or names != self._names):
             out.kernel.fire("torn")
-            self._names = names if self._rng.below(2) else self._names
+            is_committed = self._rng.happens(*COMMIT_ODDS) if self._revision >= 2 else bool(self._rng.below(2))
+            if is_committed:
+                self._names = names
             for file, data in changed.items():
                 durable = file.data
-                self._tear(file, data)
+                file.data = self._tear(file, data, is_committed=is_committed)
                 if file.data != durable:
                     file.time_ns = times_ns[str(paths[file])]
         if out.kernel.full:
@@ -190,7 +279,7 @@ class Folder:
             self._restore_names({file: old / path.relative_to(self._root) for file, path in paths.items()})
             shutil.rmtree(old)
         for file in self._files.values():
-            file.truncations.clear()
+            file.resizes.clear()
         if self._keeps_times:
             for file, place in paths.items():
                 if file not in changed:  # the program may have set its time since the last sync
@@ -220,12 +309,13 @@ class Folder:
                 else:
                     yield f"{name} lost unsynced writes: its size was {changed[file].size:,}, and is {file.data.size:,}"
 
-    def _tear(self, file: _File, data: Contents) -> None:
-        if self._has_sectors:
-            remaining = min(file.truncations.values(), default=file.data.size)
-            file.data = tear(file.data.prefix(remaining), data, self._rng)
-        else:
-            file.data = tear_at_any_byte(file.data, data, self._rng)
+    def _tear(self, file: _File, data: Contents, *, is_committed: bool) -> Contents:
+        sizes = [size for _, size in file.resizes]
+        if self._revision >= 2:
+            return tear_pages(file.data, data, sizes, self._rng, is_committed=is_committed)
+        if self._revision == 1:
+            return tear(file.data.prefix(min(sizes, default=file.data.size)), data, self._rng)
+        return tear_at_any_byte(file.data, data, self._rng)
 
     def _restore_names(self, existing: dict[_File, Path] | None = None) -> None:
         self._root.mkdir()
@@ -257,6 +347,10 @@ class Folder:
     def _has_unknown_file(self, names: _Names) -> bool:
         known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self.sees_all_syncs else {stat.S_IFDIR}
         return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
+
+
+def _paths_of(file: _File, names: _Names) -> list[str]:
+    return [path for path, (_, named, _) in names.items() if named is file]
 
 
 def _is_database(path: str) -> bool:

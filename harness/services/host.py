@@ -8,17 +8,21 @@ import shutil
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any, ClassVar, Final, TypeAlias
 
+from ...histories.trace import UNSYNCED
 from ...impl.node import Context
 from ...specs.model import Model
 from ..plan import Interpreter, Plan
 from ..programs.child import on_one_processor
+from ..randomness import SeededRng
 from ..temporary_space import require_temporary_space
+from .damage import DAMAGED
 from .definition import Service, cluster_of
 from .executables import Executables
 from .fixed_layout import FixedLayout
@@ -57,6 +61,7 @@ class ServiceHost:
         described: The service, if commands start its nodes.
         builds, executables: The Go servers and the executables that those commands run.
         packages: The installed top-level packages that the warm-up imported.
+        rot_files: The service's `rot_files`.
         reports_all_errors: Always true: each exception of the user's code arrives as a `ReportedError`.
     """
 
@@ -69,6 +74,7 @@ class ServiceHost:
     builds: GoBuilds = field(default_factory=GoBuilds)
     executables: Executables = field(default_factory=Executables)
     packages: set[str] = field(default_factory=set)
+    rot_files: Collection[str] = ("*",)
     reports_all_errors: ClassVar[bool] = True
 
     def node(self, context: Context) -> ServiceNode:
@@ -159,6 +165,25 @@ class ServiceHost:
 
     def pause(self, node: str, *, is_paused: bool) -> None:
         """Do nothing: a process runs only while it handles an event."""
+
+    def rot(self, node: str, rate: float, rng: SeededRng) -> bool:
+        """Damage the files of a node that is down, except those of its description. Return whether it had any."""
+        run = _STATE.run
+        if (machine := run.machines.get(node)) is None:
+            return False
+        given = {os.path.normpath(name) for name in run.cluster.files} if isinstance(run, CommandRun) else set()
+
+        def is_eligible(name: str) -> bool:
+            return name not in given and any(fnmatchcase(name, pattern) for pattern in self.rot_files)
+
+        texts = machine.folder.rot(is_eligible, rate, rng)
+        kernel = machine.out.kernel
+        if kernel.full:
+            for text in texts:
+                kernel.transport(node, UNSYNCED, text)
+        if texts:
+            kernel.note(node, DAMAGED, ())
+        return bool(texts)
 
     def wipe(self, node: str) -> None:
         if machine := _STATE.run.machines.get(node):

@@ -148,7 +148,7 @@ def _check_cause(plan: Plan, fault: Fault) -> None:
     if "cause" not in FAULTS[fault.fault].reads or not plan.disk_revision:
         raise UsageError(
             f"this {fault.fault} cannot have a `cause`; only the crash of a service can, in a plan with "
-            f"`disk_revision` 1: {fault}"
+            f"`disk_revision` 1 or 2: {fault}"
         )
     if fault.cause not in CRASH_CAUSES:
         raise no_such("cause", fault.cause, CRASH_CAUSES)

@@ -79,6 +79,9 @@ class NodeIncarnation(Incarnation):
     def reply_during_sync(self) -> None:
         """Report that a service wrote to a client while a sync was in flight. Faults can wait for this."""
 
+    def dirty_sync(self) -> None:
+        """Report that a service has begun a sync of changed data. Faults can wait for this."""
+
     def file_change(self, kind: str) -> None:
         """Report that a service has changed a file, and has done nothing since. Faults can wait for this."""
 

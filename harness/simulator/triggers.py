@@ -23,7 +23,12 @@ FILE_CHANGES: Final = {
 }
 """The kinds of `file_change`, with their verbs."""
 
-SERVICE_EFFECTS: Final = ("reply_during_sync", "file_change", *(f"file_change:{kind}" for kind in FILE_CHANGES))
+SERVICE_EFFECTS: Final = (
+    "reply_during_sync",
+    "dirty_sync",
+    "file_change",
+    *(f"file_change:{kind}" for kind in FILE_CHANGES),
+)
 """The further effects of a service's nodes."""
 
 NAME_PREFIX: Final = re.compile(r"[A-Za-z]+(?:[_-][A-Za-z]+(?![A-Za-z0-9]))*")
@@ -106,7 +111,7 @@ def _name_kind(arguments: tuple[Any, ...]) -> str:
 KINDS: Final[dict[str, Callable[[tuple[Any, ...]], str]]] = {
     **dict.fromkeys(("message", "send"), lambda arguments: message_kind(arguments[1])),
     **dict.fromkeys(("timer", "set_timer", "cancel_timer", "store", "erase"), _name_kind),
-    **dict.fromkeys(("sync", "reply_during_sync"), lambda _: ""),
+    **dict.fromkeys(("sync", "reply_during_sync", "dirty_sync"), lambda _: ""),
     **dict.fromkeys(("note", "file_change"), lambda arguments: arguments[0]),
 }
 """For each event, the function that finds its kind in the arguments of its method."""

@@ -2,14 +2,38 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 from ..plan import Disk, Fault, Occurrence
+from ..randomness import SeededRng, stream
 from .draft import Draft
 
 CRASHES_MAX: Final = 2
 REPLIES_MAX: Final = 12
 """A crash follows one of a node's first so many replies during a sync."""
+
+TEARS: Final = 12
+TEAR_GAP_MAX: Final = 3
+"""The number of power losses in a series, and the most syncs of changed data from one to the next."""
+
+
+def draw_tears(seed: int, crashable: Sequence[str]) -> list[Fault]:
+    """Draw the fault `torn`, and a series of power losses of one node while it syncs changed data.
+
+    A node that syncs has unsynced data only for moments, which other power losses nearly always miss. One plan in six
+    gets nothing, so that its other faults also run undisturbed.
+    """
+    rng = SeededRng(stream(seed, "tears"))
+    if not crashable or rng.happens(1, 6):
+        return []
+    node = rng.choice(crashable)
+    faults = [Fault(fault="torn", at_ns=0)]
+    k = 0
+    for _ in range(TEARS):
+        k += rng.between(1, TEAR_GAP_MAX)
+        faults.append(Fault(fault="crash", cause="power-loss", on=Occurrence(node, "dirty_sync", k), undo_after_ns=0))
+    return faults
 
 
 def add_crashes_during_syncs(draft: Draft) -> None:
@@ -20,6 +44,8 @@ def add_crashes_during_syncs(draft: Draft) -> None:
     plan, rng = draft.plan, draft.rng
     if not (plan.disk_revision and plan.settings.get("power_loss")):
         return
+    if "torn" in draft.kinds:
+        draft.faults += draw_tears(plan.seed, draft.crashable)
     if not draft.crashable or not draft.calibration.events("sync"):
         return
     if plan.style == "between-syncs" or rng.happens(1, 4):
@@ -38,8 +64,6 @@ def _add_crashes_after_replies(draft: Draft) -> None:
 
 def _add_crashes_at_ends(draft: Draft) -> None:
     rng = draft.rng
-    if "torn" in draft.kinds and rng.happens(1, 2):
-        draft.faults.append(Fault(fault="torn", at_ns=0))
     usual = draft.calibration.usual("sync")
     for k in sorted({rng.between(1, usual + 1) for _ in range(CRASHES_MAX)}):
         _add_crash(draft, rng.choice(draft.crashable), k)

@@ -169,7 +169,7 @@ def test_wrong_steps_are_rejected() -> None:
             (lambda: cluster.call("delete", "x"), "no action 'delete'"),
             (lambda: cluster.crash("n1", cause="fire"), "power-loss"),
             (lambda: cluster.inject("power-loss"), "is a crash"),
-            (lambda: cluster.inject("rot"), "disk faults of a service"),
+            (lambda: cluster.inject("disk-full"), "disk faults of a service"),
             (lambda: cluster.partition(cut="n1>n2", messages="vote"), "udp"),
             (lambda: [cluster.start("get", "x") for _ in range(65)], "64 clients"),
         ]:

@@ -15,16 +15,19 @@ from ...faults.generator import Bounds, FaultGenerator
 from ...faults.nodes import CRASHES
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
+from ...styles.syncs_in_flight import draw_tears
 from ..definition import Service, cluster_of
 
 POWER_LOSS: Final = "power-loss"
 RESET: Final = "reset"
+ROT: Final = "rot"
 SUPPORTED: Final = (
     *PROFILES["lossy"],
     *PROFILES["partitions"],
     *PROFILES["nodes"],
     "torn",
     "disk-slow",
+    ROT,
     *PROFILES["clocks"],
 )
 
@@ -44,7 +47,8 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
         if name == "service-partition":
             raise UsageError(f"cannot inject {name}: it is for simulated nodes with an arbiter; use partition")
         if name == "disks" or (name in FAULTS and name not in SUPPORTED):
-            raise UsageError(f"cannot inject {name}: the disk faults of a service are {POWER_LOSS}, torn and disk-slow")
+            kinds_on_disk = f"{POWER_LOSS}, torn, disk-slow and {ROT}"
+            raise UsageError(f"cannot inject {name}: the disk faults of a service are {kinds_on_disk}")
         if name not in {*PROFILES, *SUPPORTED, POWER_LOSS, RESET}:
             raise no_such("fault", name, (*SUPPORTED, POWER_LOSS, RESET))
         if name in PROFILES:
@@ -52,10 +56,10 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
         elif name == RESET:
             kinds.add("loss")
         else:
-            kinds.update([name, "crash"] if has_power_loss(name) else [name])
-    if not kinds.isdisjoint(CRASHES) and not _down_max(service, service.nodes - len(service.never_crash)):
+            kinds.update([name, "crash"] if has_power_loss(name) or name == ROT else [name])
+    if not kinds.isdisjoint(CRASHES) and not down_max(service, service.nodes - len(service.never_crash)):
         kinds.difference_update(CRASHES)
-        if not kinds or has_power_loss(profile):
+        if not kinds or has_power_loss(profile) or ROT in kinds:
             raise UsageError(f"cannot inject {profile}: `never_crash` and `crashed_max` let no node crash")
     return tuple(kind for kind in SUPPORTED if kind in kinds)
 
@@ -68,7 +72,8 @@ def has_resets(profile: str) -> bool:
     return RESET in profile.split(",")
 
 
-def _down_max(service: Service, crashable: int) -> int:
+def down_max(service: Service, crashable: int) -> int:
+    """Return how many nodes may be down at once, given the number of those that may crash."""
     return crashable if service.crashed_max == "all" else max(0, crashable - 1) // 2
 
 
@@ -88,8 +93,8 @@ def draw_service_faults(
     crashable = [node for node in plan.node_ids if node not in service.never_crash]
     generator = _Generator(
         rng,
-        kinds,
-        Bounds(down_max=_down_max(service, len(crashable))),
+        [kind for kind in kinds if kind != ROT],  # `rot.py` adds it
+        Bounds(down_max=down_max(service, len(crashable))),
         names=plan.node_ids,
         clients=tuple(f"c{number}" for number in range(clients)),
         heal_ns=(plan.phases.heal_ns - begin_ns) * SECOND // scale_ns,
@@ -107,6 +112,9 @@ def draw_service_faults(
             undo_after_ns=fault.undo_after_ns and fault.undo_after_ns * scale_ns // SECOND,
             amount_ns=fault.amount_ns * scale_ns // SECOND if is_amount_scaled else fault.amount_ns,
         )
+    # A style adds these itself. With a limit on crashed nodes, the faults above may have used it up.
+    if "torn" in kinds and not plan.style and service.crashed_max == "all":
+        yield from draw_tears(plan.seed, crashable)
 
 
 def _aim(fault: Fault, allowed: Sequence[str], rng: SeededRng, *, allows_leader: bool) -> Fault:

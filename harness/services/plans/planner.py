@@ -44,6 +44,7 @@ from .operations import (
     postpone_to_requests,
 )
 from .probing import ServiceTiming
+from .rot import add_rot
 from .turns import Request, Turns
 
 WORKLOAD: Final = "service"
@@ -99,6 +100,7 @@ class Planner:
             described=service if cluster else None,
             builds=builds,
             executables=executables,
+            rot_files=service.rot_files,
         )
         variant = Variant(
             nodes=host.node,
@@ -206,6 +208,8 @@ class Planner:
     def finish_styled(self, plan: Plan, /) -> Plan:
         """Add the opening, which no fault of the style may disturb, and the timeouts that depend on the deadline."""
         service = self._service
+        if plan.style != ROUNDS:
+            plan = add_rot(service, plan)
         opening = self._opening_of(plan)
         if opening and self._model is not None:
             workload = workload_for(self._model, self._actions)
@@ -338,7 +342,7 @@ class Planner:
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
         return replace(
-            plan, python=python, disk_revision=1, machine_revision=2, whole_writes=not self._service.split_writes
+            plan, python=python, disk_revision=2, machine_revision=2, whole_writes=not self._service.split_writes
         )
 
 

@@ -232,26 +232,28 @@ def _on_truncate(name: Any, _: int) -> None:
     check_change("os.truncate()", resolve(name))
 
 
-def _track_truncation(name: Any, length: int) -> None:
+def _track_truncation(name: Any, length: int, old_size: int | None = None) -> None:
     if JOURNAL.is_active and is_own(path := resolve(name)):
         status = fstat(name) if isinstance(name, int) else file_status_at(path)
         if status:
-            JOURNAL.track_truncation(status.st_ino, index(length))
+            JOURNAL.track_truncation(status.st_ino, index(length), old_size)
 
 
-def _on_truncated(name: Any, length: int) -> None:
-    _track_truncation(name, length)
+def _on_truncated(name: Any, length: int, old_size: int | None = None) -> None:
+    _track_truncation(name, length, old_size)
     on_contents_changed("truncate", resolve(name))
 
 
 def _truncate(truncate: Callable[[Any, int], None], path: Any, length: int) -> None:
+    old_size = JOURNAL.size_of(path)
     truncate(path, length)
-    _on_truncated(path, length)
+    _on_truncated(path, length, old_size)
 
 
 def _truncate_stream(self: io.FileIO, size: int | None = None, *, truncate: Any = io.FileIO.truncate) -> Any:
+    old_size = JOURNAL.size_of(self.fileno())
     length = truncate(self, size)
-    _on_truncated(self.fileno(), length)
+    _on_truncated(self.fileno(), length, old_size)
     return length
 
 

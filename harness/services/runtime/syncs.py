@@ -12,9 +12,11 @@ import stat
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from fcntl import F_GETFL, fcntl
+from functools import partial
 from io import FileIO
 from os import fstat, listdir, lseek
 from os import open as real_open
+from os import stat as real_stat
 from typing import Any, Final
 
 from ..contents import read_range
@@ -66,10 +68,19 @@ class Journal:
         self.track_unseen_writes(inode)
         LINK.emit("database", inode)
 
-    def track_truncation(self, inode: int, length: int) -> None:
+    def track_truncation(self, inode: int, length: int, old_size: int | None) -> None:
+        """Record that a file was cut or extended. `old_size` is its size before that, if known."""
         self.lengths.pop(inode, None)
-        if self.is_active:
+        # If the size stays the same, ext4 does not record it ahead of the data that was appended.
+        if self.is_active and (length != old_size or LINK.disk_revision < 2):
             LINK.emit("truncated", inode, length)
+
+    def size_of(self, file: Any) -> int | None:
+        """Return the size of a path or descriptor that is about to be resized, or None if it is not needed or known."""
+        if self.is_active:
+            with suppress(OSError):  # the resizing call reports it
+                return real_stat(file).st_size
+        return None
 
     def track_unseen_writes(self, inode: int) -> None:
         self.unseen.add(inode)
@@ -87,11 +98,18 @@ class Journal:
         (SCHEDULER.wait_exclusively if is_exclusive else wait)(is_synced)
 
     def begin_sync(
-        self, inodes: Collection[int] = (), *, is_global: bool = False, descriptor: int = -1, part: range | None = None
+        self,
+        inodes: Collection[int] = (),
+        *,
+        is_global: bool = False,
+        descriptor: int = -1,
+        part: range | None = None,
+        is_data_only: bool = False,
     ) -> Callable[[], bool]:
         """Begin a sync on a node, and return a test of whether it has completed.
 
-        `descriptor` may refer to the only file, and `part` may limit the sync to some of its bytes.
+        `descriptor` may refer to the only file, and `part` may limit the sync to some of its bytes. `is_data_only` says
+        that it is an `fdatasync`.
         """
         tree, tails = None, []
         if self.is_active:
@@ -103,7 +121,7 @@ class Journal:
             else:
                 tails = [self._tail(inode, path_of(descriptor), part) for inode in inodes]
         number = self._begun = self._begun + 1
-        LINK.emit("sync", tree, tails)
+        LINK.emit("sync", tree, tails, is_data_only)
         return lambda: self._completed >= number
 
     def _tail(self, inode: int, path: str, part: range | None) -> tuple[int, int, int, int, int, bytes]:
@@ -161,12 +179,12 @@ def _can_overwrite(inode: int) -> bool:
     return False
 
 
-def fsync(fd: Any, *, is_exclusive: bool = False) -> None:
-    if is_synced := begin_fsync(fd if isinstance(fd, int) else fd.fileno()):
+def fsync(fd: Any, *, is_exclusive: bool = False, is_data_only: bool = False) -> None:
+    if is_synced := begin_fsync(fd if isinstance(fd, int) else fd.fileno(), is_data_only=is_data_only):
         JOURNAL.wait(is_synced, is_exclusive=is_exclusive)
 
 
-def begin_fsync(descriptor: int, part: range | None = None) -> Callable[[], bool] | None:
+def begin_fsync(descriptor: int, part: range | None = None, *, is_data_only: bool = False) -> Callable[[], bool] | None:
     """Begin to sync an open file. Return a test of whether that has completed, or None if it is not on a node's disk."""
     status, path = fstat(descriptor), path_of(descriptor)
     if not stat.S_ISREG(status.st_mode) and not stat.S_ISDIR(status.st_mode):
@@ -175,7 +193,21 @@ def begin_fsync(descriptor: int, part: range | None = None) -> Callable[[], bool
         return None
     stamp(descriptor)  # it may have changed through a memory map
     inodes = [status.st_ino] if stat.S_ISREG(status.st_mode) else []
-    return JOURNAL.begin_sync(inodes, descriptor=-1 if path.endswith(" (deleted)") else descriptor, part=part)
+    if path.endswith(" (deleted)"):
+        descriptor = -1
+    return JOURNAL.begin_sync(inodes, descriptor=descriptor, part=part, is_data_only=is_data_only)
+
+
+def _fdatasync(fd: Any) -> None:
+    fsync(fd, is_data_only=True)
+
+
+def _allocate(allocate: Callable[[int, int, int], None], descriptor: int, offset: int, length: int, /) -> None:
+    """Call `posix_fallocate`, which extends a file in one step."""
+    old_size = JOURNAL.size_of(descriptor)
+    allocate(descriptor, offset, length)
+    if old_size is not None and LINK.disk_revision >= 2:
+        JOURNAL.track_truncation(fstat(descriptor).st_ino, max(old_size, offset + length), old_size)
 
 
 class _Map(mmap.mmap):
@@ -210,9 +242,18 @@ class _Map(mmap.mmap):
             if not flags or flags & vars(mmap)["MS_SYNC"]:  # Python 3.15 added the flags
                 JOURNAL.sync(self._inodes)
 
+    def resize(self, newsize: int, /) -> None:
+        old_size = self.size() if self._inodes else None
+        super().resize(newsize)
+        if LINK.disk_revision >= 2:
+            for inode in self._inodes:
+                JOURNAL.track_truncation(inode, self.size(), old_size)
+
 
 def install() -> None:
-    patch(os, fsync=fsync, fdatasync=fsync, sync=lambda: JOURNAL.sync(is_global=True))
+    patch(os, fsync=fsync, fdatasync=_fdatasync, sync=lambda: JOURNAL.sync(is_global=True))
+    if allocate := getattr(os, "posix_fallocate", None):  # not on macOS
+        patch(os, posix_fallocate=partial(_allocate, allocate))
     patch(mmap, mmap=_Map)
     on_event("ctypes.dlsym", JOURNAL.on_c_symbol)
     LINK.handlers["synced"] = JOURNAL.complete

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Any, Final
+from typing import Any, Final, Protocol, runtime_checkable
 
 from ....impl.node import Key
 from ...plan import Fault
@@ -104,8 +104,22 @@ def _fault_rng(machine: Machine, fault: Fault) -> SeededRng:
     return SeededRng(stream(kernel.plan.seed, fault.fault, f"{machine.name}@{kernel.now}"))
 
 
+@runtime_checkable
+class HostWithFiles(Protocol):
+    """A `Host` whose nodes keep their data in files that it can damage."""
+
+    def rot(self, node: str, rate: float, rng: SeededRng) -> bool:
+        """Damage the files of a node that is down, and return whether there was one."""
+        ...
+
+
 def _rot(machine: Machine, fault: Fault, rng: SeededRng) -> None:
-    if machine.disk.rot(fault.rate, rng):
+    host = machine.kernel.variant.host
+    if isinstance(host, HostWithFiles):
+        is_damaged = host.rot(machine.name, fault.rate, rng)
+    else:
+        is_damaged = bool(machine.disk.rot(fault.rate, rng))
+    if is_damaged:
         machine.kernel.fire(fault.fault)
 
 

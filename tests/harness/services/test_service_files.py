@@ -232,13 +232,58 @@ def test_only_an_unsynced_truncation_tears_a_sector(steps, revision, texts):
     assert {survivors(*synced, *steps, seed=seed, **options)["a"] for seed in range(12)} == texts
 
 
+@pytest.mark.parametrize(
+    ("steps", "revision", "name"),
+    [
+        pytest.param([["write", "a", "2", "r+"], ["sync_data", "a"]], 2, "old", id="overwrite"),
+        pytest.param([["write", "a", "2", "r+"], ["sync_data", "a"]], 1, "new", id="older plan"),
+        pytest.param([["write", "a", "2", "r+"], ["sync", "a"]], 2, "new", id="fsync also writes the time"),
+        pytest.param([["write", "a", "2", "a"], ["sync_data", "a"]], 2, "new", id="append"),
+        pytest.param([["write", "a", "2", "w"], ["sync_data", "a"]], 2, "new", id="truncation"),
+        pytest.param([["write", "hole", "2", "r+"], ["sync_data", "hole"]], 2, "new", id="allocation"),
+        pytest.param([["sync_data", "new"]], 2, "new", id="its own name"),
+        pytest.param([["sync_data", "."]], 2, "new", id="directory"),
+        pytest.param([["sync_data", "a"], ["sync", "."]], 2, "new", id="a later sync"),
+    ],
+)
+@pytest.mark.sampled
+def test_a_rename_is_durable_after_a_sync_that_needs_metadata(steps, revision, name):
+    before = ["write", "a", "1"], ["write", "old", "1"], ["write", "hole", "\0"], ["os.sync"], ["rename", "old", "new"]
+    assert survivors(*before, *steps, disk_revision=revision).keys() == {"a", "hole", name}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("steps", "texts"),
+    [
+        pytest.param([["os.truncate", "a", 5]], {"1", "1\0\0\0\0"}, id="truncate"),
+        pytest.param(
+            [["allocate", "a", 4], ["write", "a", "234", "r+"]], {"1", "2", "1\0\0\0", "234\0"}, id="allocate"
+        ),
+        pytest.param([["resize_map", "a", 4], ["write", "a", "234", "r+"]], {"1", "2", "1\0\0\0", "234\0"}, id="mmap"),
+        pytest.param([["write", "a", "2", "a"], ["os.truncate", "a", 2]], {"1", "12"}, id="to the same size"),
+    ],
+)
+def test_a_size_changes_in_one_step(steps, texts):
+    options = {"faults": [Fault(fault="torn", at_ns=0)], "disk_revision": 2}
+    found = {survivors(["write", "a", "1"], ["sync", "a"], *steps, seed=seed, **options)["a"] for seed in range(8)}
+    assert len(found) > 1
+    assert found <= texts
+
+
+def test_a_fault_can_wait_for_a_sync_of_changed_data():
+    crash = Fault(fault="crash", on=Occurrence("n1", "dirty_sync", 2), undo_after_ns=SECOND)
+    steps = [["write", "a", "1", "a"], ["sync", "a"], ["sync", "a"], ["write", "b", ""], ["sync", "."]] * 2
+    assert survivors(*steps, faults=[crash], disk_revision=2) == {"a": "1", "b": ""}
+
+
 def test_a_wipe_removes_synced_files():
     assert survivors(["save", None], crash="wipe") == {}
 
 
 def test_a_sync_copies_only_the_end_of_a_log(monkeypatch):
     sent, begin = [], Folder.begin_sync
-    monkeypatch.setattr(Folder, "begin_sync", lambda self, tree, tails: (sent.extend(tails), begin(self, tree, tails)))
+    monkeypatch.setattr(Folder, "begin_sync", lambda self, *sync: (sent.extend(sync[1]), begin(self, *sync))[1])
     run([["write", "a", "1", "a"], ["sync", "a"]] * 5)
     assert [data for *_, data in sent] == [b"1"] * 5
 

@@ -154,7 +154,13 @@ def _allocate(number: int, mode: int, offset: int, length: int) -> None:
         os.ftruncate(descriptor, offset + length)
 
 
-@system_call("fsync", "fdatasync")
+@system_call("fdatasync")
+def _fdatasync(number: int) -> None:
+    if is_synced := begin_fsync(lookup_file(number).descriptor, is_data_only=True):
+        raise Blocked(is_synced, lambda: 0)
+
+
+@system_call("fsync")
 def _fsync(number: int) -> None:
     if is_synced := begin_fsync(lookup_file(number).descriptor):
         raise Blocked(is_synced, lambda: 0)

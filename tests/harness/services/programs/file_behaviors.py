@@ -23,6 +23,22 @@ def sync(name):
     os.close(descriptor)
 
 
+def sync_data(name):
+    descriptor = os.open(name, os.O_RDONLY)
+    os.fdatasync(descriptor)
+    os.close(descriptor)
+
+
+def allocate(name, size):
+    with Path(name).open("r+b") as file:
+        os.posix_fallocate(file.fileno(), 0, size)
+
+
+def resize_map(name, size):
+    with Path(name).open("r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
+        memory.resize(size)
+
+
 def write(name, text, mode="w", *, flushes=True, syncs=False):
     with Path(name).open(mode) as file:
         file.write(text)
