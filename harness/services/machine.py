@@ -39,7 +39,7 @@ class Machine:
       edge-triggered and one-shot) and `selectors`. `n1` is 10.0.0.1, and `c0` is 10.0.1.1. Other names and addresses
       fail as on an isolated network.
     - `fsync`, `fdatasync`, `os.sync`, `O_SYNC`, `O_DSYNC`, `mmap.flush` and `sqlite3` sync files, and other threads
-      usually run on. `flock` and SQLite's busy timeout wait in virtual time. Listings are sorted, and file times and
+      usually run on. `flock` and SQLite's busy timeout wait in virtual time. Listings follow the seed, and file times and
       inode numbers are simulated.
     - The date starts in September 2020, in UTC. A lock operation, clock reading or socket call takes 1 µs, so polling
       loops let time pass. The seed decides when threads switch, including those of `_thread`. On some nodes, they also
@@ -55,9 +55,9 @@ class Machine:
     - A process that is killed or exits closes its connections, and its ports refuse new ones. A dead machine is silent.
     - A crash runs no `finally` block, `atexit` function or buffer flush. After a power
       loss, a file has the contents of its last completed sync, or is empty, and names are as of the machine's last
-      completed sync of any file. `torn` keeps all or none of the later changes to names. A real kernel writes unsynced
-      changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the removal of its
-      journal, so its last commit can be rolled back.
+      completed sync that changed metadata. `torn` keeps all or none of the later changes to names. A real kernel writes
+      unsynced changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the
+      removal of its journal, so its last commit can be rolled back.
     - If C code other than `sqlite3` writes a file, a power loss keeps that file whole, and all names too. If Python
       creates a file and a C extension syncs it, only SQLite, GDBM, Berkeley DB and LMDB are recognized, by their
       headers. Do not use `power-loss` with other such files.
