@@ -93,7 +93,7 @@ class PlannedOperation(msgspec.Struct, frozen=True, omit_defaults=True):
             of that action, with a result other than false, that it has not yet tried to undo.
         probe: Marks an attempt in the phase `probes`, which begins when all other operations have ended. A "retry" is
             made only after a failed attempt. If all attempts at one probe fail, the client skips the later probes.
-        attempt_of: If positive, the operations with this number are attempts at one write, by any clients. The
+        attempt_of: If positive, the operations with this number are attempts at one call, by any clients. The
             simulator skips those that begin after one of them has succeeded, with a result other than false.
     """
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count, cycle, product
 from operator import attrgetter
 from typing import Any, Final
@@ -144,8 +144,25 @@ def draw_operations(
     planned = [each for each in planned if each.at_ns <= stage.quiet_ns]
     if isinstance(workload_for(model, actions), BlockingQueueWorkload):
         planned += _refill(workload, clients[0], stage)
-    planned += _final_reads(workload, attempts, stage, rng, has_new_clients=compares_nodes)
+    final_reads = _final_reads(workload, attempts, stage, rng, has_new_clients=compares_nodes)
+    if opening and isinstance(workload, CellWorkload) and not compares_nodes:
+        final_reads = _until_first_success(final_reads, planned)
+    planned += list(final_reads)
     return planned + _final_writes(workload, clients[0], stage) if has_final_writes else planned
+
+
+def _until_first_success(
+    final_reads: Iterable[PlannedOperation], steps: Sequence[PlannedOperation]
+) -> Iterator[PlannedOperation]:
+    """Let one success end the reads of each key that no step uses. Those of the opening would double a run's cost."""
+    used = {each.key for each in steps}
+    first = 1 + max((each.attempt_of for each in steps), default=0)
+    numbers: dict[object, int] = {}
+    for each in final_reads:
+        if each.key in used or each.key is None:
+            yield each
+        else:
+            yield replace(each, attempt_of=numbers.setdefault(each.key, first + len(numbers)))
 
 
 def _draw_random_steps(

@@ -39,6 +39,15 @@ def test_other_calls_and_faults_follow_the_opening(seed):
     assert {each.argument for each in opening} & {each.argument for each in later} == {None}
 
 
+def test_one_success_ends_the_final_reads_of_a_key_that_only_the_opening_wrote():
+    system = service_module(f"{FILE}:STORE").SYSTEM
+    plan = draw_plan(system, workload="service", profile="delay", seed=19)
+    operations = run_plan(plan, system).evidence.history.operations
+    planned = [each for each in plan.operations if each.key == "f1" and each.at_ns >= plan.phases.final_ns]
+    invoked = [each for each in operations if each.key == "f1" and each.invoked_ns >= plan.phases.final_ns]
+    assert (len(planned), len(invoked)) == (3, 1)
+
+
 @pytest.mark.parametrize(
     ("name", "remedy"), [("STORE", "set the service's `actions`"), ("OWN_WORKLOAD", "extend the service's `workload`")]
 )
