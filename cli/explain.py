@@ -48,8 +48,8 @@ def explain(
         str,
         Argument(
             autocompletion=_complete_name,
-            help="A consistency model or family, an anomaly such as G-single, a term of the guide such as vector-clocks, "
-            "or any name from `upheld list`.",
+            help="A consistency model or family, an anomaly such as G-single, a term of the guide such as "
+            "vector-clocks, or any name from `upheld list`.",
         ),
     ],
 ) -> Status:

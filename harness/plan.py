@@ -429,8 +429,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             operation follows the faults and the phase that begin at the same instant, and an executable that sleeps
             for a duration does so for at least 1 ms.
             Also with 2, the order of a listing follows the seed, each boot of a machine gives its monotonic clock a new
-            origin, `file_change` counts from readiness, the dynamic linker's cache has a fixed size, and endless writes
-            meet a limit.
+            origin, the nodes' wall clocks differ by microseconds, `file_change` counts from readiness, the dynamic
+            linker's cache has a fixed size, and endless writes meet a limit.
             The script of a suite has 2 if its client is the user's.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.

@@ -30,7 +30,7 @@ CALL_CHECKSUM: Final = "calls"
 """A diagnostic of a run with a full trace. The facts are the number of an executable's system calls, and their checksum."""
 
 EARLY_DEADLINE: Final = "early-deadline"
-"""A diagnostic that no run records. The shrinker adds it, to ask what would fail if the recovery deadline had passed."""
+"""A diagnostic that no run records. The shrinker adds it, to ask what would fail at the recovery deadline."""
 
 TRANSPORT: Final = ("send", "deliver", "drop", "timer", *SERVICE_KINDS)
 """The note kinds that only a full trace has. `FACTS` lists their fields."""

@@ -70,7 +70,7 @@ OPTIONS: Final = {
 PRECOMPILED_PACKAGES: Final = (
     "checkers", "claims", "cli", "harness", "histories", "impl", "native", "platforms", "reports", "specs", "usercode",
 )  # fmt: skip
-"""The packages whose assertions no user needs rewritten. The contracts in `testing` report their failures by `assert`."""
+"""The packages whose assertions no user needs rewritten. The contracts in `testing` fail by `assert`."""
 
 
 class _PrecompiledFinder:

@@ -68,7 +68,8 @@ class ServesAfterHeal(BoundedLiveness):
         explanation = (
             headline,
             *(
-                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: {format_with_error(each)}"
+                f"  at {milliseconds(each.invoked_ns or 0)}, sent to {each.node or 'any node'}: "
+                f"{format_with_error(each)}"
                 for each in failed[:5]
             ),
             f"A connected majority must serve requests within {milliseconds(deadline.bound_ns)}.",

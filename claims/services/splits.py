@@ -14,8 +14,8 @@ from ...harness.services.transport import splits_writes
 from ...harness.simulator.run import Run
 
 SPLIT_HINT: Final = (
-    "This run passes if no TCP write arrives in two parts. Check that the code reads until a message is complete. "
-    "To look for other bugs first, set `split_writes=False`."
+    "This run passes if no TCP write arrives in two parts. Check that the code reads until a message is complete; "
+    "if it does, only the timing matters. To look for other bugs first, set `split_writes=False`."
 )
 
 

@@ -4,8 +4,9 @@ A pass needs the check, and so does shrinking, because the check explains a nond
 process, which is slow, so it is submitted only after the first seeds or the first failure, and one job checks many groups.
 If that job is killed, each of its groups is checked again alone, with more time.
 
-The runs of a service are slow, so its check waits for the end of the campaign, unless that has a time limit. Its failures do not wait for it: the
-shrunk run is repeated in a fresh process instead, which makes the check needless if no claim can pass.
+The runs of a service are slow, so its check waits for the end of the campaign, unless that has a time limit. Its
+failures do not wait for it: the shrunk run is repeated in a fresh process instead, which makes the check needless if no
+claim can pass.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Chooses the runs that a command saves, and when to announce and shrink them. `explainer.py` schedules that work.
 
-A failure is saved and then announced as soon as it is found. Except for a service, shrinking waits for the determinism check.
-`Policy.reports` selects the failures in one of three ways:
+A failure is saved and then announced as soon as it is found. Except for a service, shrinking waits for the determinism
+check. `Policy.reports` selects the failures in one of three ways:
 
 - `leading`: each that is more specific than all before it. A required claim goes before an optional one. The last of them
   is shrunk after the last round.

@@ -4,8 +4,8 @@ A worker shrinks a failure in slices. Each slice returns the smallest run so far
 is lost if the worker is stopped. The worker keeps the paused search for the next slice. If another worker gets that
 slice, it repeats the search from the start; the search is deterministic, so the result does not depend on the slices.
 
-Recording steps is slow, so only the last slice does it. The same holds for the full trace of a service. If shrinking ends
-before that, `reproduce_failure` adds them.
+Recording steps is slow, so only the last slice does it. The same holds for the full trace of a service. If shrinking
+ends before that, `reproduce_failure` adds them.
 """
 
 from __future__ import annotations

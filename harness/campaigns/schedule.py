@@ -10,8 +10,8 @@ The corpus runs first, then the saved failures, the probes of services, and the 
 - in lockstep, for `run --keep-going` and its results file;
 - by turns, for `--search-for`.
 
-A campaign without probes is calibrated just before the first seed that needs it. The plans that fail there are repeated in full after that
-round of seeds.
+A campaign without probes is calibrated just before the first seed that needs it. The plans that fail there are
+repeated in full after that round of seeds.
 """
 
 from __future__ import annotations

@@ -44,7 +44,7 @@ REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 
 ISOLATED_EXIT: Final = "isolated-exit"
-"""A process ended by itself before it had listened, connected or sent anything, so no other machine can have caused that."""
+"""A process ended by itself before it had used the network, so no other machine can have caused that."""
 
 UNREADY: Final = "unready"
 """The facts are the node for which the cluster is waiting, or "", and the reason. Both are "" once it is ready."""

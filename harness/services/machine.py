@@ -39,8 +39,8 @@ class Machine:
       edge-triggered and one-shot) and `selectors`. `n1` is 10.0.0.1, and `c0` is 10.0.1.1. Other names and addresses
       fail as on an isolated network.
     - `fsync`, `fdatasync`, `os.sync`, `O_SYNC`, `O_DSYNC`, `mmap.flush` and `sqlite3` sync files, and other threads
-      usually run on. `flock` and SQLite's busy timeout wait in virtual time. Listings follow the seed, and file times and
-      inode numbers are simulated.
+      usually run on. `flock` and SQLite's busy timeout wait in virtual time. Listings follow the seed, and file times
+      and inode numbers are simulated.
     - The date starts in September 2020, in UTC. A lock operation, clock reading or socket call takes 1 µs, so polling
       loops let time pass. The seed decides when threads switch, including those of `_thread`. On some nodes, they also
       stall for up to 30 ms where they can switch.

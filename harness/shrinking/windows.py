@@ -60,7 +60,7 @@ def _is_much_shorter(candidate: Plan, failure: Failure) -> bool:
 
 
 def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterator[Span]:
-    """Yield single outages that are likely to be the cause, then all from there to the failure, and then earlier ones."""
+    """Yield the outages that are the likeliest cause, then all from there to the failure, and then earlier ones."""
     spans = sorted(each.span for each in outages)
     pivot = _find_pivot(failure)
     if pivot is None:

@@ -134,7 +134,7 @@ UNITS: Final = (10, 20)
 
 @runtime_checkable
 class TurnTakingWorkload(Protocol):
-    """A `PlanningWorkload` whose `adjust` draws all of `turns` and `classic-outages`, where operations follow faults."""
+    """A `PlanningWorkload` whose `adjust` draws all of `turns` and `classic-outages`, where calls follow faults."""
 
     def finish_styled(self, plan: Plan, /) -> Plan:
         """Return the plan to run, given one that has all the faults of its style."""

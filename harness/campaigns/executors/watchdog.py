@@ -4,9 +4,9 @@ The two share a file, which outlives a killed worker:
 
     position of the seed (see `worker`) | request flag | size of the plan | progress | plan | stacks, appended
 
-The worker copies each plan there before it runs. A thread in the worker keeps the progress up to date. It also polls the
-flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it keeps
-postponing a timer of `faulthandler`, which then appends the stacks instead.
+The worker copies each plan there before it runs. A thread in the worker keeps the progress up to date. It also polls
+the flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it
+keeps postponing a timer of `faulthandler`, which then appends the stacks instead.
 
 A run cannot notice any of this. `faulthandler` takes no reference to a frame, so no object lives longer. The thread
 starts before the first run, and the determinism guards apply only to the thread of a run.

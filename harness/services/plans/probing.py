@@ -6,8 +6,8 @@ comes from what clients see after the start, and after the restart of a node.
 Each probe polls the service in one run, and stops when it has its answer. If the service never becomes ready in that way,
 for example because an early request broke a client, it is started afresh after longer and longer waits.
 
-A node that exits at its start may be waiting for a peer, or for some time to pass. If it has not used the network, it cannot
-be waiting for a peer. It then gets its time in a run without the other nodes, which costs little.
+A node that exits at its start may be waiting for a peer, or for some time to pass. If it has not used the network, it
+cannot be waiting for a peer. It then gets its time in a run without the other nodes, which costs little.
 """
 
 from __future__ import annotations

@@ -84,6 +84,7 @@ class Failures:
         """Refuse a loop that the watchdog has stopped."""
         place = f"{self._locate(STUB.read_frame().get(RIP))}: thread {_name_thread(TASKS.current)}"
         advice = "threads switch only at system calls, so if it spins, make it sleep or yield, or use `upheld live`"
+        advice += ". A program from an old release of Go may need GOMAXPROCS=1 in its command"
         LINK.end("refused", f"{place} computed for too long without a system call; {advice}")
 
     def _on_signal(self, number: int, *, is_first: bool) -> None:
