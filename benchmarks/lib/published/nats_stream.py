@@ -8,6 +8,7 @@ import json
 import socket
 from base64 import b64decode
 from typing import Any, BinaryIO
+from uuid import uuid4
 
 from upheld import Call, Server, Service
 
@@ -22,7 +23,7 @@ jetstream { store_dir: data, sync_interval: always }
 cluster { name: c, listen: {host}:6222, routes: [nats://{n1.host}:6222, nats://{n2.host}:6222, nats://{n3.host}:6222] }
 """
 # With `no_responders`, the server refuses a request for an absent stream at once, by a message with headers.
-GREETING = 'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\nSUB i.* 1\r\n'
+GREETING = 'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\n'
 
 
 def read_reply(lines: BinaryIO) -> Any:
@@ -37,10 +38,11 @@ def read_reply(lines: BinaryIO) -> Any:
 
 def request_all(server: Server, subject: str, bodies: list[Any]) -> list[Any]:
     """Publish all bodies on one connection, and return the replies in the order of their arrival."""
-    text = GREETING
+    inbox = uuid4().hex  # every subscriber of a subject gets its messages, so each connection needs its own
+    text = f"{GREETING}SUB {inbox}.* 1\r\n"
     for number, body in enumerate(bodies):
         payload = json.dumps(body)
-        text += f"PUB {subject} i.{number} {len(payload)}\r\n{payload}\r\n"
+        text += f"PUB {subject} {inbox}.{number} {len(payload)}\r\n{payload}\r\n"
     with socket.create_connection((server.host, server.port)) as connection, connection.makefile("rb") as lines:
         connection.sendall(text.encode())
         return [read_reply(lines) for _ in bodies]

@@ -31,21 +31,23 @@ def read_reply(replies: BinaryIO) -> Any:
 
 
 def ask(call: Call, server: Server) -> list[int] | None:
-    """Read a set, or add to it and wait for the sync."""
+    """Read a set or add to it, and wait for the sync."""
     with socket.create_connection((server.host, server.port)) as connection, connection.makefile("rb") as replies:
 
         def execute(command: str) -> Any:
             connection.sendall(f"{command}\r\n".encode())
             return read_reply(replies)
 
+        members = None
         if call.action == "read":
-            return execute(f"SMEMBERS {call.key}")
-        # WAITAOF covers the earlier writes of the same connection.
-        execute(f"SADD {call.key} {call.argument}")
-        local_syncs, _ = execute("WAITAOF 1 0 0")
+            members = execute(f"SMEMBERS {call.key}")
+            execute("INCR reads")  # a read may see an element that is not synced yet, so it waits for a later write
+        else:
+            execute(f"SADD {call.key} {call.argument}")
+        local_syncs, _ = execute("WAITAOF 1 0 0")  # it covers the earlier writes of the same connection
     if local_syncs != 1:
         raise RuntimeError("WAITAOF returned without a sync")
-    return None
+    return members
 
 
 SERVICE = Service.from_command(
