@@ -22,6 +22,7 @@ listen: {host}:4222
 jetstream { store_dir: data, sync_interval: always }
 cluster { name: c, listen: {host}:6222, routes: [nats://{n1.host}:6222, nats://{n2.host}:6222, nats://{n3.host}:6222] }
 """
+TIMEOUT_S = 5  # while a stream has no leader, a request may be dropped without a reply
 # With `no_responders`, the server refuses a request for an absent stream at once, by a message with headers.
 GREETING = 'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\n'
 
@@ -43,7 +44,8 @@ def request_all(server: Server, subject: str, bodies: list[Any]) -> list[Any]:
     for number, body in enumerate(bodies):
         payload = json.dumps(body)
         text += f"PUB {subject} {inbox}.{number} {len(payload)}\r\n{payload}\r\n"
-    with socket.create_connection((server.host, server.port)) as connection, connection.makefile("rb") as lines:
+    address = server.host, server.port
+    with socket.create_connection(address, TIMEOUT_S) as connection, connection.makefile("rb") as lines:
         connection.sendall(text.encode())
         return [read_reply(lines) for _ in bodies]
 
