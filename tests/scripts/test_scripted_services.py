@@ -280,4 +280,4 @@ def test_a_long_script_is_saved_with_its_traffic(upheld, monkeypatch, tmp_path):
     with cluster_of("SINGLE") as cluster:
         cluster.call("put", "x", 1)
         folder = cluster.save(tmp_path)
-    assert "connect to port" in upheld("show", folder).out
+    assert "UDP to port 7000" in upheld("show", folder).out

@@ -57,7 +57,7 @@ def start_from_file(machine):
 
 
 def write_only_early(machine, call):
-    if call.action == "write" and time.monotonic() > 1001.5:
+    if call.action == "write" and time.time() - 1_600_000_000 > 1.5:
         raise PermissionError
     return perform(machine, call)
 

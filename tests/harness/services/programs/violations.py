@@ -374,7 +374,7 @@ STOPS_GET, STOPS_PUT, STOPS_DELETE, STOPS_CAS = (
 
 def perform_after_repair(machine, call):
     """Refuse writes from within the fault phase until shortly before the earliest recovery deadline."""
-    if call.action == "write" and 1001.5 < time.monotonic() < 1011.9:
+    if call.action == "write" and 1.5 < time.time() - 1_600_000_000 < 11.9:
         raise PermissionError
     return perform(machine, call)
 
