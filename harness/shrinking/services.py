@@ -18,6 +18,7 @@ from .counterexample import (
     keep_counterexample,
     keep_counterexample_and_trigger,
     keep_one_trigger,
+    reduce_long_counterexample,
     remove_other_operations,
     remove_quarters_of_operations,
 )
@@ -100,7 +101,12 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
 
 
 CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_counterexample, keep_one_trigger)
-REMOVAL_PASSES: Final = (remove_quarters_of_operations, remove_few_faults, remove_other_operations)
+REMOVAL_PASSES: Final = (
+    remove_quarters_of_operations,
+    remove_few_faults,
+    reduce_long_counterexample,
+    remove_other_operations,
+)
 POLISHING_PASSES: Final = (
     remove_idle_time,
     shorten_counterexample,
