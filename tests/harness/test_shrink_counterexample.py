@@ -89,3 +89,16 @@ def test_a_small_plan_takes_few_replays():
     thorough = shrink(reproduce(PLAN), reproduce, strategies=THOROUGH_SERVICE_STRATEGIES)
     assert quick.plan.size == thorough.plan.size == (2, 1)
     assert quick.replays <= 30 < thorough.replays
+
+
+def test_a_counterexample_with_all_earlier_operations_shrinks_without_polishing():
+    def reproduce_with_all(plan):
+        failure = reproduce(plan)
+        if failure is None:
+            return None
+        everything = frozenset(each.invocation for each in failure.run.evidence.history.operations)
+        return Failure(failure.run, failure.at_ns, counterexample=everything)
+
+    plan = replace(PLAN, faults=(crash_at_sync(1),))
+    shrunk = shrink(reproduce_with_all(plan), reproduce_with_all, strategies=SERVICE_STRATEGIES[:1])
+    assert [each.argument for each in shrunk.plan.operations] == [each.argument for each in NEEDED]
