@@ -166,7 +166,7 @@ class ServiceChecker:
         elif groups:
             client, unserved = next(iter(groups.items()))
             problem = f"for {client}, {describe_unread(unserved)}"
-        elif unserved := find_silent([*final, *redirected]):
+        elif unserved := find_silent([*final, *redirected], evidence.diagnostics):
             problem, groups, nodes = describe_silent(unserved), {None: unserved}, [str(unserved[0].node)]
         elif unserved := find_unserved_probe(probes):
             problem = describe_unread(unserved)

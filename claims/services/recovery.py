@@ -21,7 +21,14 @@ from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fi
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
-from ...harness.services.diagnostics import NO_ANSWER, client_state, count_pooled, describe_waiting, machine_of
+from ...harness.services.diagnostics import (
+    NO_ANSWER,
+    client_state,
+    count_pooled,
+    describe_waiting,
+    is_unanswered,
+    machine_of,
+)
 from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
 from ...histories.errors import UsageError
@@ -239,13 +246,11 @@ def find_crash_loop(evidence: Evidence) -> Anomaly | None:
     return None
 
 
-def find_silent(final: Sequence[Operation]) -> list[Operation]:
+def find_silent(final: Sequence[Operation], diagnostics: Sequence[Note] = ()) -> list[Operation]:
     """Return the final operations of a node that answered none of them, not even with an error."""
     for node in sorted({str(each.node) for each in final}):
         sent = [each for each in final if each.node == node]
-        if sent and all(
-            each.outcome is not Kind.OK and NO_ANSWER.search(str(each.error or "timeout")) for each in sent
-        ):
+        if sent and all(is_unanswered(each, diagnostics) for each in sent):
             return sent
     return []
 

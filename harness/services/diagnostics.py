@@ -7,9 +7,10 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any, Final, NamedTuple
 
-from ...histories.event import Operation
+from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.session_names import client_of_session
+from ...histories.trace import Note
 from ..programs.go.deadlocks import select_suspects
 from .localhost import describe_misdialed
 
@@ -30,6 +31,9 @@ INVARIANT_CALLED: Final = "invariant-called"
 
 TIMED_OUT: Final = "timed-out"
 """A client's state when its operation timed out. The facts are the fields of `ClientState`."""
+
+DISCONNECTED: Final = "disconnected"
+"""A client's operation failed after a node had closed or reset a connection, and no node had sent it any data."""
 
 CONNECTED: Final = "connected"
 """The fact is the number of connections that a machine has open, when a new one of its own makes that the most so far."""
@@ -93,6 +97,16 @@ def client_state(operation: Operation, evidence: Evidence) -> ClientState:
     wanted = TIMED_OUT, machine_of(operation), operation.completed_ns
     facts: Any = next((each.facts for each in evidence.diagnostics if (each.kind, each.node, each.time) == wanted), ())
     return ClientState(*facts)
+
+
+def is_unanswered(operation: Operation, diagnostics: Sequence[Note]) -> bool:
+    """Return whether an operation failed without a reply from any node. A reply that declines it is an answer."""
+    if operation.outcome is Kind.OK:
+        return False
+    if NO_ANSWER.search(str(operation.error or "timeout")):
+        return True
+    disconnects = (each for each in diagnostics if each.kind == DISCONNECTED)
+    return any((each.node, each.time) == (machine_of(operation), operation.completed_ns) for each in disconnects)
 
 
 def count_pooled(client: str, evidence: Evidence, *, before_ns: int) -> int:

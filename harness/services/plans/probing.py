@@ -33,7 +33,7 @@ from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
-from ..diagnostics import NO_ANSWER, describe_unreachable, describe_waiting
+from ..diagnostics import describe_unreachable, describe_waiting, is_unanswered
 from ..host import ServiceHost
 from ..output import quote_first_process
 from ..transport import splits_writes
@@ -186,14 +186,13 @@ class Probe:
         """
         crash = Fault(fault="crash", nodes=(restarted,), at_ns=timing.startup_ns, undo_after_ns=DOWNTIME_NS)
         up_ns = timing.startup_ns + DOWNTIME_NS
-        answering = {each.node for each in self.startup.evidence.history.operations if _is_answered(each)}
+        answering = {each.node for each in _answered(self.startup.evidence)}
 
         def milestones_ns(evidence: Evidence) -> list[int | None]:
             written = _succeeded(evidence)
             awaited = [written]
             if restarted in answering:
-                answered = filter(_is_answered, evidence.history.operations)
-                awaited.append([each for each in answered if each.node == restarted])
+                awaited.append([each for each in _answered(evidence) if each.node == restarted])
             if is_patient:
                 awaited += [[each for each in written if each.node == node] for node in self._serving]
             return [min((each.completed_ns or 0 for each in group), default=None) for group in awaited]
@@ -380,5 +379,5 @@ def _succeeded(evidence: Evidence) -> list[Operation]:
     return [each for each in evidence.history.operations if each.outcome is Kind.OK]
 
 
-def _is_answered(operation: Operation) -> bool:
-    return operation.outcome is Kind.OK or not NO_ANSWER.search(str(operation.error or "timeout"))
+def _answered(evidence: Evidence) -> list[Operation]:
+    return [each for each in evidence.history.operations if not is_unanswered(each, evidence.diagnostics)]

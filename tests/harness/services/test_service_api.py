@@ -105,6 +105,14 @@ def test_a_service_that_stays_dead_is_undecided(check):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("name", "status"), [("DECLINING", 0), ("MUTE", 1)])
+def test_a_connection_that_is_closed_without_a_reply_is_no_answer(upheld, name, status):
+    service = f"{FILE.with_name('closing_standby.py')}:{name}"
+    result = upheld("run", service, "--executor", "inline", "--runs", "2", "-k", "--no-shrink")
+    assert result.status == status, result.out + result.err
+
+
+@pytest.mark.slow
 def test_a_node_that_hangs_is_undecided_and_the_run_is_saved(upheld):
     result = upheld("run", f"{FILE}:HUNG_STANDBY", "--engine", "inline", "--seed", "1", "--runs", "1")
     assert result.status == 3
