@@ -154,8 +154,8 @@ class Ranking:
 
         Warnings come first, and so do the lines of the machines that are involved.
         """
-        last_words = self._find_last_words()
-        last_shapes = {self._shapes[index] for index in last_words}
+        exit_lines = self._find_exit_lines()
+        exit_shapes = {self._shapes[index] for index in exit_lines}
         startup = self._find_startup_output()
         usual = {(self._entries[index].machine, self._shapes[index]) for index in startup}
         usual_anywhere = {shape for _, shape in usual}
@@ -166,11 +166,11 @@ class Ranking:
                 restarted_ns[entry.machine] = entry.time_ns
             if entry.kind != "output" or not entry.text:
                 continue
-            if index in last_words:
-                yield Candidate(index, index, last_words[index])
+            if index in exit_lines:
+                yield Candidate(index, index, exit_lines[index])
                 continue
             shape = self._shapes[index]
-            if shape in last_shapes:  # a crash loop repeats its traceback
+            if shape in exit_shapes:  # a crash loop repeats its traceback
                 continue
             is_restarting = entry.machine in restarted_ns and entry.time_ns < restarted_ns[entry.machine] + STARTUP_NS
             if (entry.machine, shape) not in usual:
@@ -202,7 +202,7 @@ class Ranking:
                 indices.add(index)
         return indices
 
-    def _find_last_words(self) -> dict[int, int]:
+    def _find_exit_lines(self) -> dict[int, int]:
         """Return the penalty of each line that a node printed as it first ended by itself, such as a traceback.
 
         The penalties are negative. The cause is at one end of a long dump, so the lines in its middle come last.

@@ -6,8 +6,10 @@ A plan has one of these outages. Consecutive plans of the style rotate among tho
 - A node gets a write that it cannot replicate, and is read before and after the failover.
 - A node loses power after a write, and then forms a majority with nodes that missed that write.
 
-Most plans end with a *blackout*, in which all nodes are killed or lose power right after a write. It takes almost no
-time, because the recovery phase follows in any case. If the service allows only crashes, that is the whole plan.
+Most plans end with a crash of all nodes right after a write. It takes almost no time, because the recovery phase
+follows in any case. With slow disks and power losses, that write's sync may still be in flight, and the write is read
+before the crash. With resets, the other plans end with a write whose reply is lost, so that its client may repeat it.
+A single node gets only these endings.
 
 The leader is unknown, so the first two outages happen twice, to different victims. The first node is always among the
 first victims, because it is the first leader of many systems. `turns` finds deeper bugs, at a higher cost.
@@ -20,6 +22,7 @@ from typing import Final
 
 from ...plan import Fault
 from ...styles import count_classic_seeds
+from ..transport import RETRANSMIT_MIN_NS
 from .turns import FAILOVER_PERCENT, Turns
 
 LONG_SLEEP_PERCENT: Final = (300, 400)
@@ -41,11 +44,15 @@ class ClassicOutages(Turns):
         if outages:
             add_outage = outages[count_classic_seeds(self._seed) % len(outages)]
             at_ns = add_outage(at_ns)
-        elif not self._crashable:  # a single node can still lose its clients
+        crashes_all = bool(self._crashable) and (not outages or self._rng.happens(2, 3))
+        can_lose_reply = "resets" in self._fault_settings and "partition" in self._kinds
+        if can_lose_reply and not (outages and crashes_all):
+            at_ns = self._add_lost_reply(at_ns)
+        elif not outages and not crashes_all:  # a single node can still lose its clients
             victims = self._nodes[:1]
             at_ns, _ = self._add_turn(victims, self._begin_turn(victims), at_ns, is_last=True)
-        if self._crashable and (not outages or self._rng.happens(2, 3)):
-            at_ns = self._add_blackout(at_ns)
+        if crashes_all:
+            at_ns = self._add_crash_of_all(at_ns)
         return at_ns
 
     def _list_outages(self) -> list[Callable[[int], int]]:
@@ -56,7 +63,7 @@ class ClassicOutages(Turns):
         if len(self._nodes) > 1 and "partition" in self._kinds:
             outages.append(self._add_unreplicated_writes)
         if len(self._nodes) > 2 and "partition" in self._kinds and self._crashable:
-            outages.append(self._add_amnesia)
+            outages.append(self._add_forgotten_write)
         return outages
 
     def _add_sleeps(self, at_ns: int) -> int:
@@ -97,7 +104,7 @@ class ClassicOutages(Turns):
             self._subject += 1  # the next write must not hide what becomes of this one
         return end_ns
 
-    def _add_amnesia(self, at_ns: int) -> int:
+    def _add_forgotten_write(self, at_ns: int) -> int:
         """Let a bare majority acknowledge a write. Those of it that do not crash then drop out."""
         step_ns = self.step_ns
         nodes = sorted(self._rng.shuffled(self._nodes), key=self._crashable.__contains__)
@@ -121,12 +128,35 @@ class ClassicOutages(Turns):
         self._write(majority, read_ns + step_ns)  # it may take the place of the lost one in a log
         return end_ns
 
-    def _add_blackout(self, at_ns: int) -> int:
+    def _add_lost_reply(self, at_ns: int) -> int:
+        """Drop the reply to a write, which resets its connection. A repetition would undo the write that follows."""
         self._begin_turn(())
         self._subject += 1
         at_ns = self._add_first_write(at_ns)
-        self._write(self._contacted, at_ns)
+        gap_ns = 2 * self._latency_ns
+        end_ns = at_ns + 3 * gap_ns + RETRANSMIT_MIN_NS + self.step_ns
+        first = len(self.requests)
+        self._write(self._contacted, at_ns, until_ns=end_ns)
+        writers = tuple(f"c{request.client}" for request in self.requests[first:])
+        # The handshakes still pass, so the requests reach the nodes.
+        cut = Fault(fault="partition", sides=(self._nodes, writers), one_way=True, messages=("data",))
+        self._add(cut, at_ns, at_ns + gap_ns)
+        self._read(self._contacted, at_ns + gap_ns)
+        self._write_until_acknowledged(self._contacted, at_ns + 2 * gap_ns, at_ns + 3 * gap_ns)
+        return end_ns
+
+    def _add_crash_of_all(self, at_ns: int) -> int:
+        self._begin_turn(())
+        self._subject += 1
+        at_ns = self._add_first_write(at_ns)
         crash_ns = at_ns + 2 * self._latency_ns
+        if "power_loss" in self._fault_settings and "disk-slow" in self._kinds and self._rng.happens(2, 3):
+            self._read(self._contacted, crash_ns)
+            crash_ns += self.step_ns
+            self._add(Fault(fault="disk-slow", amount_ns=crash_ns - at_ns), at_ns, crash_ns)
+            self._write(self._contacted, at_ns, until_ns=crash_ns)
+        else:
+            self._write(self._contacted, at_ns)
         self._crash(self._nodes, crash_ns, crash_ns)
         return crash_ns + 1
 

@@ -72,6 +72,12 @@ def has_resets(profile: str) -> bool:
     return RESET in profile.split(",")
 
 
+def fault_settings(profile: str, seed: int) -> dict[str, bool]:
+    """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
+    resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
+    return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
+
+
 def down_max(service: Service, crashable: int) -> int:
     """Return how many nodes may be down at once, given the number of those that may crash."""
     return crashable if service.crashed_max == "all" else max(0, crashable - 1) // 2

@@ -33,7 +33,7 @@ from ..layout import Layout
 from ..machine import ADMIN
 from ..programs import GoBuilds, find_programs
 from .classic_outages import ClassicOutages
-from .faults import SUPPORTED, draw_service_faults, fault_kinds, has_power_loss, has_resets
+from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
 from .measurement import RECOVERY_BOUND, Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import (
@@ -365,12 +365,6 @@ class Planner:
         return replace(
             plan, python=python, disk_revision=2, machine_revision=2, whole_writes=not self._service.split_writes
         )
-
-
-def fault_settings(profile: str, seed: int) -> dict[str, bool]:
-    """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
-    resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
-    return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
 
 
 def _median_delay_ns(plan: Plan) -> int:

@@ -17,8 +17,9 @@ from ...styles.calibration import Calibration
 from ...system import Stage, Variant
 from ...timing import PlanningWorkload
 from ..definition import Service
+from .faults import fault_settings
 from .measurement import Measurer
-from .planner import Planner, fault_settings
+from .planner import Planner
 from .turns import Request
 
 TIME_SCALE: Final = "time_scale_ns"

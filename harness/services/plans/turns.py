@@ -28,6 +28,7 @@ from msgspec.structs import replace
 from ...plan import Delay, Fault, Link, Plan
 from ...randomness import SeededRng, stream
 from ..definition import Service, targets_among
+from .faults import fault_settings
 from .probing import ServiceTiming
 
 TURNS_PER_RUN: Final = 4
@@ -112,6 +113,7 @@ class Turns:
         self._late_rng = SeededRng(stream(plan.seed, "turns", "late writes"))
         self._seed = plan.seed
         self._kinds = kinds
+        self._fault_settings = fault_settings(plan.profile, plan.seed)
         self._nodes = plan.node_ids
         self._targets = targets_among(service, plan.node_ids)
         self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3

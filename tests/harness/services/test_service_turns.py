@@ -13,6 +13,7 @@ from upheld.harness.services.plans.operations import postpone_to_requests
 from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming
 from upheld.harness.services.plans.turns import Request
+from upheld.harness.services.transport import RETRANSMIT_MIN_NS
 from upheld.harness.simulator.checks import check_plan
 from upheld.harness.styles import draw_plan
 from upheld.harness.styles.calibration import Calibration
@@ -291,7 +292,8 @@ def test_a_workload_with_a_minimum_keeps_its_usual_number_of_operations(draw):
 
 @pytest.mark.parametrize("first_seed", [0, 1, 5, 48611])
 def test_every_rotation_has_each_classic_outage_and_the_first_comes_soon(draw, first_seed):
-    plans = [plan for plan in draw(style=None, seeds=range(first_seed, first_seed + 11)) if plan.style == CLASSIC]
+    rotation = draw(style=None, seeds=range(first_seed, first_seed + 11), faults="partition,crash,pause")
+    plans = [plan for plan in rotation if plan.style == CLASSIC]
     assert plans[0].seed < first_seed + 4
     kinds = [[each.fault for each in plan.faults if len(each.nodes) < plan.nodes] for plan in plans]
     assert sorted(kinds) == [["partition", "crash", "partition"], ["partition"] * 2, ["pause", "partition"] * 2]
@@ -332,6 +334,30 @@ def test_all_nodes_crash_right_after_a_write_if_no_other_fault_is_allowed(draw, 
         assert crash.nodes == plan.node_ids
         assert crash.cause in {"kill", "power-loss"}
         assert TIMING.latency_ns < crash.at_ns - drop_retries(plan)[-1].at_ns < 5 * TIMING.latency_ns
+
+
+def test_a_write_is_read_during_its_stalled_sync_before_the_power_fails(draw):
+    plans = draw(style=CLASSIC, nodes=1, faults="power-loss,disk-slow", actions="get,put")
+    stalled = [plan for plan in plans if len(plan.faults) == 2]
+    assert stalled
+    for plan in stalled:
+        slow, crash = plan.faults
+        write, read = (each for each in plan.operations if slow.at_ns <= each.at_ns < crash.at_ns)
+        assert (write.action, read.action, read.key) == ("put", "get", write.key)
+        assert read.client != write.client
+        assert write.at_ns + slow.amount_ns >= crash.at_ns
+
+
+def test_only_a_plan_with_resets_loses_the_reply_to_a_write(draw):
+    plans = draw(style=CLASSIC, seeds=range(12), nodes=1, faults="partition,reset", actions="get,put")
+    assert {"resets" in plan.settings for plan in plans} == {False, True}
+    for plan in plans:
+        (cut,) = plan.faults
+        assert (cut.messages == ("data",)) == ("resets" in plan.settings)
+        if cut.messages:
+            (write,) = (each for each in plan.operations if each.at_ns == cut.at_ns)
+            assert (write.action, cut.sides) == ("put", (("n1",), (f"c{write.client}",)))
+            assert write.timeout_ns > RETRANSMIT_MIN_NS
 
 
 def test_a_single_node_that_may_not_crash_loses_a_client(draw):
