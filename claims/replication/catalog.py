@@ -14,7 +14,7 @@ from ...checkers.runs.delays import delays_of
 from ...checkers.runs.load_balance import BalancedRequests
 from ...checkers.runs.progress import Progress
 from ...checkers.traces.refines import Refines
-from ...checkers.verdict import Refuted, RunChecker, Verdict, all_of, conclude, on_history
+from ...checkers.verdict import AllOf, Refuted, RunChecker, Verdict, conclude, on_history
 from ...harness.system import Budget, Experiment, System, Variant
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
@@ -166,18 +166,25 @@ BOUND: Final = (
 _claim: Final = partial(Claim, chapter="replication")
 
 
-def check_missing_updates(evidence: Evidence) -> Verdict:
-    """Check that an update of an unknown product is rejected and crashes no client. A refutation shows both faults."""
-    verdict = all_of(on_history(REJECTS_UNKNOWN_PRODUCTS), ClientsSurvive())(evidence)
-    if not isinstance(verdict, Refuted) or verdict.anomaly.facts:
-        return verdict
-    crashed = ClientsSurvive()(evidence)
-    if not isinstance(crashed, Refuted):
-        return verdict
-    *accepted, rule = verdict.anomaly.parts
-    *crash, _ = crashed.anomaly.parts
-    anomaly = replace(verdict.anomaly, explanation=(*accepted, *crash, rule), facts=crashed.anomaly.facts)
-    return replace(verdict, anomaly=anomaly)
+class AllOfWithCrash(AllOf):
+    """A conjunction whose counterexample also shows the crash of a client, if another checker refutes the run first.
+
+    It is a subclass, and not a function, because the exhaustive search must see the checkers of which it consists.
+    """
+
+    def __call__(self, evidence: Evidence, /) -> Verdict:
+        """Return the verdict of the conjunction."""
+        verdict = super().__call__(evidence)
+        if not isinstance(verdict, Refuted) or verdict.checker == ClientsSurvive.name:
+            return verdict
+        crashed = ClientsSurvive()(evidence)
+        if not isinstance(crashed, Refuted):
+            return verdict
+        # Each explanation ends with the rule that it violates.
+        *accepted, rule = verdict.anomaly.parts
+        *crash, _ = crashed.anomaly.parts
+        anomaly = replace(verdict.anomaly, explanation=(*accepted, *crash, rule), facts=crashed.anomaly.facts)
+        return replace(verdict, anomaly=anomaly)
 
 
 CLAIMS: Final = (
@@ -234,7 +241,7 @@ CLAIMS: Final = (
         id="catalog.update_missing",
         statement="Updating a nonexistent product returns an error and does not crash the client.",
         source=f"{GUIDE}, `UpdateProduct`, which returns an error; the guide does not say when",
-        by=trials(check_missing_updates),
+        by=trials(AllOfWithCrash((on_history(REJECTS_UNKNOWN_PRODUCTS), ClientsSurvive()))),
         must_kill=("answers-nil",),
     ),
     _claim(

@@ -41,3 +41,7 @@ def test_a_further_check_can_only_make_a_verdict_more_severe(first: str, further
 @pytest.mark.parametrize("claim", ["raft.election_safety", "raft.linearizable", "raft.durable", "multipaxos.validity"])
 def test_exhaustive_search_still_understands_the_claims_that_the_suites_share(claim: str) -> None:
     assert is_understood(open_registry().claim(claim).by.checker)
+
+
+def test_exhaustive_search_understands_the_claim_that_adds_a_crash_to_its_counterexample():
+    assert is_understood(open_registry().claim("catalog.update_missing").by.checker)
