@@ -22,7 +22,7 @@ from ...histories.evidence import Evidence
 from ...histories.trace import Note
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .delays import delays_of
-from .notes import format_with_error, milliseconds, quote
+from .notes import milliseconds, quote
 from .timeline import Timeline
 
 Bound: TypeAlias = int | Callable[[Evidence], int]
@@ -124,8 +124,7 @@ class Deadline:
         if ended_ns - quiet_since >= idle_ns:
             idle = f"the nodes recorded no change from {milliseconds(quiet_since)} until the run ended at {ended}"
             kind, ending = "stuck", f"It never happened: {idle}."
-        calls = (f"  {format_with_error(each)}" for each in operations)
-        explanation = (self.describe(what), *map(quote, facts), *calls, ending)
+        explanation = (self.describe(what), *map(quote, facts), *(f"  {each}" for each in operations), ending)
         return self.refuted(kind, explanation, operations=operations, facts=facts)
 
     def refuted(

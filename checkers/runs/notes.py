@@ -16,6 +16,7 @@ FACT_INDEX: Final = {(kind, name): place for kind, names in FACTS.items() for pl
 """The index of each fact in a note, by (note kind, fact name)."""
 
 ERROR_WIDTH_MAX: Final = 80
+"""The length in characters up to which an error is printed in full. It ends its line, so it widens no column."""
 
 FACT_ORDER_HINT: Final = "Record the facts in the order given by `histories.trace.FACTS`"
 

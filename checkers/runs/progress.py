@@ -79,7 +79,7 @@ class Progress(BoundedLiveness):
         first = outage.failed[0]
         deadline = self.deadline(evidence, outage.begin_ns)
         if outage.recovered is None:
-            verdict = deadline.missing("a successful response", operations=(first,))
+            verdict = deadline.missing("a successful response")
             if not isinstance(verdict, Refuted):
                 return verdict
             explanation = _explain_lasting_outage(outage, deadline.bound_ns, evidence)
