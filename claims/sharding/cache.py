@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ...checkers.linearizability import Linearizable
 from ...checkers.runs.load_balance import BalancedRequests
-from ...checkers.verdict import Verdict, all_of, on_trace
+from ...checkers.verdict import Refuted, Verdict, all_of, on_trace
 from ...harness.plan import Fault, Plan, PlannedOperation
 from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import drawn, spread
@@ -25,6 +25,7 @@ from ...impl.sharding.cache.mutants import MUTANTS
 from ...impl.sharding.cache.reference import CacheNode
 from ...specs.objects import LossyMap
 from ..claim import Claim, Examination, Trials
+from ..conformance.partitioning.measures import MANY_SHARDS
 from ..parameters import USUAL_FAULTS, setting
 from ..progress import recovery_claim
 from .checkers.caches import EvictsLeastRecentlyUsed, EvictsOnlyForNewKeys, Expires, HitRate, WithinCapacity
@@ -165,6 +166,8 @@ def entry_losses(evidence: Evidence) -> int:
 
 
 KEYS_MAX: Final = 20_000
+ORDINARY_KEYS_MAX: Final = 1_000
+"""The number of keys for many shards. It is smaller, because rendezvous hashing weighs each key at each shard."""
 
 
 def keys() -> dict[str, Sequence[str]]:
@@ -183,7 +186,12 @@ def on_placement(examine: Callable[[Placement], Verdict]) -> Examination:
 
 
 def check_uniformity(place: Placement) -> Verdict:
-    """Check that each key family is distributed uniformly over the shards."""
+    """Check that sequential keys are distributed uniformly over many shards, and each key family over a few."""
+    # Ordinary keys come first, because they make a fairer counterexample than anagrams do.
+    ordinary = {"sequential": key_family("sequential", ORDINARY_KEYS_MAX)}
+    verdict = spreads_evenly(place, ordinary, size=MANY_SHARDS)
+    if isinstance(verdict, Refuted):
+        return verdict
     return spreads_evenly(place, keys())
 
 

@@ -11,6 +11,10 @@ from ....checkers.verdict import Anomaly
 CHI_SQUARE_MAX: Final = 40.52
 """The critical value of chi-square with seven degrees of freedom at p = 1e-6. It is conservative for fewer than 8 nodes."""
 
+MANY_SHARDS: Final = 64
+MANY_SHARDS_CHI_SQUARE_MAX: Final = 131.37
+"""The critical value for `MANY_SHARDS` shards, which have 63 degrees of freedom, at p = 1e-6."""
+
 
 def chi_square(counts: Mapping[str, int], tolerance: float = 0.0) -> float:
     """Return Pearson's statistic for the nodes' counts, against the nearest counts within the tolerance."""
@@ -28,14 +32,23 @@ def with_sampling_error(expected: float) -> float:
 def find_imbalance(
     counts: Mapping[str, int], family: str, keys: Sequence[str], tolerance: float = 0.0
 ) -> Anomaly | None:
-    """Return an anomaly unless sampling explains how far the numbers of keys of up to 8 nodes are outside the tolerance."""
-    if (statistic := chi_square(counts, tolerance)) <= CHI_SQUARE_MAX:
+    """Return an anomaly unless sampling explains how far the nodes' numbers of keys are outside the tolerance.
+
+    There may be up to `MANY_SHARDS` nodes.
+    """
+    are_few = len(counts) <= 8
+    limit = CHI_SQUARE_MAX if are_few else MANY_SHARDS_CHI_SQUARE_MAX
+    if (statistic := chi_square(counts, tolerance)) <= limit:
         return None
     about = f"{len(keys) / len(counts):,.0f}{f' (±{tolerance:.0%})' if tolerance else ''}"
+    if are_few:
+        received = ", ".join(f"{count:,}" for count in counts.values())
+    else:
+        received = f"between {min(counts.values()):,} and {max(counts.values()):,}"
     explanation = (
         f"Each of {len(counts)} shards should get about {about} of {len(keys):,} keys ({family}: {keys[0]}, {keys[1]}, ...).",
-        "They get " + ", ".join(f"{count:,}" for count in counts.values()) + ".",
-        f"Chi-square is {statistic:,.0f}; a uniform hash exceeds {CHI_SQUARE_MAX} with probability 1e-6.",
+        f"They get {received}.",
+        f"Chi-square is {statistic:,.0f}; a uniform hash exceeds {limit} with probability 1e-6.",
     )
     return Anomaly("uneven", explanation)
 

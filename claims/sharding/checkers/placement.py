@@ -212,9 +212,9 @@ def _crashes_between(first: Operation, second: Operation, down: Sequence[Period]
     return any((first.invoked_ns or 0) <= time.begin_ns <= (second.completed_ns or 0) for time in down)
 
 
-def spreads_evenly(place: Placement, keys: Mapping[str, Sequence[str]]) -> Verdict:
-    """Check that each key set is distributed uniformly over eight shards, by Pearson's chi-square test at p = 1e-6."""
-    shards = [f"n{number}" for number in range(1, 9)]
+def spreads_evenly(place: Placement, keys: Mapping[str, Sequence[str]], *, size: int = 8) -> Verdict:
+    """Check that each key set is distributed uniformly over `size` shards, by Pearson's chi-square test at p = 1e-6."""
+    shards = [f"n{number}" for number in range(1, size + 1)]
     worst = 0.0
     for name, key_set in keys.items():
         counts = dict.fromkeys(shards, 0) | Counter(place(key, shards) for key in key_set)

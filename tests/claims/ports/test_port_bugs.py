@@ -126,5 +126,7 @@ def test_keys_spread_evenly_once_the_hash_is_not_a_sum() -> None:
     def place_by_digest(key: str, shards: Sequence[str]) -> str:
         return shards[int.from_bytes(sha256(key.encode()).digest()) % len(shards)]
 
-    assert isinstance(check_uniformity(hash_func), Refuted)
+    verdict = check_uniformity(hash_func)
+    assert isinstance(verdict, Refuted)
+    assert "Each of 64 shards should get about 16 of 1,000 keys (sequential: user:0" in str(verdict.anomaly)
     assert isinstance(check_uniformity(place_by_digest), Upheld)
