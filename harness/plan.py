@@ -117,7 +117,7 @@ class Occurrence(msgspec.Struct, frozen=True):
     key (`store:log`) or timer (`timer:election`). For `resync`, it is the kind of the input that is being handled.
     A service has more effects: `reply_during_sync`, when it writes to a client while a sync is in flight,
     `dirty_sync`, when it begins a sync of changed data, and `file_change`, whose kinds are `create`, `write`,
-    `truncate`, `rename` and `remove`. From `machine_revision` 2 on, a change is an `early_file_change` until the
+    `truncate`, `rename` and `remove`. From `machine_revision` 3 on, a change is an `early_file_change` until the
     cluster is ready and the node has first received data.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
@@ -424,14 +424,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         machine_revision: How the machines of a service behave. From 1 on, a node that exits is like one that is
             killed, a file has the time of its last change, and a refused connection is definite by default only if the
             call has sent nothing. With 0, an exit is a crash without a `cause`, a file gets its time when it is next
-            looked at, and what the call has sent does not matter. With 2, which generated plans have, a client that is
-            killed or replaced begins a new session, every result names the node that sent it, a client's first
-            operation follows the faults and the phase that begin at the same instant, and an executable that sleeps
-            for a duration does so for at least 1 ms.
-            Also with 2, the order of a listing follows the seed, each boot of a machine gives its monotonic clock a new
-            origin, the nodes' wall clocks differ by microseconds, `file_change` counts from readiness, the dynamic
-            linker's cache has a fixed size, and endless writes meet a limit.
-            The script of a suite has 2 if its client is the user's.
+            looked at, and what the call has sent does not matter. From 2 on, a client that is killed or replaced begins
+            a new session, every result names the node that sent it, and a client's first operation follows the faults
+            and the phase that begin at the same instant. The script of a suite has 2 if its client is the user's.
+            With 3, which generated plans have, the order of a listing follows the seed, each boot of a machine gives
+            its monotonic clock a new origin, the nodes' wall clocks differ by microseconds, an executable sleeps for at
+            least 1 ms, `file_change` counts from readiness, the dynamic linker's cache has a fixed size, and endless
+            writes meet a limit.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if
@@ -465,7 +464,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     fences: Fences = "strict"
     all_clocks: bool = False
     disk_revision: Annotated[int, msgspec.Meta(ge=0, le=2)] = 0
-    machine_revision: Annotated[int, msgspec.Meta(ge=0, le=2)] = 0
+    machine_revision: Annotated[int, msgspec.Meta(ge=0, le=3)] = 0
     whole_writes: bool = False
     expect: Expectation = Expectation()
     module: str = ""

@@ -17,11 +17,11 @@ class Uptime:
     """What a machine adds to the simulator's monotonic clock. It outlasts the machine's processes.
 
     A machine has been up for longer at the start of a run than after a reboot, so its first reboot sets the clock back.
-    Before `machine_revision` 2, all machines have the same origin, and keep it.
+    Before `machine_revision` 3, all machines have the same origin, and keep it.
     """
 
     def __init__(self, plan: Plan, machine: str) -> None:
-        self._varies = plan.machine_revision >= 2
+        self._varies = plan.machine_revision >= 3
         self._rng = SeededRng(stream(plan.seed, "uptime", machine))
         self._is_down = False
         self._offset_ns = UPTIME_MIN_NS

@@ -54,5 +54,5 @@ def _add_crash(draft: Draft, on: Occurrence, cause: CrashCause = "kill") -> None
     """Add a crash for the ready node and one for its start, so that a start with many changes cannot use up both."""
     crash = Fault(fault="crash", cause=cause, on=on, undo_after_ns=0)
     draft.faults.append(crash)
-    if draft.plan.machine_revision >= 2:
+    if draft.plan.machine_revision >= 3:
         draft.faults.append(replace(crash, on=replace(on, event=EARLY + on.event)))

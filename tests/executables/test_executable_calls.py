@@ -127,10 +127,10 @@ def test_a_real_name_in_tmp_is_hidden_unless_the_command_has_its_path(perform):
 
 
 @pytest.mark.skipif(not LINKER_CACHE.exists(), reason="the dynamic linker has no cache")
-@pytest.mark.parametrize("revision", [1, 2])
-def test_the_size_of_the_linker_cache_is_fixed_from_revision_2_on(perform, revision):
+@pytest.mark.parametrize("revision", [2, 3])
+def test_the_size_of_the_linker_cache_is_fixed_from_revision_3_on(perform, revision):
     real = LINKER_CACHE.read_bytes()
-    size = 1 << 20 if revision == 2 else len(real)
+    size = 1 << 20 if revision == 3 else len(real)
     assert perform("print_linker_cache", machine_revision=revision) == [f"{size} {real[:5].decode()}", "ok"]
 
 

@@ -31,7 +31,7 @@ def test_a_store_must_sort_a_listing(run_in_each_runtime):
     unsorted, in_order = zip(*(read_versions(seed=seed) for seed in range(3)), strict=True)
     assert set(unsorted) != {"v7"}
     assert set(in_order) == {"v7"}
-    assert read_versions(machine_revision=1) == ["v7", "v7"]
+    assert read_versions(machine_revision=2) == ["v7", "v7"]
 
 
 def test_the_order_of_a_listing_follows_the_seed_and_outlasts_a_reboot(run_in_each_runtime):
@@ -47,12 +47,12 @@ def test_the_order_of_a_listing_follows_the_seed_and_outlasts_a_reboot(run_in_ea
 @pytest.mark.parametrize(
     ("put", "faults", "revision", "expected"),
     [
-        pytest.param("put-timed", (crash("power-loss"),), 2, "old", id="power loss"),
-        pytest.param("put-timed", (crash("halt"),), 2, "old", id="halt"),
-        pytest.param("put-timed", (crash("kill", 14, down_s=3), crash("halt")), 2, "old", id="halt after a kill"),
-        pytest.param("put-timed", (crash("kill"),), 2, "new", id="kill"),
-        pytest.param("put-timed", (crash("power-loss"),), 1, "new", id="older plan"),
-        pytest.param("put-numbered", (crash("power-loss"),), 2, "new", id="corrected"),
+        pytest.param("put-timed", (crash("power-loss"),), 3, "old", id="power loss"),
+        pytest.param("put-timed", (crash("halt"),), 3, "old", id="halt"),
+        pytest.param("put-timed", (crash("kill", 14, down_s=3), crash("halt")), 3, "old", id="halt after a kill"),
+        pytest.param("put-timed", (crash("kill"),), 3, "new", id="kill"),
+        pytest.param("put-timed", (crash("power-loss"),), 2, "new", id="older plan"),
+        pytest.param("put-numbered", (crash("power-loss"),), 3, "new", id="corrected"),
     ],
 )
 def test_a_store_must_not_save_the_monotonic_time(run_in_each_runtime, put, faults, revision, expected):
@@ -77,9 +77,9 @@ def run_with_busy_start(run_in_each_runtime):
 @pytest.mark.parametrize(
     ("replacement", "revision", "expected"),
     [
-        pytest.param("unlink a; rename b a", 2, {"old", "errno 2", "new"}, id="removes first"),
-        pytest.param("unlink a; rename b a", 1, {"new"}, id="older plan"),
-        pytest.param("rename b a", 2, {"old", "new"}, id="corrected"),
+        pytest.param("unlink a; rename b a", 3, {"old", "errno 2", "new"}, id="removes first"),
+        pytest.param("unlink a; rename b a", 2, {"new"}, id="older plan"),
+        pytest.param("rename b a", 3, {"old", "new"}, id="corrected"),
     ],
 )
 def test_the_start_does_not_use_up_the_kills(run_with_busy_start, replacement, revision, expected):

@@ -10,7 +10,7 @@ pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 NODES = ("n1", "n2", "n3")
 
 
-@pytest.mark.parametrize(("revision", "distinct"), [(1, 1), (2, 3)])
+@pytest.mark.parametrize(("revision", "distinct"), [(2, 1), (3, 3)])
 def test_the_clocks_differ_after_a_common_restart(revision, distinct):
     crash = Fault(fault="crash", nodes=NODES, at_ns=SECOND // 2, undo_after_ns=0)
     calls = [PlannedOperation(0, SECOND, "started", node=node) for node in NODES]
