@@ -6,6 +6,7 @@ The model is a file system with one ordered journal for metadata, such as ext4 w
 - Names (creation, rename, link, deletion) are as they were when the last completed sync that commits the journal
   began. Every sync does so, except an `fdatasync` that only overwrites data. Source: `ext4_sync_file` in the kernel's
   fs/ext4/fsync.c waits for the transaction that last changed the inode. For `fdatasync`, a new time does not count.
+  Linux treats `msync` and a write with `O_DSYNC` or `RWF_DSYNC` as an `fdatasync`.
 - Syncs may overlap, and complete in the order in which they began.
 - A torn power loss also keeps a part of the later changes; see `tears`.
 
@@ -196,7 +197,7 @@ class Folder:
         Args:
             tree: The names, if they have changed.
             tails: For each inode, its time and the arguments of `Contents.replace`.
-            is_data_only: Whether it is an `fdatasync`.
+            is_data_only: Whether it acts like `fdatasync`.
         """
         writes = [_Write(self._files[tail[0]], *tail[1:]) for tail in tails if tail[0] in self._files]
         self._syncs.append(_Sync(None if tree is None else self._resolve(tree), writes, is_data_only))

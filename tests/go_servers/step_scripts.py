@@ -92,8 +92,9 @@ class Runner:
             for number, script in enumerate(scripts, 1)
         )
         last_ns = operations[-1].at_ns
-        fields = {"nodes": 1, "phases": Phases(last_ns, last_ns, last_ns, last_ns + 10 * SECOND), **fields}
-        plan = Plan(system="scripted", operations=operations, client_timeout_ns=9 * SECOND, disk_revision=1, **fields)
+        phases = Phases(last_ns, last_ns, last_ns, last_ns + 10 * SECOND)
+        fields = {"nodes": 1, "phases": phases, "disk_revision": 1, **fields}
+        plan = Plan(system="scripted", operations=operations, client_timeout_ns=9 * SECOND, **fields)
         return run_plan(plan, self._system_of(service), trace=trace)
 
     def check(self, *scripts, **options):

@@ -72,6 +72,21 @@ def test_a_power_loss_keeps_only_what_was_synced(scripted, case):
     check_across_crashes(scripted, *CASES[case])
 
 
+@pytest.mark.parametrize(
+    ("overwrite", "name"),
+    [
+        pytest.param("open g a O_WRONLY|O_DSYNC; write g x", "old", id="O_DSYNC"),
+        pytest.param("open g a O_WRONLY|O_SYNC; write g x", "new", id="O_SYNC"),
+        pytest.param("call pwritev2 f v:78 1 0 0 RWF_DSYNC", "old", id="RWF_DSYNC"),
+        pytest.param("call pwritev2 f v:78 1 0 0 RWF_SYNC", "new", id="RWF_SYNC"),
+        pytest.param("mmap f 3 PROT_READ|PROT_WRITE MAP_SHARED; poke 0 x; msync 0 3 MS_SYNC", "old", id="msync"),
+    ],
+)
+def test_a_sync_of_overwritten_data_makes_no_rename_durable(scripted, overwrite, name):
+    script = f"save old y; {SYNCED}; rename old new; {overwrite}"
+    check_across_crashes(scripted, script, f"load a -> xbc; list . -> a {name}", disk_revision=2)
+
+
 def test_a_crash_keeps_writes_and_releases_locks(scripted):
     lock = "flock f LOCK_EX|LOCK_NB"
     check_across_crashes(scripted, f"{MAPPED}; {lock}", f"{pages('x', 'y')}; {lock}", power_loss=False)

@@ -30,7 +30,7 @@ from .link import LINK
 from .patching import patch
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
 from .scheduler import SCHEDULER, wait
-from .syncs import JOURNAL, fsync
+from .syncs import JOURNAL, fsync, syncs_only_data
 from .write_limits import WRITE_LIMITS
 
 RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
@@ -128,6 +128,12 @@ def _is_synchronous(descriptor: int) -> bool:
     return "sync" in _used and is_own(path_of(descriptor)) and bool(real_fcntl(descriptor, fcntl.F_GETFL) & os.O_DSYNC)
 
 
+def _sync_written(descriptor: int, *, is_exclusive: bool = False) -> None:
+    """Sync a file that was opened with `O_SYNC` or `O_DSYNC`."""
+    flags = real_fcntl(descriptor, fcntl.F_GETFL)
+    fsync(descriptor, is_exclusive=is_exclusive, is_data_only=syncs_only_data(flags))
+
+
 def _write(
     write: Callable[..., int], descriptor: int, *arguments: Any, sync_follows: bool = False, **keywords: Any
 ) -> int:
@@ -135,7 +141,7 @@ def _write(
     is_synchronous = _is_synchronous(descriptor)
     on_written(descriptor, written, is_synchronous=is_synchronous or sync_follows)
     if is_synchronous:
-        fsync(descriptor)
+        _sync_written(descriptor)
     return written
 
 
@@ -149,7 +155,7 @@ def _write_from_buffer(descriptor: int, data: Any) -> int:
     """Write and sync without switching threads, because the caller holds the real lock of a buffered file."""
     written = real_write(descriptor, data)
     WRITE_LIMITS.count_file_write(descriptor, written)
-    fsync(descriptor, is_exclusive=True)
+    _sync_written(descriptor, is_exclusive=True)
     return written
 
 
@@ -158,7 +164,7 @@ def _pwritev(write: Callable[..., int], descriptor: int, buffers: Any, offset: i
     sync_flags = flags & (getattr(os, "RWF_SYNC", 0) | getattr(os, "RWF_DSYNC", 0))
     written = _write(write, descriptor, buffers, offset, flags ^ sync_flags, sync_follows=bool(sync_flags))
     if sync_flags:
-        fsync(descriptor)
+        fsync(descriptor, is_data_only=not sync_flags & getattr(os, "RWF_SYNC", 0))
     return written
 
 

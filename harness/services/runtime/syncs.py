@@ -86,10 +86,18 @@ class Journal:
         self.unseen.add(inode)
         self.lengths.pop(inode, None)
 
-    def sync(self, inodes: Collection[int] = (), *, is_global: bool = False, is_exclusive: bool = False) -> None:
+    def sync(
+        self,
+        inodes: Collection[int] = (),
+        *,
+        is_global: bool = False,
+        is_exclusive: bool = False,
+        is_data_only: bool = False,
+    ) -> None:
         """Sync all names, and these files or all files. If the sync `is_exclusive`, no other thread runs meanwhile."""
         if LINK.name in LINK.nodes:
-            self.wait(self.begin_sync(inodes, is_global=is_global), is_exclusive=is_exclusive)
+            is_synced = self.begin_sync(inodes, is_global=is_global, is_data_only=is_data_only)
+            self.wait(is_synced, is_exclusive=is_exclusive)
 
     def wait(self, is_synced: Callable[[], bool], *, is_exclusive: bool) -> None:
         if is_exclusive and LINK.disk_revision and SCHEDULER.has_other_threads and not self._has_blocked_others:
@@ -109,7 +117,7 @@ class Journal:
         """Begin a sync on a node, and return a test of whether it has completed.
 
         `descriptor` may refer to the only file, and `part` may limit the sync to some of its bytes. `is_data_only` says
-        that it is an `fdatasync`.
+        that it acts like `fdatasync`, as `msync` and a write with `O_DSYNC` do.
         """
         tree, tails = None, []
         if self.is_active:
@@ -179,6 +187,11 @@ def _can_overwrite(inode: int) -> bool:
     return False
 
 
+def syncs_only_data(flags: int) -> bool:
+    """Return whether the flags of an open file lack `O_SYNC`, whose bits include that of `O_DSYNC`."""
+    return flags & os.O_SYNC != os.O_SYNC
+
+
 def fsync(fd: Any, *, is_exclusive: bool = False, is_data_only: bool = False) -> None:
     if is_synced := begin_fsync(fd if isinstance(fd, int) else fd.fileno(), is_data_only=is_data_only):
         JOURNAL.wait(is_synced, is_exclusive=is_exclusive)
@@ -240,7 +253,7 @@ class _Map(mmap.mmap):
                 raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
             stamp(self._path)
             if not flags or flags & vars(mmap)["MS_SYNC"]:  # Python 3.15 added the flags
-                JOURNAL.sync(self._inodes)
+                JOURNAL.sync(self._inodes, is_data_only=True)
 
     def resize(self, newsize: int, /) -> None:
         old_size = self.size() if self._inodes else None

@@ -6,7 +6,6 @@ A request reads or writes at its submission. If it must also sync, it completes 
 from __future__ import annotations
 
 import mmap
-import os
 import struct
 from collections.abc import Callable
 from errno import EINVAL, EOPNOTSUPP
@@ -16,7 +15,7 @@ from ..network.descriptors import os_error
 from ..network.pipes import EventCounter
 from .descriptors import Pollable, lookup
 from .dispatch import EXECUTABLE, perform, system_call
-from .files import RWF_DSYNC, RWF_HIPRI, RWF_SYNC, DiskFile, lookup_file
+from .files import RWF_DSYNC, RWF_HIPRI, RWF_SYNC, lookup_file
 from .memory_maps import map_memory
 from .process import PROCESS, Blocked
 from .waits import read_deadline, wait_until
@@ -131,7 +130,7 @@ def _transfer(request: _Request) -> int:
         raise os_error(EOPNOTSUPP)
     call = COMMANDS[request.command]
     if request.transfer_flags & (RWF_DSYNC | RWF_SYNC):
-        synchronous = DiskFile(file.descriptor, os.O_DSYNC)
+        synchronous = file.with_sync(request.transfer_flags)
         if call == "pwrite64":
             return synchronous.write(PROCESS.read(request.buffer, request.size), request.offset)
         if call == "pwritev":

@@ -16,7 +16,7 @@ from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import os_error
 from ..network.file_calls import SENDFILE_MAX_BYTES
 from ..paths import STREAMS, is_own
-from ..syncs import JOURNAL, begin_fsync
+from ..syncs import JOURNAL, begin_fsync, syncs_only_data
 from .descriptors import OpenFile, add, lookup, open_output
 from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
 from .paths import DEVICES, OWN_DESCRIPTORS, read_name, read_path, require_own
@@ -44,6 +44,10 @@ class DiskFile(OpenFile):
         self._is_synchronous = bool(flags & os.O_DSYNC)
         self.unlisted: deque[str] | None = None
 
+    def with_sync(self, flags: int) -> DiskFile:
+        """Return a view of this file whose writes sync as the flag `RWF_SYNC` or `RWF_DSYNC` asks."""
+        return DiskFile(self.descriptor, self.flags | (os.O_SYNC if flags & RWF_SYNC else os.O_DSYNC))
+
     def read(self, size: int, offset: int | None = None) -> bytes:
         return os.read(self.descriptor, size) if offset is None else os.pread(self.descriptor, size, offset)
 
@@ -59,7 +63,8 @@ class DiskFile(OpenFile):
             end = os.lseek(self.descriptor, 0, os.SEEK_CUR) if offset is None else offset + written
             if fcntl.fcntl(self.descriptor, fcntl.F_GETFL) & os.O_APPEND:
                 end = originals.fstat(self.descriptor).st_size  # Linux ignores the offset
-            if is_synced := begin_fsync(self.descriptor, whole_pages(end - written, end)):
+            pages = whole_pages(end - written, end)
+            if is_synced := begin_fsync(self.descriptor, pages, is_data_only=syncs_only_data(self.flags)):
                 raise Blocked(is_synced, lambda: written)
         return written
 
@@ -142,7 +147,7 @@ def _write_with_flags(number: int, address: int, length: int, offset: int, _offs
     if flags & ~(RWF_HIPRI | RWF_DSYNC | RWF_SYNC):
         raise os_error(EOPNOTSUPP)
     if flags & (RWF_DSYNC | RWF_SYNC) and isinstance(file, DiskFile):
-        file = DiskFile(file.descriptor, os.O_DSYNC)
+        file = file.with_sync(flags)
     data = PROCESS.gather(PROCESS.read_vectors(address, length))
     return file.write(data, None if offset == -1 else offset)
 
@@ -169,16 +174,19 @@ def _allocate(number: int, mode: int, offset: int, length: int) -> None:
         os.ftruncate(descriptor, offset + length)
 
 
-@system_call("fdatasync")
-def _fdatasync(number: int) -> None:
-    if is_synced := begin_fsync(lookup_file(number).descriptor, is_data_only=True):
+def _sync_file(number: int, *, is_data_only: bool) -> None:
+    if is_synced := begin_fsync(lookup_file(number).descriptor, is_data_only=is_data_only):
         raise Blocked(is_synced, lambda: 0)
 
 
 @system_call("fsync")
 def _fsync(number: int) -> None:
-    if is_synced := begin_fsync(lookup_file(number).descriptor):
-        raise Blocked(is_synced, lambda: 0)
+    _sync_file(number, is_data_only=False)
+
+
+@system_call("fdatasync")
+def _fdatasync(number: int) -> None:
+    _sync_file(number, is_data_only=True)
 
 
 @system_call("sync", "syncfs")

@@ -269,6 +269,6 @@ def _sync(address: int, size: int, flags: int) -> None:
         if each.backing.descriptor is not None:
             first = each.offset + max(address - start, 0)
             end = each.offset + min(address + size - start, each.size)
-            is_synced = begin_fsync(each.backing.descriptor, whole_pages(first, end))
+            is_synced = begin_fsync(each.backing.descriptor, whole_pages(first, end), is_data_only=True)
     if is_synced:  # syncs complete in order
         raise Blocked(is_synced, lambda: 0)

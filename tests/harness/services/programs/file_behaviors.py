@@ -29,6 +29,17 @@ def sync_data(name):
     os.close(descriptor)
 
 
+def overwrite_with_flag(name, flag, buffering):
+    with os.fdopen(os.open(name, os.O_WRONLY | getattr(os, flag)), "wb", buffering) as file:
+        file.write(b"2")
+
+
+def overwrite_in_map(name):
+    with Path(name).open("r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
+        memory[:1] = b"2"
+        memory.flush()
+
+
 def allocate(name, size):
     with Path(name).open("r+b") as file:
         os.posix_fallocate(file.fileno(), 0, size)
