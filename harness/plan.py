@@ -118,7 +118,7 @@ class Occurrence(msgspec.Struct, frozen=True):
     A service has more effects: `reply_during_sync`, when it writes to a client while a sync is in flight,
     `dirty_sync`, when it begins a sync of changed data, and `file_change`, whose kinds are `create`, `write`,
     `truncate`, `rename` and `remove`. From `machine_revision` 3 on, a change is an `early_file_change` until the
-    cluster is ready and the node has first received data.
+    cluster is ready and the node has first received data. No sync before that is a `dirty_sync`.
 
     An effect is counted after it is applied, a sync when it starts, and an input before it is handled. If `node` is
     "*", occurrences are counted across all nodes.
@@ -429,8 +429,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             and the phase that begin at the same instant. The script of a suite has 2 if its client is the user's.
             With 3, which generated plans have, the order of a listing follows the seed, each boot of a machine gives
             its monotonic clock a new origin, the nodes' wall clocks differ by microseconds, an executable sleeps for at
-            least 1 ms, `file_change` counts from readiness, the dynamic linker's cache has a fixed size, and endless
-            writes meet a limit.
+            least 1 ms, `file_change` and `dirty_sync` count from readiness, the dynamic linker's cache has a fixed
+            size, and endless writes meet a limit.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if

@@ -69,7 +69,7 @@ def test_each_machine_has_its_own_monotonic_clock_and_keeps_it_after_a_kill(run_
 
 @pytest.fixture
 def run_with_busy_start(run_in_each_runtime):
-    """Return a function that runs a server whose first start changes files 41 times, and has no `ready`."""
+    """Return a function that runs a server whose first start changes files over 40 times, syncs, and has no `ready`."""
     service = f"BUSY_{run_in_each_runtime.keywords['service']}"
     return lambda *scripts, **fields: run_in_each_runtime(*scripts, service=service, **fields)
 
@@ -95,3 +95,10 @@ def test_a_kill_can_wait_for_a_change_of_the_start(run_with_busy_start):
     faults = kill_on("early_file_change:remove", 20), kill_on("file_change:remove", 1)
     run = run_with_busy_start("save a x; unlink a", "list .", faults=faults, trace="full")
     assert [note.facts for note in run.evidence.trace.of_kind(INTERRUPTED)] == [("removed scratch",), ("removed a",)]
+
+
+@pytest.mark.parametrize(("revision", "expected"), [(3, "errno 2"), (2, "x")])
+def test_the_start_does_not_use_up_the_power_losses_during_syncs(run_with_busy_start, revision, expected):
+    loss = Fault(fault="crash", cause="power-loss", on=Occurrence("n1", "dirty_sync", 1), undo_after_ns=0)
+    run = run_with_busy_start("save a x; sync", "load a", faults=(loss,), machine_revision=revision)
+    assert last_observations(run)[-1] == expected

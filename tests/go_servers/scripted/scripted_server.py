@@ -95,7 +95,9 @@ def initialize():
     for _ in range(20):
         Path("scratch").mkdir(exist_ok=True)
         Path("scratch").rmdir()
-    Path("at-start").unlink()
+    Path("at-start").replace("header")
+    Path("header").write_text("1")
+    os.sync()
 
 
 def start(*words):

@@ -34,6 +34,8 @@ var storeSteps = map[string]any{
 			check(os.MkdirAll("scratch", 0o755))
 			check(os.Remove("scratch"))
 		}
-		check(os.Remove("at-start"))
+		check(os.Rename("at-start", "header"))
+		check(os.WriteFile("header", []byte("1"), 0o644))
+		syscall.Sync()
 	},
 }
