@@ -40,7 +40,8 @@ def add_rot(service: Service, plan: Plan) -> Plan:
 
     # Half of the operations come first, so that there is something to lose.
     at_ns = rng.between(starts_ns[len(starts_ns) // 2], heal_ns - 1)
-    if rng.happens(1, IDLE_EVERY):
+    has_locks = any(each.action == "acquire" for each in plan.operations)  # a lease may rightly expire while idle
+    if rng.happens(1, IDLE_EVERY) and not has_locks:
         plan = _with_idle_time(plan, at_ns)
         at_ns += IDLE_NS
     rot = Fault(fault=ROT, at_ns=at_ns, undo_after_ns=1, nodes=victims, rate=rng.rate("0.02", "1"))

@@ -95,6 +95,17 @@ def test_plans_damage_a_minority_and_some_idle_first(nodes, never_crash, counts)
         assert plan.operations[-1].at_ns == plan.phases.final_ns
 
 
+def test_no_lock_is_held_through_the_idle_time():
+    operations = (
+        PlannedOperation(0, 0, "acquire"),
+        PlannedOperation(1, 0, "acquire"),
+        PlannedOperation(0, 99, "release"),
+    )
+    options = {"profile": "rot", "operations": operations, "phases": Phases(100, 110, 120, 130)}
+    plans = [add_rot(describe(), Plan(system="s", seed=seed, **options)) for seed in range(40)]
+    assert {plan.operations for plan in plans if plan.faults} == {operations}
+
+
 def test_most_plans_with_torn_cut_the_power_during_syncs_of_changed_data():
     drawn = [faults for seed in range(60) if (faults := draw_tears(seed, ["n2", "n3"]))]
     assert 40 < len(drawn) < 60
