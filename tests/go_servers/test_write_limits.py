@@ -3,7 +3,7 @@
 import pytest
 from step_scripts import results
 
-from upheld import UsageError
+from upheld import Service, UsageError
 
 pytestmark = pytest.mark.linux("runs simulated services")
 
@@ -30,3 +30,16 @@ def test_holes_and_overwritten_data_do_not_count(run_in_each_runtime):
     overwrites = "; ".join([f"seek f 0; flood f {32 * MIB}"] * 36)
     run = run_in_each_runtime(f"{FILE}; ftruncate f {4096 * MIB}; {overwrites}; size a")
     assert results(run)[0][-1] == str(4096 * MIB)
+
+
+def test_the_message_names_a_setting_that_allows_more_writes(run_in_each_runtime):
+    script = f"{FILE}; {'write f x; ' * 30}size a"
+    with pytest.raises(UsageError, match=r"more than 20 times .*settings=dict\(writes_max=200\)"):
+        run_in_each_runtime(script, settings={"writes_max": 20})
+    assert results(run_in_each_runtime(script, settings={"writes_max": 200}))[0][-1] == "30"
+
+
+@pytest.mark.parametrize("limit", [0, "many", True])
+def test_an_invalid_limit_is_rejected(limit):
+    with pytest.raises(UsageError, match="`writes_max` is a positive integer"):
+        Service(lambda _: None, lambda _, __: None, settings={"writes_max": limit})

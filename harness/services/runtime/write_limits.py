@@ -1,7 +1,7 @@
 """Ends the command if a program writes or prints without end, before it fills the real memory.
 
 The limits apply from `machine_revision` 3 on. They count only what passes through the runtime, so they miss the writes
-of C code in a Python program, and Go's `println`.
+of C code in a Python program, and Go's `println`. Only the watchdog ends such a loop.
 """
 
 from __future__ import annotations
@@ -15,7 +15,10 @@ from .link import LINK
 from .paths import own_root
 
 WRITES_MAX: Final = 100_000
-"""The writes to files and to the output that a process may make in a row, without sending data to another machine."""
+"""The writes to files and to the output that a process may make in a row, without sending data to another machine.
+
+The setting `writes_max` of a service replaces it.
+"""
 
 PRINTED_MIB_MAX: Final = 128
 DISK_MIB_MAX: Final = 1024
@@ -60,10 +63,11 @@ class WriteLimits:
             self._sends = LINK.sends
             self._writes = 0
         self._writes += 1
-        if self._writes > WRITES_MAX:
+        writes_max = LINK.settings.get("writes_max", WRITES_MAX)
+        if self._writes > writes_max:
             refuse(
-                f"writing or printing more than {WRITES_MAX:,} times without sending data",
-                "end the loop that writes, or write larger blocks",
+                f"writing or printing more than {writes_max:,} times without sending data",
+                f"end the loop that writes, or give the service `settings=dict(writes_max={10 * writes_max:_})`",
             )
 
 
