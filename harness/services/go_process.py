@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Mapping
+from functools import cache
+from mmap import ACCESS_READ, mmap
 from pathlib import Path
 from typing import Any, Final
 
@@ -16,6 +19,22 @@ from .server_process import ServerProcess, login_variables, with_fixed_paths
 
 RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": "single", "GOMAXPROCS": "1"}
 """A command cannot change these. The runtime collects garbage only between steps, unless the heap reaches the limit."""
+
+CLOCK_SYMBOLS: Final = (b"runtime.faketime", b"runtime.upheld")
+SHT_SYMTAB: Final = 2
+
+
+@cache
+def _find_clock_addresses(executable: Path) -> tuple[int, ...]:
+    """Return the addresses of `CLOCK_SYMBOLS` in a server's build, a 64-bit ELF file with fixed addresses."""
+    with executable.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as elf:
+        table, entry_bytes, entries = struct.unpack_from("=40xQ10xHH", elf)
+        sections = [struct.unpack_from("=4xI16xQQI", elf, table + index * entry_bytes) for index in range(entries)]
+        _, start, size, names_index = next(each for each in sections if each[0] == SHT_SYMTAB)
+        _, names_start, names_size, _ = sections[names_index]
+        names = elf[names_start : names_start + names_size]
+        address_by_name_offset = dict(struct.iter_unpack("=I4xQ8x", elf[start : start + size]))
+    return tuple(address_by_name_offset[names.index(b"\0%b\0" % name) + 1] for name in CLOCK_SYMBOLS)
 
 
 def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
@@ -41,4 +60,5 @@ class GoMachineProcess(ServerProcess):
     def __init__(self, server: ForkServer, boot: Mapping[str, Any], build: ServerBuild, command: CommandLine) -> None:
         environment = {**command.environment, "UPHELD_SEED": str(boot["seed"])}
         boot = {**boot, "go_modules": build.modules, "go_system_calls": build.system_calls}
+        boot["go_clock_addresses"] = _find_clock_addresses(build.executable)
         super().__init__(server, boot, build.executable, CommandLine(environment, command.words))

@@ -67,6 +67,19 @@ def test_each_machine_has_its_own_monotonic_clock_and_keeps_it_after_a_kill(run_
     assert round((int(later) - int(first)) / SECOND) == 10
 
 
+@pytest.mark.parametrize("cause", ["kill", "halt"])
+def test_the_runtime_of_go_reads_the_monotonic_clock_of_its_machine(scripted, cause):
+    def read_clocks(revision):
+        scripts = ["monotonic; nanotime; wall"] * 2
+        run = scripted.run(*scripts, faults=(crash(cause),), machine_revision=revision)
+        return [[int(each) / SECOND for each in observations] for observations in results(run)]
+
+    current, older = read_clocks(3), read_clocks(2)
+    assert [nanotime for _, nanotime, _ in current] == pytest.approx([each[0] for each in current], abs=0.1)
+    assert [nanotime for _, nanotime, _ in older] == pytest.approx([11, 6], abs=0.1)
+    assert [wall for _, _, wall in current] == [wall for _, _, wall in older]
+
+
 @pytest.fixture
 def run_with_busy_start(run_in_each_runtime):
     """Return a function that runs a server whose first start changes files over 40 times, syncs, and has no `ready`."""

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"syscall"
+	"time"
 	"unsafe"
 )
 
@@ -19,9 +20,14 @@ func monotonic() int64 {
 	return (*syscall.Timespec)(unsafe.Pointer(&buffer)).Nano()
 }
 
+//go:linkname nanotime runtime.nanotime
+func nanotime() int64
+
 // storeSteps are those of a register with one file for each version, and a start that changes many files.
 var storeSteps = map[string]any{
 	"monotonic":    monotonic,
+	"nanotime":     nanotime,
+	"wall":         func() int64 { return time.Now().UnixNano() },
 	"put-numbered": func(text string) error { return addVersion(int64(len(must(list(".")))), text) },
 	"put-timed":    func(text string) error { return addVersion(monotonic(), text) },
 	"get-sorted":   func() ([]byte, error) { return os.ReadFile(slices.Max(must(list(".")))) },
