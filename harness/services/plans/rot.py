@@ -10,7 +10,7 @@ from ....impl.node import SECOND
 from ...faults.generator import STOPPING
 from ...plan import Fault, Phases, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service
+from ..definition import Service, minority_size
 from .faults import ROT, down_max
 
 IDLE_NS: Final = 150 * SECOND
@@ -31,7 +31,7 @@ def add_rot(service: Service, plan: Plan) -> Plan:
     if ROT not in plan.profile.split(",") or not starts_ns or rng.happens(1, 2):
         return plan
     crashable = [node for node in plan.node_ids if node not in service.never_crash]
-    count_max = min(max(1, (plan.nodes - 1) // 2), down_max(service, len(crashable)))
+    count_max = min(minority_size(plan.nodes), down_max(service, len(crashable)))
     if not count_max:
         return plan
     victims = tuple(rng.shuffled(crashable)[: rng.between(1, count_max)])
