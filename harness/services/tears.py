@@ -15,8 +15,13 @@ section 2.2 of Pillai et al., "All File Systems Are Not Created Equal" (OSDI 201
 - An append may be lost although later changes remain ("Append -> Any op"). What remains of it is a prefix, without
   holes ("Multi-block prefix append", "Append -> Append").
 
-One rule is harsher than ext4, which cuts a write only at the boundary of a page. A log in a short run seldom reaches
-one, so an append is also cut where a boundary could fall in a longer log; see `_draw_size`.
+Two rules differ from ext4, both for an append within a page that already has data:
+
+- ext4 cuts a write only at the boundary of a page. A log in a short run seldom reaches one, so an append is also cut
+  where a boundary could fall in a longer log; see `_draw_size`.
+- ext4 may commit the new size before the data, which leaves zeros (`ext4_da_write_end`; reproduced in "ext4: defer
+  updating i_disksize until endio", linux-ext4, March 2023). This model leaves no such zeros, but they justify its cut:
+  even a store that keeps its records within pages cannot rely on an append being atomic.
 """
 
 from __future__ import annotations
