@@ -10,7 +10,7 @@ from ....impl.node import SECOND
 from ...faults.generator import STOPPING
 from ...plan import Fault, Phases, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service
+from ..definition import Service, minority_size
 from .faults import ROT, down_max
 
 IDLE_NS: Final = 150 * SECOND
@@ -31,7 +31,7 @@ def add_rot(service: Service, plan: Plan) -> Plan:
     if ROT not in plan.profile.split(",") or not starts_ns or rng.happens(1, 2):
         return plan
     crashable = [node for node in plan.node_ids if node not in service.never_crash]
-    count_max = min(max(1, (plan.nodes - 1) // 2), down_max(service, len(crashable)))
+    count_max = min(minority_size(plan.nodes), down_max(service, len(crashable)))
     if not count_max:
         return plan
     victims = tuple(rng.shuffled(crashable)[: rng.between(1, count_max)])
@@ -40,7 +40,8 @@ def add_rot(service: Service, plan: Plan) -> Plan:
 
     # Half of the operations come first, so that there is something to lose.
     at_ns = rng.between(starts_ns[len(starts_ns) // 2], heal_ns - 1)
-    if rng.happens(1, IDLE_EVERY):
+    has_locks = any(each.action == "acquire" for each in plan.operations)  # a lease may rightly expire while idle
+    if rng.happens(1, IDLE_EVERY) and not has_locks:
         plan = _with_idle_time(plan, at_ns)
         at_ns += IDLE_NS
     rot = Fault(fault=ROT, at_ns=at_ns, undo_after_ns=1, nodes=victims, rate=rng.rate("0.02", "1"))
