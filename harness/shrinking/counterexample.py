@@ -95,17 +95,6 @@ def remove_other_operations(failure: Failure) -> Proposals:
     yield from ddmin(_list_others(failure), partial(_with_others, failure))
 
 
-def reduce_long_counterexample(failure: Failure) -> Proposals:
-    """Apply delta debugging to all operations if the counterexample is long, as a counter's is with all earlier writes.
-
-    A failure to recover is left alone, since it needs each of its failed attempts.
-    """
-    plan = failure.plan
-    if len(failure.select_calls("counterexample")) > FEW_OPERATIONS and not any(failure.preconditions.recovery_ns):
-        operations = [each.planned for each in failure.calls]
-        yield from ddmin(operations, lambda kept: replace(plan, operations=tuple(kept)))
-
-
 def _list_others(failure: Failure) -> list[int]:
     """Return the indices of the ordinary calls that the counterexample does not need."""
     return [at for at, each in enumerate(failure.calls) if each.relevance not in {"counterexample", "probe"}]

@@ -1,42 +1,47 @@
 """The shrinking strategies for services, whose replays are slow and sensitive to timing.
 
 A replay costs in proportion to its virtual time and its operations, so the first passes cut those, and go straight to
-what the failure probably needs. The next remove single faults and operations. The last ones only make the result easier
-to read, so they get little work: all of them run for a small server, and one or two for a large one.
+what the failure probably needs. The next remove single faults and operations. The last ones make the result easier to
+read, which may let more operations go. They repeat, and get work in proportion to the operations that are left: many
+candidates for a small server, and one or two for a large one.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Final, TypeVar
 
 from msgspec.structs import astuple, replace
 
+from ...checkers.minimal import ddmin
 from ..plan import Fault, Phases, Plan
 from .counterexample import (
     has_stable_trigger,
     keep_counterexample,
     keep_counterexample_and_trigger,
     keep_one_trigger,
-    reduce_long_counterexample,
     remove_other_operations,
     remove_quarters_of_operations,
 )
 from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
-from .faults import list_started_faults, remove_faults, simplify_faults, trigger_earlier
+from .faults import list_started_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
 from .smaller import remove_nodes, renumber_clients, shorten_long_gaps
-from .windows import keep_window, remove_idle_time
+from .windows import find_pivot, keep_window, remove_idle_time
 
 T = TypeVar("T")
 
-FEW_FAULTS: Final = 6
-"""Up to this number, most faults are needed, so it does not pay to try without half of them."""
+FEW_PARTS: Final = 6
+"""Up to this number of faults or operations, most are needed, so it does not pay to try without half of them."""
 
-POLISHING_WORK_MAX: Final = 150_000
-"""About one CPU second; see `budget`."""
+POLISHING_WORK_PER_OPERATION: Final = 50_000
+"""About a third of a CPU second; see `budget`."""
+
+RACE_SEEDS: Final = 8
+"""The number of seeds with which `keep_race` tries its candidate."""
 
 RANDOM_FAULTS: Final = frozenset({"loss", "delay", "reordering", "heavy-tail"})
 
@@ -69,27 +74,58 @@ def replace_random_faults(failure: Failure) -> Proposals:
 
 def remove_few_faults(failure: Failure) -> Proposals:
     """Remove faults one at a time, or by delta debugging if there are many."""
-    plan = failure.plan
-    if len(plan.faults) > FEW_FAULTS:
-        yield from remove_faults(failure)
-    else:
-        yield from _remove_each(plan.faults, lambda faults: with_faults(plan, faults))
+    yield from _remove_parts(failure.plan.faults, partial(with_faults, failure.plan))
 
 
 def shorten_counterexample(failure: Failure) -> Proposals:
-    """Remove operations before the last. Of two concurrent writes that a read has missed, one is enough."""
-    plan = failure.plan
-    if len(plan.operations) > 2:
-        *earlier, last = plan.operations
-        yield from _remove_each(earlier, lambda kept: replace(plan, operations=(*kept, last)))
+    """Remove any operations but the last of the counterexample. The rest start at their observed times.
+
+    The counterexample of a counter has all earlier writes, and of two writes that a read has missed, one is enough.
+    But a failure to recover needs each of its failed attempts.
+    """
+    calls = failure.select_calls("any")
+    needed = [at for at, each in enumerate(calls) if each.is_needed]
+    required = set(needed[-1:])
+    if any(failure.preconditions.recovery_ns):
+        required.update(at for at in needed if not calls[at].is_ok)
+
+    def plan_with(kept: Sequence[int]) -> Plan:
+        return replace(failure.plan, operations=tuple(calls[at].planned for at in sorted({*kept, *required})))
+
+    if len(calls) > 2:
+        yield from _remove_parts([at for at in range(len(calls)) if at not in required], plan_with)
 
 
-def _remove_each(items: Sequence[T], plan_with: Callable[[Sequence[T]], Plan]) -> Proposals:
-    kept = list(items)
+def _remove_parts(parts: Sequence[T], plan_with: Callable[[Sequence[T]], Plan]) -> Proposals:
+    """Remove parts of a plan one at a time from the end, or by delta debugging if there are many."""
+    if len(parts) > FEW_PARTS:
+        yield from ddmin(parts, plan_with)
+        return
+    kept = list(parts)
     for at in reversed(range(len(kept))):
         rest = kept[:at] + kept[at + 1 :]
         if (yield plan_with(rest)):
             kept = rest
+
+
+def keep_race(failure: Failure) -> Proposals:
+    """Keep the counterexample's last write, the calls that overlap it, and its last call. Try several seeds.
+
+    Other operations may be needed only for the random delays that let two requests arrive together. So the overlapping
+    calls, one of each client, start at the same time, and the links get a constant delay.
+    """
+    pivot = find_pivot(failure)
+    if pivot is None:
+        return
+    last = failure.select_calls("counterexample")[-1]
+    overlapping = [each for each in failure.select_calls("key") if each is not last and each.span.overlaps(pivot)]
+    racing = {each.planned.client: replace(each.planned, at_ns=pivot.start_ns) for each in overlapping}
+    operations = (*racing.values(), last.planned)
+    if len(racing) < 2 or len(operations) >= len(failure.plan.operations):
+        return
+    for seed in range(RACE_SEEDS):
+        if (yield replace(failure.plan, operations=operations, links={"*": RELIABLE_LINK}, seed=seed)):
+            return
 
 
 def leave_time_to_finish(failure: Failure) -> Proposals:
@@ -104,8 +140,8 @@ CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_coun
 REMOVAL_PASSES: Final = (
     remove_quarters_of_operations,
     remove_few_faults,
-    reduce_long_counterexample,
     remove_other_operations,
+    shorten_counterexample,
 )
 POLISHING_PASSES: Final = (
     remove_idle_time,
@@ -113,6 +149,7 @@ POLISHING_PASSES: Final = (
     use_observed_fault_times,
     replace_random_faults,
     simplify_environment,
+    keep_race,
     remove_nodes,
     remove_few_faults,
     renumber_clients,
@@ -124,7 +161,7 @@ FINISHING: Final = Strategy((leave_time_to_finish,), (), is_required=True)
 
 SERVICE_STRATEGIES: Final = (
     Strategy(CUTTING_PASSES + REMOVAL_PASSES, (), repeats=False),
-    Strategy(POLISHING_PASSES, (), repeats=False, work_max=POLISHING_WORK_MAX),
+    Strategy(POLISHING_PASSES, (), work_per_operation=POLISHING_WORK_PER_OPERATION),
     FINISHING,
 )
 

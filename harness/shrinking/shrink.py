@@ -74,14 +74,15 @@ class Strategy(NamedTuple):
     """Passes that repeat until none makes progress, and detours that are tried in order after that.
 
     If `is_required` is set, the passes run even after the work has been spent. They run only once unless `repeats`
-    is set. They end when they have spent `work_max`, which does not make the search incomplete.
+    is set. They end when they have spent `work_per_operation` for each operation of the plan that they started from,
+    which does not make the search incomplete.
     """
 
     passes: tuple[Simplify, ...]
     detours: tuple[Simplify, ...]
     is_required: bool = False
     repeats: bool = True
-    work_max: float = inf
+    work_per_operation: float = inf
 
 
 REMOVAL_PASSES: Final = (truncate_run, remove_faults, remove_overrides, remove_clients, remove_operations, remove_nodes)
@@ -199,7 +200,8 @@ class ShrinkSearch:
         """Run the search, and yield the smallest failure so far after each candidate."""
         for strategy in strategies:
             self._is_required = strategy.is_required
-            self._part_limit = self._work.spent + strategy.work_max
+            operations = max(1, len(self.failure.plan.operations))
+            self._part_limit = self._work.spent + operations * strategy.work_per_operation
             yield from self._run_to_fixpoint(strategy)
             self._part_limit = inf
             while (yield from self._try_detours(strategy)):

@@ -62,7 +62,7 @@ def _is_much_shorter(candidate: Plan, failure: Failure) -> bool:
 def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterator[Span]:
     """Yield the outages that are the likeliest cause, then all from there to the failure, and then earlier ones."""
     spans = sorted(each.span for each in outages)
-    pivot = _find_pivot(failure)
+    pivot = find_pivot(failure)
     if pivot is None:
         last_ns = max((each.start_ns for each in spans), default=failure.at_ns)
         first = _join([Span(last_ns, last_ns), *(each for each in spans if each.start_ns == last_ns)])
@@ -83,7 +83,7 @@ def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterat
         yield Span(min([first.start_ns, *earlier[-count:]]), failure.at_ns)
 
 
-def _find_pivot(failure: Failure) -> Span | None:
+def find_pivot(failure: Failure) -> Span | None:
     """Return the time of the last write that the counterexample reveals, or else of a read before its end, if any."""
     heal_ns = failure.plan.phases.heal_ns
     earlier = [each for each in failure.select_calls("counterexample")[:-1] if each.planned.at_ns < heal_ns]

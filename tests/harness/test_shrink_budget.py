@@ -17,6 +17,7 @@ from upheld.harness.shrinking.budget import REPLAYS_MIN, Weights, WorkBudget
 from upheld.harness.shrinking.failure import Failure
 from upheld.harness.shrinking.services import SERVICE_STRATEGIES
 from upheld.harness.shrinking.shrink import STRATEGIES, ShrinkResult, Strategy, shrink
+from upheld.harness.shrinking.smaller import remove_operations
 from upheld.harness.simulator.run import Run, run_plan
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import HistoryBuilder
@@ -73,7 +74,8 @@ def test_detours_leave_work_for_the_ordinary_passes() -> None:
 
 
 def test_a_service_gets_time_to_finish_after_the_budget_is_spent() -> None:
-    result = shrink_needing_all(60, 0, SERVICE_STRATEGIES)
+    spending = Strategy((remove_operations,), ())  # the passes for services need a history, which these runs lack
+    result = shrink_needing_all(60, 0, (spending, *SERVICE_STRATEGIES))
     assert result.plan.phases.end_ns == SECOND - 1 + result.plan.client_timeout_ns
     assert not result.is_complete
 

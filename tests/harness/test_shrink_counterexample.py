@@ -12,8 +12,14 @@ from upheld.harness.shrinking.counterexample import (
     keep_counterexample_and_trigger,
     keep_one_trigger,
 )
-from upheld.harness.shrinking.failure import Failure
-from upheld.harness.shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES, use_observed_fault_times
+from upheld.harness.shrinking.failure import Failure, Preconditions
+from upheld.harness.shrinking.services import (
+    SERVICE_STRATEGIES,
+    THOROUGH_SERVICE_STRATEGIES,
+    keep_race,
+    shorten_counterexample,
+    use_observed_fault_times,
+)
 from upheld.harness.shrinking.shrink import shrink
 from upheld.impl.node import MS
 
@@ -102,3 +108,31 @@ def test_a_counterexample_with_all_earlier_operations_shrinks_without_polishing(
     plan = replace(PLAN, faults=(crash_at_sync(1),))
     shrunk = shrink(reproduce_with_all(plan), reproduce_with_all, strategies=SERVICE_STRATEGIES[:1])
     assert [each.argument for each in shrunk.plan.operations] == [each.argument for each in NEEDED]
+
+
+def failure_with(operations, needed, **fields):
+    run = run_plan(toys.plan_of(operations=operations), toys.COUNTERS)
+    found = [each for each in run.evidence.history.operations if each.argument in needed]
+    return Failure(run, run.ended_ns, counterexample=frozenset(each.invocation for each in found), **fields)
+
+
+def test_an_operation_keeps_its_observed_time_when_the_one_that_delayed_it_is_removed():
+    failure = failure_with(tuple(replace(each, client=0, at_ns=MS) for each in ADDING[:3]), needed=[3])
+    last_ns = failure.run.evidence.history.operations[-1].invoked_ns
+    assert last_ns > MS
+    assert [each.operations[-1].at_ns for each in shorten_counterexample(failure)] == [last_ns, last_ns]
+
+
+def test_a_failure_to_recover_keeps_its_failed_attempts():
+    attempts = tuple(replace(each, timeout_ns=1) for each in ADDING[1:4])
+    failure = failure_with((ADDING[0], *attempts), needed=[2, 3, 4], preconditions=Preconditions(recovery_ns=(MS, MS)))
+    assert [each.operations for each in shorten_counterexample(failure)] == [attempts]
+
+
+def test_the_calls_of_a_race_start_together_with_several_seeds():
+    write = ADDING[1]
+    rival = replace(ADDING[2], at_ns=write.at_ns + 1)
+    candidates = list(keep_race(failure_with((ADDING[0], write, rival, ADDING[9]), needed=[1, 2, 10])))
+    assert {each.operations for each in candidates} == {(write, replace(rival, at_ns=write.at_ns), ADDING[9])}
+    assert len({each.seed for each in candidates}) > 1
+    assert not list(keep_race(failure_with(ADDING[:4], needed=[1, 2, 4])))
