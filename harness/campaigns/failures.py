@@ -22,10 +22,8 @@ import msgspec
 from ...checkers.verdict import Refuted, Upheld
 from ...histories.errors import NondeterministicRun, UpheldError
 from ...usercode.stopping import RunControl
-from ..modules import names_built_in, program_of
+from ..modules import names_built_in
 from ..plan import Expectation, Plan, SavedOptions, parse_plan
-from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
-from ..programs.bridge.pool import connect
 from ..shrinking.shrink import ShrinkResult
 from ..simulator.run import Run
 from ..steps.blocked import describe_blocked
@@ -33,7 +31,7 @@ from ..steps.simulated import record_steps
 from ..system import AS_STATED
 from ..witnesses import describe_verdicts
 from ..world import PLAN_FILE
-from .determinism import check_program, check_replay
+from .determinism import check_replay
 from .handler_errors import find_fatal_error
 from .notes import recorded_kinds
 from .originals import OriginalRun
@@ -240,7 +238,7 @@ def shrink_slice(
         step = next(steps)
     if not step.is_final:
         _PAUSED[search_id] = steps
-    return _rerun(reproduction, step, seed, store, failing.name, failing.options, checks_replay=step.is_final)
+    return _rerun(reproduction, step, seed, store, failing.name, failing.options)
 
 
 def resume_shrinking(
@@ -311,13 +309,12 @@ def _rerun(
     options: SavedOptions | None = None,
     *,
     is_last: bool = False,
-    checks_replay: bool = False,
 ) -> ShrinkProgress:
-    """Rerun the shrunk plan with a full trace, as it is to be saved in the store.
+    """Return the result of a step as it is to be saved in the store.
 
-    Its steps are recorded if shrinking is over, or if this `is_last` run to be saved although it is not. Only
-    then is a service run again. With `checks_replay`, it is also run in a fresh process.
+    It is a draft unless shrinking is over, or this `is_last` run to be saved although it is not.
     """
+    is_last = is_last or step.is_final
     group, claim, shrunk = reproduction.group, reproduction.prop.claim, step.result
     name = name or name_run(group, claim, seed)
     expect = msgspec.structs.replace(reproduction.expected(shrunk.run), options=options)
@@ -331,19 +328,11 @@ def _rerun(
     minimal = msgspec.structs.replace(shrunk.plan, claims=(claim,), expect=expect)
     if store is not None:
         minimal = store.with_source(minimal, name, group.origin)
-    if (program := program_of(group.origin)) and (step.is_final or not shrunk.replays):
-        connect(program).close()  # a replay starts a new process, which has nothing left from earlier runs
-    lacks_trace = minimal.python is not None and not (step.is_final or is_last)
-    run = replace(shrunk.run, plan=minimal) if step.is_traced or lacks_trace else group.run(minimal, trace="full")
-    if minimal.python and (checks_replay or run.digest != shrunk.run.digest):
-        check_replay(run, group.origin, shrunk.run.digest)
-    if program and run.digest != shrunk.run.digest:
-        check_program(minimal, group.system, group.origin)
-        raise NondeterministicRun(minimal.system, f"the failure of seed {seed} {STATE_OUTLIVES_RUN}")
+    run = reproduction.repeat(minimal, step, is_last=is_last)
     verdict = group.check(reproduction.prop, run)
     if not isinstance(verdict, Refuted):
         raise NondeterministicRun(minimal.system, f"seed {seed} refuted {claim} once, but not when rerun")
-    if step.is_final or is_last:
+    if is_last:
         verdict = with_hints(group, reproduction.prop, run, verdict)
     operations, faults = minimal.size
     failure = ShrunkFailure(
@@ -358,9 +347,7 @@ def _rerun(
     )
     # A witness shows no bug, and a service has no steps.
     needs_steps = store is not None and not reproduction.prop.is_sometimes and minimal.python is None
-    is_draft = needs_steps and not (step.is_final or is_last)
-    steps = record_steps(run, group.system, {claim: verdict}) if needs_steps and not is_draft else None
+    steps = record_steps(run, group.system, {claim: verdict}) if needs_steps and is_last else None
     verdicts = describe_verdicts({claim: verdict}, [claim] if reproduction.prop.is_sometimes else [])
-    return ShrinkProgress(
-        failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final, is_draft or lacks_trace
-    )
+    is_draft = not is_last and (needs_steps or minimal.python is not None)
+    return ShrinkProgress(failure, EncodedRun.of(name, run, verdicts, steps=steps), step.is_final, is_draft)

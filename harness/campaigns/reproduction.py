@@ -14,7 +14,9 @@ from ...histories.errors import NondeterministicRun
 from ...impl.node import SECOND
 from ..modules import names_built_in, program_of
 from ..plan import Discovery, Expectation, Plan
+from ..programs.bridge.determinism import STATE_OUTLIVES_RUN
 from ..programs.bridge.executable import find_executable
+from ..programs.bridge.pool import connect
 from ..shrinking.budget import (
     GOROUTINE_NODES,
     HOSTED_NODES,
@@ -193,6 +195,26 @@ class Reproduction:
                 smallest, found_after = failure, search.replays
             yield ShrinkStep(ShrinkResult(smallest.plan, smallest.run, search.replays), found_after)
         yield ShrinkStep(search.confirm(), found_after, is_final=True, is_complete=search.is_complete)
+
+    def repeat(self, plan: Plan, step: ShrinkStep, *, is_last: bool) -> Run:  # noqa: ARG002
+        """Return the run to save for a step, with a full trace.
+
+        Args:
+            plan: The plan of the step, with its expectation.
+            step: The step.
+            is_last: Whether no later run will replace this one.
+
+        Raises:
+            NondeterministicRun: The run differs from that of the step.
+        """
+        program = program_of(self.group.origin)
+        if program and (step.is_final or not step.result.replays):
+            connect(program).close()  # a replay starts a new process, which has nothing left from earlier runs
+        run = self.group.run(plan, trace="full")
+        if program and run.digest != step.result.run.digest:
+            check_program(plan, self.group.system, self.group.origin)
+            raise NondeterministicRun(plan.system, f"the failure of seed {plan.original_seed} {STATE_OUTLIVES_RUN}")
+        return run
 
     def begin_search(self, failure: Failure, original: Plan) -> tuple[ShrinkSearch, Self]:
         """Return the search and its predicate. The arguments are those of `prepare_shrinking`."""

@@ -1,7 +1,7 @@
 """Shrinks the failure of a service, whose runs cost seconds, in proportion to their virtual time.
 
 The search starts from the run that the campaign has made, and repeats no plan. Only its result is run again, when it is
-saved (`failures.py`).
+saved.
 
 Some failures show only at the recovery deadline, such as a write that is lost for good, and the wait for it takes most
 of a run. Their candidates keep the short ending of the drawn plan, and are checked as if the deadline had passed by
@@ -25,6 +25,7 @@ from ..shrinking.failure import Failure, with_early_deadline
 from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
 from ..shrinking.shrink import ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
+from .determinism import check_replay
 from .reproduction import Reproduction, ShrinkStep
 from .source import describe_executables
 
@@ -68,6 +69,15 @@ class ServiceReproduction(Reproduction):
             yield from self._shrink_provisionally(provisional, run)
         else:
             yield from self._shrink_exactly(start or self.require_failure(run), plan)
+
+    def repeat(self, plan: Plan, step: ShrinkStep, *, is_last: bool) -> Run:
+        """Run the service again only if the last run lacks its full trace. Check a final one in a fresh process."""
+        earlier = step.result.run
+        needs_trace = is_last and not step.is_traced
+        run = self.group.run(plan, trace="full") if needs_trace else replace(earlier, plan=plan)
+        if step.is_final or run.digest != earlier.digest:
+            check_replay(run, self.group.origin, earlier.digest)
+        return run
 
     def _shrink_exactly(self, start: Failure, original: Plan, replays: int = 0) -> Iterator[ShrinkStep]:
         search, _ = self.begin_search(start, original)
