@@ -26,7 +26,7 @@ from .counterexample import (
 )
 from .edits import with_fault, with_faults
 from .failure import Failure, Proposals
-from .faults import list_started_faults, simplify_faults, trigger_earlier
+from .faults import list_started_faults, merge_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
 from .smaller import remove_nodes, renumber_clients, shorten_long_gaps
@@ -152,6 +152,7 @@ POLISHING_PASSES: Final = (
     keep_race,
     remove_nodes,
     remove_few_faults,
+    merge_faults,
     renumber_clients,
     simplify_faults,
     trigger_earlier,
