@@ -29,7 +29,7 @@ from .failure import Failure, Proposals
 from .faults import list_started_faults, merge_faults, simplify_faults, trigger_earlier
 from .links import RELIABLE_LINK, simplify_environment
 from .shrink import CHEAP_STRATEGIES, Strategy
-from .smaller import remove_nodes, renumber_clients, shorten_long_gaps
+from .smaller import remove_clients, remove_nodes, renumber_clients, shorten_long_gaps
 from .windows import find_pivot, keep_window, remove_idle_time
 
 T = TypeVar("T")
@@ -150,6 +150,7 @@ POLISHING_PASSES: Final = (
     replace_random_faults,
     simplify_environment,
     keep_race,
+    remove_clients,
     remove_nodes,
     remove_few_faults,
     merge_faults,
