@@ -7,9 +7,9 @@ A plan has one of these outages. Consecutive plans of the style rotate among tho
 - A node loses power after a write, and then forms a majority with nodes that missed that write.
 
 Most plans end with a crash of all nodes right after a write. It takes almost no time, because the recovery phase
-follows in any case. With slow disks and power losses, that write's sync may still be in flight, and the write is read
-before the crash. With resets, the other plans end with a write whose reply is lost, so that its client may repeat it.
-A single node gets only these endings.
+follows in any case. With power losses, that write may first be read while it is not durable: its sync is stalled, or
+the nodes were killed before it. With resets, the other plans end with a write whose reply is lost, so that its client
+may repeat it. A single node gets only these endings.
 
 The leader is unknown, so the first two outages happen twice, to different victims. The first node is always among the
 first victims, because it is the first leader of many systems. `turns` finds deeper bugs, at a higher cost.
@@ -20,7 +20,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
-from ...plan import Fault
+from ...plan import Fault, Occurrence
 from ...styles import count_classic_seeds
 from ..transport import RETRANSMIT_MIN_NS
 from .turns import FAILOVER_PERCENT, Turns
@@ -31,6 +31,9 @@ LONG_SLEEP_PERCENT: Final = (300, 400)
 A node that sleeps closes no connection. So its peers may elect a successor, and still wait for it before they turn to
 that one.
 """
+
+FILE_WRITES_MAX: Final = 4
+"""A kill during a write follows one of a node's first so many writes to files."""
 
 
 class ClassicOutages(Turns):
@@ -149,16 +152,41 @@ class ClassicOutages(Turns):
         self._begin_turn(())
         self._subject += 1
         at_ns = self._add_first_write(at_ns)
-        crash_ns = at_ns + 2 * self._latency_ns
-        if "power_loss" in self._fault_settings and "disk-slow" in self._kinds and self._rng.happens(2, 3):
-            self._read(self._contacted, crash_ns)
-            crash_ns += self.step_ns
-            self._add(Fault(fault="disk-slow", amount_ns=crash_ns - at_ns), at_ns, crash_ns)
-            self._write(self._contacted, at_ns, until_ns=crash_ns)
-        else:
-            self._write(self._contacted, at_ns)
+        last_writes = [self._add_plain_write]
+        if "power_loss" in self._fault_settings:
+            last_writes.append(self._add_killed_write)
+            if "disk-slow" in self._kinds:
+                last_writes.append(self._add_stalled_write)
+        add_last_write = self._rng.choice(last_writes)
+        crash_ns = add_last_write(at_ns)
         self._crash(self._nodes, crash_ns, crash_ns)
         return crash_ns + 1
+
+    def _add_plain_write(self, at_ns: int) -> int:
+        self._write(self._contacted, at_ns)
+        return at_ns + 2 * self._latency_ns
+
+    def _add_killed_write(self, at_ns: int) -> int:
+        """Kill the nodes before they sync a write, and read it after their restart."""
+        # Only a kill after the last of its writes to files leaves a complete record, so consecutive plans vary that.
+        k = 1 + count_classic_seeds(self._seed) % FILE_WRITES_MAX
+        for node in self._crashable:
+            on = Occurrence(node, "file_change:write", k)
+            self.faults.append(Fault(fault="crash", cause="kill", on=on, armed_ns=at_ns, undo_after_ns=0))
+        read_ns = at_ns + self._draw_duration_ns(FAILOVER_PERCENT)
+        self._write(self._contacted, at_ns, until_ns=read_ns)
+        self._read(self._contacted, read_ns)
+        self._read(self._contacted, read_ns + self.step_ns)  # the first may only find that its connection is broken
+        return read_ns + 2 * self.step_ns
+
+    def _add_stalled_write(self, at_ns: int) -> int:
+        """Stall the sync of a write, and read it meanwhile."""
+        read_ns = at_ns + 2 * self._latency_ns
+        end_ns = read_ns + self.step_ns
+        self._add(Fault(fault="disk-slow", amount_ns=end_ns - at_ns), at_ns, end_ns)
+        self._write(self._contacted, at_ns, until_ns=end_ns)
+        self._read(self._contacted, read_ns)
+        return end_ns
 
     def _add_first_write(self, at_ns: int) -> int:
         """Add a write while all nodes are up, and return the time by which it should be acknowledged."""

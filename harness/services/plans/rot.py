@@ -56,9 +56,12 @@ def _with_idle_time(plan: Plan, begin_ns: int) -> Plan:
     def postpone(at_ns: int) -> int:
         return at_ns + IDLE_NS if at_ns > begin_ns else at_ns
 
+    def postpone_fault(fault: Fault) -> Fault:
+        return replace(fault, at_ns=fault.at_ns and postpone(fault.at_ns), armed_ns=postpone(fault.armed_ns))
+
     return replace(
         plan,
         operations=tuple(replace(each, at_ns=postpone(each.at_ns)) for each in plan.operations),
-        faults=tuple(replace(each, at_ns=each.at_ns and postpone(each.at_ns)) for each in plan.faults),
+        faults=tuple(map(postpone_fault, plan.faults)),
         phases=Phases(*map(postpone, astuple(plan.phases))),
     )

@@ -329,16 +329,16 @@ def test_only_nodes_that_crash_carry_a_write_into_the_next_majority(draw, nodes)
 
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_all_nodes_crash_right_after_a_write_if_no_other_fault_is_allowed(draw, nodes):
-    for plan in draw(style=CLASSIC, nodes=nodes, faults="power-loss"):
+    for plan in draw(style=CLASSIC, nodes=nodes, faults="crash"):
         (crash,) = plan.faults
         assert crash.nodes == plan.node_ids
-        assert crash.cause in {"kill", "power-loss"}
+        assert crash.cause in {"kill", "halt"}
         assert TIMING.latency_ns < crash.at_ns - drop_retries(plan)[-1].at_ns < 5 * TIMING.latency_ns
 
 
 def test_a_write_is_read_during_its_stalled_sync_before_the_power_fails(draw):
     plans = draw(style=CLASSIC, nodes=1, faults="power-loss,disk-slow", actions="get,put")
-    stalled = [plan for plan in plans if len(plan.faults) == 2]
+    stalled = [plan for plan in plans if plan.faults[0].fault == "disk-slow"]
     assert stalled
     for plan in stalled:
         slow, crash = plan.faults
@@ -346,6 +346,17 @@ def test_a_write_is_read_during_its_stalled_sync_before_the_power_fails(draw):
         assert (write.action, read.action, read.key) == ("put", "get", write.key)
         assert read.client != write.client
         assert write.at_ns + slow.amount_ns >= crash.at_ns
+
+
+def test_a_write_is_read_between_a_kill_and_a_power_loss(draw):
+    plans = draw(style=CLASSIC, seeds=range(4, 200, 11), nodes=1, faults="power-loss", actions="get,put")
+    killed = [plan for plan in plans if len(plan.faults) == 2]
+    assert {plan.faults[0].on.k for plan in killed} == {1, 2, 3, 4}
+    for plan in killed:
+        kill, crash = plan.faults
+        between = [each for each in plan.operations if kill.armed_ns <= each.at_ns < crash.at_ns]
+        assert [each.action for each in between] == ["put", "get", "get"]
+        assert (kill.cause, between[0].at_ns) == ("kill", kill.armed_ns)
 
 
 def test_only_a_plan_with_resets_loses_the_reply_to_a_write(draw):
