@@ -50,6 +50,12 @@ class Contents:
         """Return a copy of up to `size` bytes."""
         return Contents(self.data[:size].rstrip(b"\0"), min(size, self.size))
 
+    def find_differences(self, other: Contents, end: int) -> range:
+        """Return the offsets from the first byte that differs to the last, among those before `end`."""
+        bits = int.from_bytes(self.data[:end], "little") ^ int.from_bytes(other.data[:end], "little")
+        lowest_bit = bits & -bits
+        return range((lowest_bit.bit_length() - 1) // 8, (bits.bit_length() + 7) // 8) if bits else range(0)
+
     def replace(self, start: int, end: int, size: int, data: bytes | bytearray) -> None:
         """Replace a range with `data` followed by zeros, and set the size."""
         rest = self.data[end:size]

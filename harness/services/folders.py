@@ -306,7 +306,8 @@ class Folder:
                 yield f"{name} is an older file again: its replacement was not synced"
             elif (file := after[1]) and changed.get(file, file.data) != file.data:
                 if changed[file].size == file.data.size:
-                    yield f"{name} lost unsynced writes: it has older contents of the same size"
+                    lost = changed[file].find_differences(file.data, file.data.size)
+                    yield f"{name} lost unsynced writes: it has older contents among bytes {lost[0]:,} to {lost[-1]:,}"
                 else:
                     yield f"{name} lost unsynced writes: its size was {changed[file].size:,}, and is {file.data.size:,}"
 

@@ -171,8 +171,7 @@ def _join(head: Contents, tail: Contents, cut: int) -> Contents:
 def _draw_cut(durable: Contents, current: Contents, rng: SeededRng) -> int:
     """Return an offset from the first changed byte to just after the last."""
     shared = min(current.size, durable.size)
-    differences = int.from_bytes(current.data[:shared], "little") ^ int.from_bytes(durable.data[:shared], "little")
-    lowest_bit = differences & -differences
-    start = (lowest_bit.bit_length() - 1) // 8 if differences else shared
-    end = (differences.bit_length() + 7) // 8 if current.size == durable.size else current.size
+    differences = current.find_differences(durable, shared)
+    start = differences.start if differences else shared
+    end = differences.stop if current.size == durable.size else current.size
     return start + rng.below(end - start + 1)
