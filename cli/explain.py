@@ -105,6 +105,7 @@ def _unknown_name(name: str, formal_names: Iterable[str]) -> UsageError:
 def _find_rows(name: str) -> dict[str, Any]:
     """Return the rows with this name, grouped by list, with what the guide has to do with them."""
     from ..claims.guide import section_named
+    from ..harness.services.plans.faults import EFFECTS
 
     by_list = {kind: [row for row in LISTS[kind]([]) if row[kind.removesuffix("s")] == name] for kind in LISTED_KINDS}
     registry = registry_of(())
@@ -114,6 +115,8 @@ def _find_rows(name: str) -> dict[str, Any]:
         row.update(_system_in_guide(name, registry))
     if not by_list["systems"] and (section := section_named(name)):
         by_list["terms"] = [_section(section, registry)]
+    if name in EFFECTS:
+        by_list["faults"] = [{"fault": name, **row, "in a service": EFFECTS[name]} for row in by_list["faults"] or [{}]]
     by_list["families"] = _find_family(name)
     by_list["conditions"] = _find_condition(name)
     return {kind: rows for kind, rows in by_list.items() if rows}

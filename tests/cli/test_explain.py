@@ -100,6 +100,12 @@ def test_it_gives_the_place_in_the_guide(upheld, name: str, place: str) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("name", "word"), [("power-loss", "synced"), ("reset", "TCP"), ("torn", "ext4")])
+def test_a_fault_of_services_is_explained(upheld, name, word):
+    [row] = json.loads(upheld("explain", name, "--json").out)["faults"]
+    assert word in row["in a service"]
+
+
 def test_a_claim_of_a_suite_is_explained(upheld) -> None:
     result = upheld("explain", "ap.durable")
     assert result.status == 0

@@ -31,6 +31,14 @@ SUPPORTED: Final = (
     *PROFILES["clocks"],
 )
 
+EFFECTS: Final = {
+    POWER_LOSS: "most crashes lose the changes to files that were not synced",
+    "torn": "a power loss keeps a part of the unsynced changes to files, as ext4 may",
+    ROT: "a file of a node that is down gets a flipped bit, is truncated, or has its tail zeroed",
+    RESET: "in half of the runs, a TCP connection is reset if its data is held up for 0.2 s",
+}
+"""What the faults do that only a service has, or that act differently on one."""
+
 
 def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
     """Return the simulator's fault kinds for a comma-separated list of kinds and profiles.
