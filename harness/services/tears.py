@@ -14,6 +14,8 @@ section 2.2 of Pillai et al., "All File Systems Are Not Created Equal" (OSDI 201
   page of zeros counts as a hole, which needs a new page.
 - An append may be lost although later changes remain ("Append -> Any op"). What remains of it is a prefix, without
   holes ("Multi-block prefix append", "Append -> Append").
+- A rename over another file does not write the new file's data first, as with the mount option `noauto_da_alloc`
+  (Documentation/admin-guide/ext4.rst). By default, ext4 protects that one pattern.
 
 Two rules differ from ext4, both for an append within a page that already has data:
 

@@ -352,6 +352,11 @@ void linux_state_after_fork(void) {
     CHECK(lseek(file, 0, SEEK_CUR) == 2 && !access("a", F_OK) && umask(0) == 022 && getdtablesize() != 77);
 }
 
+void machine_cannot_punch_holes(void) {
+    char *shared = mmap(0, PAGE, WRITABLE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    FAILS(madvise(shared, PAGE, MADV_REMOVE), EOPNOTSUPP);
+}
+
 void linux_maps_after_fork(void) {
     char *shared = mmap(0, PAGE, WRITABLE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     char *wiped = mmap(0, PAGE, WRITABLE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -243,6 +243,8 @@ def _move_break(wanted: int) -> int:
 def _advise(address: int, size: int, advice: int) -> None:
     if advice == mmap.MADV_DONTNEED or advice in FORK_ADVICE:
         PROCESS.execute("madvise", address, size, advice)
+    elif advice == mmap.MADV_REMOVE:  # as on a file system that cannot punch holes
+        raise os_error(EOPNOTSUPP)
     elif advice not in HINTS:
         raise os_error(EINVAL)
 
