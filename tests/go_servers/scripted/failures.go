@@ -99,10 +99,13 @@ var failureSteps = map[string]any{
 		}
 	},
 	"loop": func() {
-		for { // line: loop
+		for endless { // line: loop
 		}
 	},
 }
+
+// The compiler gives no line to the jump of a loop without a condition.
+var endless = true
 
 // A variable keeps the compiler from inlining the function into this package.
 var onceFunc = sync.OnceFunc
