@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 from msgspec.structs import astuple, replace
 
 from ...checkers.minimal import ddmin
-from ..plan import Fault, Phases, Plan
+from ..plan import Fault, Occurrence, Phases, Plan
 from .counterexample import (
     has_stable_trigger,
     keep_counterexample,
@@ -75,6 +75,14 @@ def replace_random_faults(failure: Failure) -> Proposals:
 def remove_few_faults(failure: Failure) -> Proposals:
     """Remove faults one at a time, or by delta debugging if there are many."""
     yield from _remove_parts(failure.plan.faults, partial(with_faults, failure.plan))
+
+
+def replace_slow_disk(failure: Failure) -> Proposals:
+    """Drop a slow disk that only keeps a sync in flight until a power loss. Let a reply during that sync trigger it."""
+    match failure.plan.faults:
+        case [Fault(fault="disk-slow", at_ns=int(begin_ns)), Fault(cause="power-loss", on=None) as crash]:
+            on = Occurrence("*", "reply_during_sync")
+            yield with_faults(failure.plan, [replace(crash, at_ns=None, on=on, armed_ns=begin_ns, after_ns=1)])
 
 
 def shorten_counterexample(failure: Failure) -> Proposals:
@@ -142,6 +150,7 @@ REMOVAL_PASSES: Final = (
     remove_few_faults,
     remove_other_operations,
     shorten_counterexample,
+    replace_slow_disk,
 )
 POLISHING_PASSES: Final = (
     remove_idle_time,
