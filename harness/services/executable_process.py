@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import psutil
 
@@ -17,6 +17,7 @@ from . import stub
 from .executables import Executable, traps_cpuid
 from .fixed_layout import HERE
 from .processes import ENVIRONMENT, ForkServer
+from .runtime.link import Boot
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
 NAMED_TEMPORARY: Final = re.compile(r"(?<![\w.])/tmp/[^\s:,;'\"]+")
@@ -59,7 +60,7 @@ class ExecutableProcess(ServerProcess):
     start_advice = "install upheld on a file system from which programs may run"
 
     def __init__(
-        self, server: ForkServer, boot: Mapping[str, Any], executable: Executable, command: CommandLine, here: Path
+        self, server: ForkServer, boot: Boot, executable: Executable, command: CommandLine, here: Path
     ) -> None:
         executable.require_unchanged()
         self._executable = executable
@@ -67,13 +68,11 @@ class ExecutableProcess(ServerProcess):
         needed = [here, server.folder, *executable.files]
         if executable.path == Path(sys.executable):
             needed += map(Path, sys.path)
-        boot = {
-            **boot,
-            "executable_command": (str(executable.path.resolve()), command.words, variables),
-            "real_temporaries": _list_real_temporaries(needed, [*command.words, *variables]),
-            "sums_calls": boot["is_traced"],
-            "traps_cpuid": traps_cpuid(),
-        }
+        boot.server_runtime = "executable"
+        boot.executable_command = str(executable.path.resolve()), command.words, variables
+        boot.real_temporaries = _list_real_temporaries(needed, [*command.words, *variables])
+        boot.sums_calls = boot.is_traced
+        boot.traps_cpuid = traps_cpuid()
         super().__init__(server, boot, stub.STUB, CommandLine({}, ["upheld-stub"]))
 
     def kill(self) -> int:

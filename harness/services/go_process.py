@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Mapping
 from functools import cache
 from mmap import ACCESS_READ, mmap
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.go_run import GoProgram
@@ -15,6 +14,7 @@ from ..programs.go.servers import ServerBuild
 from ..programs.go.virtual_time import ENVIRONMENT
 from .fixed_layout import EXECUTABLE
 from .processes import ForkServer
+from .runtime.link import Boot
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
 RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": "single", "GOMAXPROCS": "1"}
@@ -57,8 +57,10 @@ class GoMachineProcess(ServerProcess):
     subject = "the Go server"
     start_advice = "check its command, GOOS and GOARCH"
 
-    def __init__(self, server: ForkServer, boot: Mapping[str, Any], build: ServerBuild, command: CommandLine) -> None:
-        environment = {**command.environment, "UPHELD_SEED": str(boot["seed"])}
-        boot = {**boot, "go_modules": build.modules, "go_system_calls": build.system_calls}
-        boot["go_clock_addresses"] = _find_clock_addresses(build.executable)
+    def __init__(self, server: ForkServer, boot: Boot, build: ServerBuild, command: CommandLine) -> None:
+        environment = {**command.environment, "UPHELD_SEED": str(boot.seed)}
+        boot.server_runtime = "go"
+        boot.go_modules = build.modules
+        boot.go_system_calls = build.system_calls
+        boot.go_clock_addresses = _find_clock_addresses(build.executable)
         super().__init__(server, boot, build.executable, CommandLine(environment, command.words))

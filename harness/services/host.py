@@ -24,12 +24,10 @@ from ..randomness import SeededRng
 from ..temporary_space import require_temporary_space
 from .damage import DAMAGED
 from .definition import Service, cluster_of
-from .executables import Executables
-from .fixed_layout import FixedLayout
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .processes import ForkServer
-from .programs import GoBuilds
+from .programs import Programs
 from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
 
 SERVERS_MAX: Final = 4
@@ -59,7 +57,7 @@ class ServiceHost:
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
         described: The service, if commands start its nodes.
-        builds, executables: The Go servers and the executables that those commands run.
+        programs: The programs that those commands run.
         packages: The installed top-level packages that the warm-up imported.
         rot_files: The service's `rot_files`.
         reports_all_errors: Always true: each exception of the user's code arrives as a `ReportedError`.
@@ -71,8 +69,7 @@ class ServiceHost:
     model: Model[Any] | None = None
     is_strict: bool = False
     described: Service | None = None
-    builds: GoBuilds = field(default_factory=GoBuilds)
-    executables: Executables = field(default_factory=Executables)
+    programs: Programs = field(default_factory=Programs)
     packages: set[str] = field(default_factory=set)
     rot_files: Collection[str] = ("*",)
     reports_all_errors: ClassVar[bool] = True
@@ -91,7 +88,7 @@ class ServiceHost:
         return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
 
     def describe_executables(self) -> dict[str, str]:
-        return self.executables.describe()
+        return self.programs.executables.describe()
 
     def prepare(self, python: Interpreter) -> None:
         """Start and warm up the fork server, unless it is running."""
@@ -128,18 +125,9 @@ class ServiceHost:
         service = self.described
         if service is None or (cluster := cluster_of(service)) is None:
             return ServiceRun(self.reference, server, plan, root)
-        return CommandRun(
-            self.reference,
-            server,
-            plan,
-            root,
-            cluster=cluster,
-            layout=Layout(cluster, service.addresses, plan.node_ids),
-            fixed_layout=FixedLayout(cluster, service.addresses, plan.node_ids),
-            builds=self.builds,
-            executables=self.executables,
-            targets=service.targets,
-        )
+        layout = Layout(cluster, service.addresses, plan.node_ids)
+        records = self.programs.describe_nodes(service, cluster, layout)
+        return CommandRun(self.reference, server, plan, root, cluster=cluster, layout=layout, records=records)
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

@@ -10,17 +10,18 @@ import os
 import signal
 import socket
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from tempfile import TemporaryFile
-from typing import Any, ClassVar
+from typing import ClassVar
 
 from ...histories.errors import UsageError
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.placeholders import with_absolute_paths
 from .fixed_layout import HERE
 from .processes import ForkServer, MachineProcess
+from .runtime.link import Boot
 from .tree import HOME, TEMPORARY
 from .watchdog import wait_for_reply
 
@@ -50,7 +51,7 @@ class ServerProcess(MachineProcess):
     subject: ClassVar[str]
     start_advice: ClassVar[str]
 
-    def __init__(self, server: ForkServer, boot: Mapping[str, Any], executable: Path, command: CommandLine) -> None:
+    def __init__(self, server: ForkServer, boot: Boot, executable: Path, command: CommandLine) -> None:
         with ExitStack() as stack:
             machine_end, server_end = map(stack.enter_context, socket.socketpair(type=socket.SOCK_SEQPACKET))
             machine_end.setblocking(True)

@@ -18,7 +18,7 @@ from upheld import Budget, Plan, System, Variant, run_plan
 from upheld.harness.plan import Phases, PlannedOperation
 from upheld.harness.services.host import ServiceHost
 from upheld.harness.services.plans.planner import RESTART_DELAYS_NS
-from upheld.harness.services.programs import GoBuilds
+from upheld.harness.services.programs import Programs
 from upheld.usercode.loading import load_object
 
 SECOND = 10**9
@@ -69,12 +69,12 @@ class Runner:
 
     def __init__(self, here):
         self.here = here
-        builds = GoBuilds()
-        self._system_of = cache(lambda name: self._load(name, builds))
+        programs = Programs()
+        self._system_of = cache(lambda name: self._load(name, programs))
 
-    def _load(self, name, builds):
+    def _load(self, name, programs):
         reference = f"{self.here / 'scripted_services.py'}:{name}"
-        host = ServiceHost(reference=reference, warm_up=id, described=load_object(reference), builds=builds)
+        host = ServiceHost(reference=reference, warm_up=id, described=load_object(reference), programs=programs)
         variant = Variant(
             nodes=host.node,
             client=host.client,

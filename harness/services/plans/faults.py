@@ -16,7 +16,7 @@ from ...faults.nodes import CRASHES
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
 from ...styles.syncs_in_flight import draw_tears
-from ..definition import Service, cluster_of
+from ..definition import Service, cluster_of, crashable_among, node_names
 
 POWER_LOSS: Final = "power-loss"
 RESET: Final = "reset"
@@ -65,7 +65,7 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
             kinds.add("loss")
         else:
             kinds.update([name, "crash"] if has_power_loss(name) or name == ROT else [name])
-    if not kinds.isdisjoint(CRASHES) and not down_max(service, service.nodes - len(service.never_crash)):
+    if not kinds.isdisjoint(CRASHES) and not down_max(service, len(crashable_among(service, node_names(service)))):
         kinds.difference_update(CRASHES)
         if not kinds or has_power_loss(profile) or ROT in kinds:
             raise UsageError(f"cannot inject {profile}: `never_crash` and `crashed_max` let no node crash")
@@ -104,7 +104,7 @@ def draw_service_faults(
 ) -> Iterator[Fault]:
     """Yield faults from `begin_ns` to the heal. They are drawn for timeouts of one second, and then stretched."""
     rng = SeededRng(stream(plan.seed, "service", "faults"))
-    crashable = [node for node in plan.node_ids if node not in service.never_crash]
+    crashable = crashable_among(service, plan.node_ids)
     generator = _Generator(
         rng,
         [kind for kind in kinds if kind != ROT],  # `rot.py` adds it

@@ -26,7 +26,7 @@ from ...randomness import SeededRng
 from ...simulator.run import Run
 from ...styles.calibration import Calibration, known_calibrations, measure_once
 from ...system import System
-from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, targets_among
+from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, crashable_among, targets_among
 from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
 from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
@@ -99,7 +99,7 @@ class Measurer:
 
     def interpreter(self) -> Interpreter:
         """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
-        versions = versions_of(frozenset(self._host.packages), self._host.executables.list_loaded())
+        versions = versions_of(frozenset(self._host.packages), self._host.programs.executables.list_loaded())
         return replace(self._python, versions=versions)
 
     def warm_up(self, python: Interpreter) -> None:
@@ -240,7 +240,7 @@ class Measurer:
             samples=samples,
             renews_values=has_standard_workload and model is not None and can_repeat_freely(model, samples),
             targets=targets_among(service, plan.node_ids),
-            crashable=[node for node in plan.node_ids if node not in service.never_crash],
+            crashable=crashable_among(service, plan.node_ids),
             scale_ns=round((service.time_scale or 0) * SECOND),
             advice=COMMAND_ADVICE if cluster else USUAL_ADVICE,
             quotes_output=cluster is not None and not cluster.has_only_python,

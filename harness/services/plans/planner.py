@@ -27,11 +27,9 @@ from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
-from ..executables import Executables
 from ..host import ServiceHost
-from ..layout import Layout
 from ..machine import ADMIN
-from ..programs import GoBuilds, find_programs
+from ..programs import Programs
 from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
 from .measurement import RECOVERY_BOUND, Measurer
@@ -98,11 +96,9 @@ class Planner:
         self._has_chains = question is not None and involves_causality(question.ids) and service.workload is None
         self._compares_nodes = question is not None and is_eventual(question)
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
-        builds = GoBuilds()
-        executables = Executables()
+        programs = Programs()
         if cluster := cluster_of(service):
-            nodes = [f"n{number + 1}" for number in range(service.nodes)]
-            find_programs(service, cluster, Layout(cluster, service.addresses, nodes), builds, executables)
+            programs.record(service, cluster)
         has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
             reference=reference,
@@ -111,8 +107,7 @@ class Planner:
             model=model,
             is_strict=is_strict,
             described=service if cluster else None,
-            builds=builds,
-            executables=executables,
+            programs=programs,
             rot_files=service.rot_files,
         )
         variant = Variant(

@@ -10,7 +10,7 @@ from ....impl.node import SECOND
 from ...faults.generator import STOPPING
 from ...plan import Fault, Phases, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service, minority_size
+from ..definition import Service, crashable_among, minority_size
 from .faults import ROT, down_max
 
 IDLE_NS: Final = 150 * SECOND
@@ -30,7 +30,7 @@ def add_rot(service: Service, plan: Plan) -> Plan:
     starts_ns = sorted(each.at_ns for each in plan.operations if each.at_ns < heal_ns)
     if ROT not in plan.profile.split(",") or not starts_ns or rng.happens(1, 2):
         return plan
-    crashable = [node for node in plan.node_ids if node not in service.never_crash]
+    crashable = crashable_among(service, plan.node_ids)
     count_max = min(minority_size(plan.nodes), down_max(service, len(crashable)))
     if not count_max:
         return plan

@@ -27,7 +27,7 @@ from msgspec.structs import replace
 
 from ...plan import Delay, Fault, Link, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service, minority_size, targets_among
+from ..definition import Service, crashable_among, minority_size, targets_among
 from .faults import fault_settings
 from .probing import ServiceTiming
 
@@ -119,7 +119,7 @@ class Turns:
         self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3
         self._has_retries = has_retries
         self._minority = minority_size(len(self._nodes))
-        self._crashable = [node for node in self._nodes if "crash" in kinds and node not in service.never_crash]
+        self._crashable = crashable_among(service, self._nodes) if "crash" in kinds else []
         if service.crashed_max != "all":
             self._crashable = rng.shuffled(self._crashable)[: (len(self._crashable) - 1) // 2]
         self._scale_ns = timing.scale_ns

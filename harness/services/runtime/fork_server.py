@@ -113,12 +113,12 @@ def _end(child: int) -> int:
     return waitstatus_to_exitcode(waitpid(child, 0)[1])
 
 
-def _boot(descriptor: int, *, reference: str, reports_imports: bool, **fields: Any) -> None:
+def _boot(descriptor: int, **fields: Any) -> None:
     vars(LINK).update(fields, descriptor=descriptor, effects=[])
     chdir(LINK.folder)
     for hook in LINK.at_boot:
         hook()
-    if reports_imports:
+    if LINK.reports_imports:
         report_imports(_part("entropy").NumpyDraws().note)
         _part("entropy").note_draws()
-    _part("roles").run_role(reference)
+    _part("roles").run_role(LINK.reference)
