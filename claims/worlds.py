@@ -18,10 +18,10 @@ from ..harness.campaigns.source import describe_executables
 from ..harness.campaigns.store import Store
 from ..harness.campaigns.toolchain import explain_toolchain_changes, find_origin_changes
 from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
-from ..harness.plan import Plan, module_of, read_plan
+from ..harness.plan import PREPARED_FOLDERS, Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.pool import forget_programs
-from ..harness.services.host import close_servers
+from ..harness.services.host import ServiceHost, close_servers
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
@@ -97,6 +97,16 @@ def _explain_program_replay(result: ReplayResult, system: System, origin: str, o
         )
 
 
+def _describe_version_changes(plan: Plan, registry: Registry) -> str:
+    versions = plan.python.versions if plan.python else {}
+    digest = ""
+    if PREPARED_FOLDERS in versions:
+        host = registry.system(plan.system).variant(plan.variant).host
+        if isinstance(host, ServiceHost) and (prepared := host.prepared_for(plan)):
+            digest = prepared.digest
+    return ", ".join(version_changes(versions, digest))
+
+
 def _replay_in_worker(path: Path, store: Path, modules: Sequence[str], _seed: int) -> None:
     replay(path, open_plan_registry(path, ReplayOptions(store=store, modules=modules)))
 
@@ -118,9 +128,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     @classmethod
     def _replay(cls, path: Path, options: ReplayOptions) -> ReplayResult:
         registry = open_plan_registry(path, options)
-        python = read_plan(path).python
         # The system is loaded first, because it may add folders of packages to the import path.
-        changes = ", ".join(version_changes(python.versions if python else {}))
+        changes = _describe_version_changes(read_plan(path), registry)
         if changes:
             options.warn(f"the replay may differ, because the run was saved with {ascii(changes)[1:-1]}")
         require_finishes(path, partial(_replay_in_worker, path, options.store, options.modules), options.warn)

@@ -60,6 +60,9 @@ LEADER: Final = "leader"
 CLOCK_SLOWDOWN: Final = "clock_slowdown"
 """The setting by which a CRDT suite divides elapsed time. It is drawn for some seeds, and absent for the others."""
 
+PREPARED_FOLDERS: Final = "prepared folders"
+"""The entry of `Interpreter.versions` with the digest of the folders from which the nodes of a service start."""
+
 LAST: Final = {"last": True}
 """Placeholder in an argument for the value that the client last observed, resolved at invocation.
 
@@ -346,7 +349,7 @@ class Interpreter(msgspec.Struct, frozen=True):
 
     Attributes:
         hash_seed: Its PYTHONHASHSEED, which decides the order of a set of strings.
-        versions: The versions of Python and of the libraries with which the plan was saved.
+        versions: The versions of Python and of the libraries with which the plan was saved, and `PREPARED_FOLDERS`.
         extended_sharing: Whether machines also share the packages whose import only appears to depend on the machine,
             such as numpy. Generated plans set it. An import takes virtual time, so older plans must run without it.
         polled_warm_up: Whether the run that finds the shared packages polls the service, in place of starting it again

@@ -32,7 +32,7 @@ from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
 from ..programs.child import ProgramKilled
 from ..simulator.run import Run, run_plan
-from ..styles.calibration import CODE_MEASUREMENTS
+from ..styles.calibration import CODE_MEASUREMENTS, known_calibrations
 from ..system import System
 from .executors.processes import OUT_OF_MEMORY
 from .source import describe_executables, load_user_code
@@ -339,9 +339,11 @@ def _from_fresh_process(
     origins = [each.rpartition(":")[0] for each in references]
     has_program = any(find_external_program(each) or describe_executables(each) for each in origins)
     texts = [write_plan(plan) for plan, _ in cases]
+    # The prepared folders of a service are among these.
+    calibrations = [known_calibrations(load_system(reference)) if plan.python else {} for plan, reference in cases]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],
-        input=pickle.dumps((texts, sources_in_use(), CODE_MEASUREMENTS)),
+        input=pickle.dumps((texts, sources_in_use(), CODE_MEASUREMENTS, calibrations)),
         capture_output=True,
         env={**os.environ, **({} if has_program else OTHER_ENVIRONMENT), **overrides},
         check=False,
@@ -368,11 +370,13 @@ def main() -> None:
     with os.fdopen(os.dup(1), "wb") as output:
         os.dup2(2, 1)
         request, *references = sys.argv[1:]
-        texts, sources, measurements = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
+        texts, sources, measurements, calibrations = pickle.load(sys.stdin.buffer)  # noqa: S301  # written by `_from_fresh_process`
         record_imports(sources)
         CODE_MEASUREMENTS.update(measurements)
         plans = map(parse_plan, texts)
         cases = [(plan, load_system(reference)) for plan, reference in zip(plans, references, strict=True)]
+        for (_, system), known in zip(cases, calibrations, strict=True):
+            known_calibrations(system).update(known)
         result: Any = (
             take_snapshot(run_plan(*cases[0], trace="full"))
             if request == "snapshot"

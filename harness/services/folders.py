@@ -23,7 +23,7 @@ import re
 import shutil
 import stat
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
@@ -46,6 +46,9 @@ DATABASE_HEADER: Final = re.compile(
 
 COMMIT_ODDS: Final = (3, 4)
 """How often the journal has committed before a torn power loss. Otherwise, little differs from a plain power loss."""
+
+SAVED_ROOT: Final = "\0"
+"""No real path contains this."""
 
 HEADER_BYTES: Final = 20
 KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
@@ -103,6 +106,26 @@ class _Sync(NamedTuple):
     is_data_only: bool
 
 
+class SavedName(NamedTuple):
+    """A name in a copy of a machine's folders.
+
+    Attributes:
+        path: Relative to the parent of the working directory.
+        target: That of a symbolic link, with `SAVED_ROOT` for the folder of the run.
+        first_path: For a regular file, the first of its names. Only that one has the `data` and `size` of `Contents`.
+        is_tracked: False for a file that C code has created, which a power loss keeps whole.
+    """
+
+    path: str
+    mode: int
+    time_ns: int
+    target: str = ""
+    first_path: str = ""
+    data: bytes = b""
+    size: int = 0
+    is_tracked: bool = True
+
+
 class Folder:
     """The storage of one machine. It outlasts the machine's processes.
 
@@ -140,6 +163,43 @@ class Folder:
         if not self._ignores_umask:
             self._ignores_umask = True
             self._restore_directory_modes()
+
+    def save(self, now_ns: int) -> list[SavedName]:
+        """Return all names and data, synced or not. `now_ns` is the wall time. No process may be running."""
+        saved = []
+        first_paths: dict[int, str] = {}
+        for path, (mode, inode, target) in scan(str(self._root)).items():
+            time_ns = min(os.lstat(path).st_mtime_ns, now_ns)  # the real kernel may have set it
+            saved_target = target.replace(str(self._root.parent), SAVED_ROOT)
+            name = SavedName(os.path.relpath(path, self._root), mode, time_ns, saved_target)
+            if stat.S_ISREG(mode):
+                is_tracked = self.sees_all_syncs or inode in self._files
+                name = name._replace(first_path=first_paths.setdefault(inode, name.path), is_tracked=is_tracked)
+            if name.first_path == name.path:
+                contents = Contents.read(Path(path))
+                name = name._replace(data=bytes(contents.data), size=contents.size)
+            saved.append(name)
+        return saved
+
+    def restore(self, saved: Sequence[SavedName]) -> None:
+        """Replace the contents with a result of `save`, which is then durable. Call it before the first start."""
+        paths = {f"{self._root}/{name.path}": name for name in saved}
+        files = {
+            name.path: _File(Contents(bytearray(name.data), name.size), name.time_ns)
+            for name in saved
+            if name.first_path == name.path
+        }
+        self._names = {
+            path: (name.mode, files.get(name.first_path), name.target.replace(SAVED_ROOT, str(self._root.parent)))
+            for path, name in paths.items()
+        }
+        shutil.rmtree(self._root)
+        self._restore_names()
+        self._restore_times({path: name.time_ns for path, name in paths.items()})
+        for path, name in paths.items():
+            if not name.is_tracked:
+                self._files.pop(os.lstat(path).st_ino, None)
+                self._names[path] = name.mode, None, ""
 
     def wipe(self) -> None:
         shutil.rmtree(self._root)
@@ -326,7 +386,7 @@ class Folder:
             path = Path(name)
             if target:
                 path.symlink_to(target)
-            elif stat.S_ISSOCK(mode):
+            elif stat.S_ISSOCK(mode) or stat.S_ISFIFO(mode):
                 os.mknod(path, mode)
             elif file is None:
                 path.mkdir(stat.S_IMODE(mode) | stat.S_IRWXU)

@@ -26,6 +26,7 @@ from .damage import DAMAGED
 from .definition import Service, cluster_of
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
+from .prepared_folders import PreparedFolders
 from .processes import ForkServer
 from .programs import Programs
 from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
@@ -46,6 +47,11 @@ class _ThreadState(threading.local):
 _STATE: Final = _ThreadState()
 
 
+def current_run() -> ServiceRun:
+    """Return the run whose events this thread is handling."""
+    return _STATE.run
+
+
 @dataclass(frozen=True, eq=False, kw_only=True)
 class ServiceHost:
     """Implements `system.Host` and `campaigns.source.ExecutableHost`.
@@ -53,6 +59,7 @@ class ServiceHost:
     Attributes:
         reference: The location, as `origin:NAME`, of an object with `start`, `connect`, `perform` and `definite`.
         warm_up: Runs a fixed plan with the given interpreter. A new fork server imports the libraries that it uses.
+        prepared_for: Returns the folders from which the nodes of a plan start, or None if they start empty.
         cancel: Whether an async client is cancelled after a timeout, and not replaced.
         model: The model, which says whose results are mere acknowledgements.
         is_strict: Whether results must have the form of a suite's client protocol.
@@ -65,6 +72,7 @@ class ServiceHost:
 
     reference: str
     warm_up: Callable[[Interpreter], object]
+    prepared_for: Callable[[Plan], PreparedFolders | None] = lambda _: None
     cancel: bool = True
     model: Model[Any] | None = None
     is_strict: bool = False
@@ -76,19 +84,24 @@ class ServiceHost:
 
     def node(self, context: Context) -> ServiceNode:
         node = CommandNode if self.described else ServiceNode
-        return node(context, lambda: _STATE.run)
+        return node(context, current_run)
 
     def admin(self, context: Context) -> Admin:
-        return Admin(context, lambda: _STATE.run)
+        return Admin(context, current_run)
 
     def client(self, context: Context) -> ServiceClient:
         client = SuiteClient if self.is_strict else ServiceClient
         if self.described:
             client = SuiteCommandClient if self.is_strict else CommandClient
-        return client(context, lambda: _STATE.run, cancel=self.cancel, model=self.model)
+        return client(context, current_run, cancel=self.cancel, model=self.model)
 
     def describe_executables(self) -> dict[str, str]:
         return self.programs.executables.describe()
+
+    def close_server(self, python: Interpreter) -> None:
+        """End the fork server, if it is running."""
+        if server := _STATE.servers.pop(self._key(python), None):
+            server.close()
 
     def prepare(self, python: Interpreter) -> None:
         """Start and warm up the fork server, unless it is running."""
@@ -97,11 +110,12 @@ class ServiceHost:
 
     @contextmanager
     def running(self, plan: Plan, now: Callable[[], int]) -> Iterator[None]:  # noqa: ARG002  # machines have clocks
+        prepared = self.prepared_for(plan)
         with (
             self._server(plan.python or Interpreter()) as server,
             tempfile.TemporaryDirectory(dir=server.folder, ignore_cleanup_errors=True) as root,
         ):
-            run = self._new_run(server, plan, Path(root).resolve())
+            run = self._new_run(server, plan, Path(root).resolve(), prepared)
             try:
                 with _as_current(run):
                     yield
@@ -113,21 +127,23 @@ class ServiceHost:
     def open(self, plan: Plan) -> OpenRun:
         """Begin a run that a script drives. The caller must close it."""
         python = plan.python or Interpreter()
+        prepared = self.prepared_for(plan)
         with self._server(python) as server:
-            run = self._new_run(server, plan, Path(tempfile.mkdtemp(dir=server.folder)))
+            run = self._new_run(server, plan, Path(tempfile.mkdtemp(dir=server.folder)), prepared)
         del _STATE.servers[self._key(python)]
         return OpenRun(run, self._key(python))
 
     def _key(self, python: Interpreter) -> _ServerKey:
         return self, python.hash_seed, python.extended_sharing, python.polled_warm_up
 
-    def _new_run(self, server: ForkServer, plan: Plan, root: Path) -> ServiceRun:
+    def _new_run(self, server: ForkServer, plan: Plan, root: Path, prepared: PreparedFolders | None) -> ServiceRun:
         service = self.described
         if service is None or (cluster := cluster_of(service)) is None:
             return ServiceRun(self.reference, server, plan, root)
         layout = Layout(cluster, service.addresses, plan.node_ids)
         records = self.programs.describe_nodes(service, cluster, layout)
-        return CommandRun(self.reference, server, plan, root, cluster=cluster, layout=layout, records=records)
+        folders = prepared.unpack() if prepared else None
+        return CommandRun(self.reference, server, plan, root, folders, cluster=cluster, layout=layout, records=records)
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

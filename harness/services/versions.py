@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from ...usercode.packages import package_versions
+from ..plan import PREPARED_FOLDERS
 
 DIGEST_DIGITS: Final = 12
 
@@ -30,9 +31,12 @@ def digest_file(file: Path) -> str:
     return "missing"
 
 
-def version_changes(saved: Mapping[str, str]) -> Iterator[str]:
-    """Describe each saved version that differs from the installed one."""
-    return (f"{name} {version} (now {now})" for name, version in saved.items() if (now := _version(name)) != version)
+def version_changes(saved: Mapping[str, str], folders_digest: str = "") -> Iterator[str]:
+    """Describe each saved version that differs from the installed one, or from the digest of the prepared folders."""
+    for name, version in saved.items():
+        now = (folders_digest or "none") if name == PREPARED_FOLDERS else _version(name)
+        if now != version:
+            yield f"{name} {version} (now {now})"
 
 
 def _version(name: str) -> str:

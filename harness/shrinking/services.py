@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 from msgspec.structs import astuple, replace
 
 from ...checkers.minimal import ddmin
-from ..plan import Fault, Phases, Plan
+from ..plan import PREPARED_FOLDERS, Fault, Phases, Plan
 from .counterexample import (
     has_stable_trigger,
     keep_counterexample,
@@ -136,6 +136,13 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
     )
 
 
+def remove_unprepared_nodes(failure: Failure) -> Proposals:
+    """Remove nodes, unless the cluster is prepared once. Each size would need its own preparation."""
+    python = failure.plan.python
+    if python is None or PREPARED_FOLDERS not in python.versions:
+        yield from remove_nodes(failure)
+
+
 CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_counterexample, keep_one_trigger)
 REMOVAL_PASSES: Final = (
     remove_quarters_of_operations,
@@ -151,7 +158,7 @@ POLISHING_PASSES: Final = (
     simplify_environment,
     keep_race,
     remove_clients,
-    remove_nodes,
+    remove_unprepared_nodes,
     remove_few_faults,
     merge_faults,
     renumber_clients,

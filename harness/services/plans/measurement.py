@@ -21,7 +21,7 @@ from ....histories.trace import Note
 from ....impl.node import SECOND
 from ...campaigns.measurer import CheckProbe
 from ...commands.addresses import parse_addresses
-from ...plan import Interpreter, Phases, Plan, PlannedOperation, write_plan
+from ...plan import PREPARED_FOLDERS, Interpreter, Phases, Plan, PlannedOperation, write_plan
 from ...randomness import SeededRng
 from ...simulator.run import Run
 from ...styles.calibration import Calibration, known_calibrations, measure_once
@@ -30,8 +30,10 @@ from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, cra
 from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
 from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
+from ..prepared_folders import PreparedFolders
 from ..versions import versions_of
 from .polling import PolledRun
+from .preparation import prepare_folders
 from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
 from .samples import can_repeat_freely, choose_samples
 
@@ -97,10 +99,31 @@ class Measurer:
         self._check: CheckProbe | None = None
         self._checked_key = ""
 
-    def interpreter(self) -> Interpreter:
-        """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
+    def interpreter(self, plan: Plan | None = None) -> Interpreter:
+        """Return the interpreter of new plans, with the digest of this plan's folders.
+
+        Call `timing` first, which finds the packages.
+        """
         versions = versions_of(frozenset(self._host.packages), self._host.programs.executables.list_loaded())
+        if plan and (prepared := self.prepared_for(self._with_environment(plan, self._python))):
+            versions[PREPARED_FOLDERS] = prepared.digest
         return replace(self._python, versions=versions)
+
+    def prepared_for(self, plan: Plan) -> PreparedFolders | None:
+        """Return the folders from which the nodes of a plan start, or None unless the service has `prepare_once`."""
+        cluster = cluster_of(self._service)
+        if cluster is None or not cluster.prepare_once:
+            return None
+        fixed = Plan(
+            system=self._system.name,
+            nodes=plan.nodes,
+            python=replace(plan.python or self._python, versions={}),
+            disk_revision=plan.disk_revision,
+            machine_revision=plan.machine_revision,
+            whole_writes=True,
+        )
+        prepare = partial(prepare_folders, self._service, self._system, self._host, fixed)
+        return measure_once(known_calibrations(self.tested_system), _key(PREPARED_FOLDERS, fixed), prepare)
 
     def warm_up(self, python: Interpreter) -> None:
         """Start the service on a new fork server, which then imports the libraries that it uses."""

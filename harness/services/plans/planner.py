@@ -29,6 +29,7 @@ from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
 from ..host import ServiceHost
 from ..machine import ADMIN
+from ..prepared_folders import PreparedFolders
 from ..programs import Programs
 from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
@@ -103,6 +104,7 @@ class Planner:
         self._host = host = ServiceHost(
             reference=reference,
             warm_up=self._warm_up,
+            prepared_for=self._prepared_for,
             cancel=service.cancel,
             model=model,
             is_strict=is_strict,
@@ -146,7 +148,7 @@ class Planner:
     def adjust_script(self, plan: Plan) -> tuple[Plan, ServiceTiming]:
         """Return the empty plan of a script with the environment and the recovery deadline, and the measured timing."""
         timing = self.measurer.timing(plan)
-        plan = self.measurer.with_full_deadline(self._with_environment(plan, self._interpreter()))
+        plan = self.measurer.with_full_deadline(self._with_environment(plan, self._interpreter(plan)))
         bound_ns = DEADLINE_FACTOR * max(QUIET_SCALES * timing.scale_ns, SECOND)
         return replace(plan, settings={RECOVERY_BOUND: bound_ns, **plan.settings}), timing
 
@@ -212,7 +214,7 @@ class Planner:
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
         )
-        plan = self._with_environment(plan, self._interpreter())
+        plan = self._with_environment(plan, self._interpreter(plan))
         return plan if plan.style else self.finish_styled(plan)
 
     def finish_styled(self, plan: Plan, /) -> Plan:
@@ -304,8 +306,8 @@ class Planner:
             return omitted_actions(self._model, seen, "extend the service's `workload`")
         return omitted_actions(self._model, self._actions, "set the service's `actions`")
 
-    def _interpreter(self) -> Interpreter:
-        return self.measurer.interpreter()
+    def _interpreter(self, plan: Plan) -> Interpreter:
+        return self.measurer.interpreter(plan)
 
     def _draw_operations(
         self,
@@ -354,6 +356,9 @@ class Planner:
 
     def _warm_up(self, python: Interpreter) -> None:
         self.measurer.warm_up(python)
+
+    def _prepared_for(self, plan: Plan) -> PreparedFolders | None:
+        return self.measurer.prepared_for(plan)
 
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""

@@ -56,7 +56,7 @@ class SuitePlanner(Planner):
         plan = workload.adjust(plan, kinds)
         profile = ",".join((plan.profile, *self._service.faults))
         plan = replace(plan, settings={**plan.settings, **fault_settings(profile, plan.seed)})
-        return self._with_environment(plan, self._interpreter())
+        return self._with_environment(plan, self._interpreter(plan))
 
     def _draw_operations(
         self,

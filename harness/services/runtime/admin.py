@@ -47,11 +47,11 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
     LINK.declared_assertions = (AssertionError,)  # in these functions, any exception only means "no"
     calls = UserCalls()
     running = SimulatedServers(servers, cluster.ready, calls)
-    if cluster.setup:
+    if cluster.setup and not LINK.is_prepared:
         try:
             calls.call_within(cluster.setup, running, timeout_s=SETUP_TIMEOUT_S)
         except Exception as error:  # noqa: BLE001  # the clients report it
-            LINK.emit("not_ready", f"`setup` {_describe_raised(error)}")
+            LINK.emit("setup_failed", f"`setup` {_describe_raised(error)}")
             return
     running.wait()
     LINK.emit("ready")

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from errno import EDQUOT, EMFILE, ENFILE, ENOMEM, ENOSPC, EPIPE
 from pathlib import Path
-from signal import SIGPIPE
+from signal import SIGPIPE, SIGTERM
 from typing import Final, NoReturn
 
 from ..errors import refusing
@@ -56,6 +56,7 @@ def run_server(here: Path) -> NoReturn:
     FAILURES.program = os.path.basename(words[0])
     LINK.locate_caller = lambda: [FAILURES.program]
     LINK.on_query = list_waiting_calls
+    LINK.handlers["terminate"] = lambda: send(TASKS.first, Signal(SIGTERM, SI_USER, 0))
     OUTPUT.on_write = FAILURES.on_output
     LINK.emit("approximated", RACES_UNEXPLORED)
     CLOCK.now_ns = LINK.now_ns

@@ -1,0 +1,210 @@
+"""The run that prepares a cluster once: it forms the cluster, calls `setup`, stops the nodes and saves their folders.
+
+The run is fixed, so a saved plan needs only the digest of the folders. It has a fork server of its own, which shares no
+imports. The other runs are therefore the same whether their process has made the preparation or has received its result.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+from collections import Counter
+from functools import partial
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ....histories.errors import UsageError
+from ....histories.text import escape
+from ....impl.node import SECOND, Context
+from ...plan import Phases, Plan
+from ...simulator.clock import EPOCH_NS
+from ...simulator.kernel import Kernel
+from ...simulator.run import Run, Simulator
+from ...system import System
+from ..definition import Service
+from ..folders import SavedName
+from ..host import ServiceHost, current_run
+from ..machine import ADMIN
+from ..output import quote_first_process
+from ..prepared_folders import PreparedFolders
+from ..processes import MachineProcess
+from ..runtime.link import Boot
+from ..startup import POLL_NS, Admin, CommandNode, CommandRun
+from .probing import ALL_DOWN_WAIT_NS, STARTUP_MARGIN, SUSPECT_EXITS
+from .start_failures import find_down, find_unready
+
+READY_WAIT_NS: Final = 60 * SECOND
+"""The time for the start, `setup` and `ready`. The service's `time_scale` adds to it."""
+
+STOP_WAIT_NS: Final = 10 * SECOND
+"""The time from SIGTERM to the kill."""
+
+TERMINATE: Final = "terminate"
+
+AGE_NS: Final = 3600 * SECOND
+"""The least time from the end of the preparation to the start of a run. No fault sets a clock back that far."""
+
+
+def prepare_folders(service: Service, system: System, host: ServiceHost, plan: Plan) -> PreparedFolders:
+    """Return the folders of the prepared cluster. `plan` has its size and environment, and nothing else.
+
+    Raises:
+        UsageError: The cluster did not get ready, a node showed a bug, or a folder cannot be copied.
+    """
+    assert plan.python is not None
+    preparation = _Preparation(STARTUP_MARGIN * round((service.time_scale or 0) * SECOND))
+    host = dataclasses.replace(host, warm_up=id, prepared_for=lambda _: None, packages=set())
+    variant = dataclasses.replace(
+        system.variant(plan.variant),
+        host=host,
+        nodes=partial(_PreparingNode, preparation=preparation),
+        services={ADMIN: partial(_PreparingAdmin, preparation=preparation)},
+    )
+    system = dataclasses.replace(system, variants={plan.variant: variant})
+    end_ns = preparation.end_ns
+    try:
+        run = Simulator(system, trace="full", on_begin=preparation.begin).run(
+            replace(plan, phases=Phases(end_ns, end_ns, end_ns, end_ns))
+        )
+    finally:
+        host.close_server(plan.python)
+    if preparation.folders is None or any(error.is_failure for error in run.errors):
+        raise UsageError(_explain(run))
+    return PreparedFolders.pack(preparation.folders)
+
+
+class _Preparation:
+    """Watches the run, and ends it.
+
+    Attributes:
+        end_ns: A time by which the run has ended.
+        kill_ns: When the remaining nodes are killed, or None until the cluster is ready.
+        folders: The result, or None until the nodes have stopped.
+    """
+
+    def __init__(self, extra_wait_ns: int) -> None:
+        self._extra_wait_ns = extra_wait_ns
+        self.end_ns = READY_WAIT_NS + extra_wait_ns + STOP_WAIT_NS + SECOND
+        self.wall_shift_ns = -(self.end_ns + AGE_NS)
+        self.kill_ns: int | None = None
+        self.folders: dict[str, list[SavedName]] | None = None
+        self.starts: Counter[str] = Counter()
+
+    def begin(self, kernel: Kernel) -> None:
+        self._kernel = kernel
+        kernel.on_ready.append(lambda: kernel.at(kernel.now, self._stop_nodes))
+        kernel.at(0, self._check_start)
+
+    def _check_start(self, *_: None) -> None:
+        """Give up if the time is over, or if every node keeps crashing, so that none can be waiting for another."""
+        kernel = self._kernel
+        if self.kill_ns is not None:
+            return
+        are_all_crashing = all(self.starts[node] > SUSPECT_EXITS for node in kernel.plan.node_ids)
+        if kernel.now >= (ALL_DOWN_WAIT_NS if are_all_crashing else READY_WAIT_NS) + self._extra_wait_ns:
+            kernel.stop()
+        else:
+            kernel.at(kernel.now + POLL_NS, self._check_start)
+
+    def _stop_nodes(self, *_: None) -> None:
+        run = _command_run()
+        self.kill_ns = self._kernel.now + STOP_WAIT_NS
+        for name, machine in run.machines.items():
+            if machine.process is None:
+                continue
+            if name in run.records and run.records[name].runtime.takes_sigterm:
+                machine.out.set_timer(TERMINATE, 0)
+            else:
+                machine.transport.close_all()  # a server may wait for its clients before it stops
+                machine.end_process()
+        self._kernel.at(self._kernel.now + POLL_NS, self._check_stop)
+
+    def _check_stop(self, *_: None) -> None:
+        run, kernel = _command_run(), self._kernel
+        assert self.kill_ns is not None
+        if kernel.now < self.kill_ns and any(machine.process for machine in run.machines.values()):
+            kernel.at(kernel.now + POLL_NS, self._check_stop)
+            return
+        run.end_processes()
+        now_ns = EPOCH_NS + self.wall_shift_ns + kernel.now
+        self.folders = {node: run.machines[node].folder.save(now_ns) for node in run.records if node in run.machines}
+        _require_portable(self.folders, os.fsencode(run.root))
+        kernel.stop()
+
+
+class _PreparingNode(CommandNode):
+    """A node whose wall clock is earlier than those of all runs, and that is not restarted once the cluster is ready."""
+
+    def __init__(self, context: Context, *, preparation: _Preparation) -> None:
+        super().__init__(context, current_run)
+        self._preparation = preparation
+
+    def on_start(self, out: Any, /) -> None:
+        self.out = out
+        if self._preparation.kill_ns is None:
+            super().on_start(out)
+
+    def on_timer(self, name: str, out: Any, /) -> None:
+        if name == TERMINATE:
+            self.deliver((TERMINATE,))
+        else:
+            super().on_timer(name, out)
+
+    def _start_process(self, boot: Boot) -> MachineProcess:
+        self._preparation.starts[self.name] += 1
+        # The folder of a Python program must learn which files Python has created, and which C code has.
+        record = self._current_run().records.get(self.name)
+        boot.may_lose_power = record is not None and not record.runtime.server_kind
+        return super()._start_process(boot)
+
+    def _read_wall_ns(self) -> int:
+        return super()._read_wall_ns() + self._preparation.wall_shift_ns
+
+
+class _PreparingAdmin(_PreparingNode, Admin):
+    """An admin that ends the run if `setup` fails."""
+
+    def _on_setup_failed(self, problem: str) -> None:
+        super()._on_setup_failed(problem)
+        self.out.kernel.stop()
+
+
+def _command_run() -> CommandRun:
+    run = current_run()
+    assert isinstance(run, CommandRun)
+    return run
+
+
+def _require_portable(folders: dict[str, list[SavedName]], root: bytes) -> None:
+    """Raise `UsageError` if a file names the real folder of this run, which only a Python program can see."""
+    for node, names in folders.items():
+        for name in names:
+            if root in name.data:
+                path = os.path.relpath(name.path, node)
+                raise UsageError(
+                    f"cannot prepare the cluster: {escape(path)} on {node} contains the absolute path of a node's "
+                    "folder, which differs in each run; use a relative path there, or remove `prepare_once`"
+                )
+
+
+def _explain(run: Run) -> str:
+    """Return the reason why a preparation failed, with the output of the node that is most likely to blame."""
+    evidence = run.evidence
+    errors = [error for error in run.errors if error.is_failure]
+    unready, reason = find_unready(evidence)
+    down = find_down(evidence)
+    if errors:
+        reason = "the run without faults shows a bug"
+    elif run.is_cut_off:
+        reason = run.findings[-1]
+    elif down:
+        reason = f"{down[0]} keeps crashing, and {reason}"
+    lines = [f"cannot prepare the cluster: {reason} ({run.ended_ns / SECOND:.1f} s after the start)"]
+    lines += [
+        f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in (errors or run.errors)[:3]
+    ]
+    suspects = [*(error.node for error in errors), *down, unready, run.plan.node_ids[0]]
+    lines += quote_first_process(evidence.trace, next(filter(None, suspects)))
+    lines.append("Check the command, `setup` and `ready`. If the cluster needs longer to start, set `time_scale`")
+    return "\n".join(map(escape, lines))

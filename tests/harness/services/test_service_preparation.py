@@ -1,0 +1,158 @@
+"""`prepare_once`: runs start from copies of the folders that one run has made, in every process."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from service_runs import SECOND, results
+
+from upheld import Fault, Plan, Service, SimulatedCluster, UsageError, run_plan
+from upheld.claims.groups import run_groups
+from upheld.claims.registry import load, open_registry
+from upheld.harness.campaigns import determinism
+from upheld.harness.campaigns.executors import MEMORY_MAX, Job
+from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
+from upheld.harness.campaigns.options import Options
+from upheld.harness.plan import PREPARED_FOLDERS, Phases, PlannedOperation, read_plan
+from upheld.harness.services import stub
+
+SOURCES = Path(__file__).resolve().parent / "programs" / "prepared"
+FILE = SOURCES / "prepared_files.py"
+NEEDS_STUB = pytest.mark.skipif(not (stub.is_supported() and stub.STUB.exists()), reason="needs the stub")
+
+
+def run(name, *calls, faults=(), nodes=1):
+    """Make the calls at the last node, after 1 s, 2 s and so on, and return their results."""
+    system = load(f"{FILE}:{name}").system
+    operations = tuple(
+        PlannedOperation(0, number * SECOND, *call, node=f"n{nodes}") for number, call in enumerate(calls, 1)
+    )
+    end_ns = len(calls) * SECOND
+    plan = Plan(
+        system=system.name,
+        nodes=nodes,
+        operations=operations,
+        faults=faults,
+        phases=Phases(end_ns, end_ns, end_ns, end_ns + SECOND),
+        disk_revision=2,
+        machine_revision=3,
+    )
+    return results(run_plan(plan, system))
+
+
+@pytest.fixture
+def origin(tmp_path):
+    """Return a copy of the service that no process has prepared."""
+    shutil.copy(SOURCES / "file_server.py", tmp_path)
+    return f"{shutil.copy(FILE, tmp_path / f'{tmp_path.name}.py')}:SERVICE"
+
+
+@pytest.mark.slow
+def test_setup_is_called_once_and_runs_do_not_see_each_other():
+    assert run("PAIR", ("get", "setups"), ("put", "setups", 7), ("put", "new", 1), nodes=2)[0] == 1
+    assert run("PAIR", ("get", "setups"), ("get", "new"), nodes=2) == [1, None]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["SERVICE", pytest.param("EXECUTABLE", marks=NEEDS_STUB)])
+def test_a_power_loss_keeps_the_prepared_data_and_loses_later_writes(name):
+    crash = Fault(fault="crash", cause="power-loss", nodes=("n1",), at_ns=3 * SECOND + SECOND // 4, undo_after_ns=1)
+    calls = ("put", "setups", 7), ("put", "new", 1), ("get", "setups"), ("get", "setups"), ("get", "new")
+    assert run(name, *calls, faults=(crash,))[2:] == [7, 1, None]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["SERVICE", pytest.param("EXECUTABLE", marks=NEEDS_STUB)])
+def test_a_copy_has_the_links_modes_and_earlier_times(name):
+    started, status, _, *linked = run(
+        name, ("get", "started"), ("describe", "started"), ("put", "started", 5), ("get", "hard"), ("get", "soft")
+    )
+    assert started < 1_600_000_000 - 3600
+    assert status["age_s"] == pytest.approx(1_600_000_002 - started, abs=0.1)
+    assert (status["mode"], status["links"], linked) == (0o600, 2, [5, 5])
+
+
+@pytest.mark.slow
+@NEEDS_STUB
+@pytest.mark.parametrize("name", ["EXECUTABLE", "STUBBORN"])
+def test_an_executable_gets_sigterm_and_need_not_exit(name):
+    assert run(name, ("get", "stopped"), ("get", "setups")) == [True, 1]
+
+
+@pytest.mark.slow
+def test_a_wiped_node_has_an_empty_folder():
+    wipe = Fault(fault="wipe", nodes=("n1",), at_ns=SECOND + SECOND // 4, undo_after_ns=1)
+    assert run("SERVICE", ("get", "setups"), ("get", "setups"), faults=(wipe,)) == [1, None]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "phrases"),
+    [
+        ("BROKEN", ["n1 keeps crashing", "n1 printed:\n    the disk is on fire"]),
+        ("BAD_SETUP", ["`setup` raised IndexError", "n1 printed:\n    listening"]),
+        ("NEVER_READY", ["for n1, `ready` returned false", "n1 printed:\n    listening"]),
+        ("WITH_PATH", ["config on n1 contains the absolute path"]),
+    ],
+)
+def test_a_failed_preparation_is_explained(name, phrases, upheld):
+    done = upheld("run", f"{FILE}:{name}", "--runs", 1)
+    assert done.status == 2
+    assert [phrase for phrase in ["cannot prepare the cluster", *phrases] if phrase not in done.err] == []
+
+
+@pytest.mark.slow
+def test_a_script_starts_from_the_folders(origin):
+    with SimulatedCluster(origin) as cluster:
+        assert cluster.call("get", "setups", at="n1") == 1
+
+
+@pytest.mark.slow
+@pytest.mark.determinism
+def test_other_processes_get_the_folders(origin, tmp_path, monkeypatch):
+    monkeypatch.setenv("PREPARED_LABEL", "first")
+    registry = open_registry([origin])
+    (group,) = run_groups(registry.select([origin]), registry, Options())
+    plan = group.plan(0)
+    done = run_plan(plan, group.system, trace="full")
+
+    monkeypatch.setenv("PREPARED_LABEL", "that of another preparation")
+    determinism.check_replay(done, origin, done.digest)
+    job, session = pack(Job("plan", group.plan, [0]), Session(MEMORY_MAX, 60))
+    worker = Host()
+    try:
+        [result] = worker.run(job, session, "there", str(tmp_path))
+    finally:
+        worker.end(session.id)
+    assert loads(result.result).result.python.versions[PREPARED_FOLDERS] == plan.python.versions[PREPARED_FOLDERS]
+
+
+@pytest.mark.slow
+@pytest.mark.determinism
+def test_a_replay_prepares_the_same_folders_or_notes_the_difference(origin, tmp_path):
+    def command(label, *arguments):
+        environment = os.environ | {"UPHELD_STORE": "runs", "PREPARED_LABEL": label}
+        words = [sys.executable, "-m", "upheld", *arguments]
+        return subprocess.run(words, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+
+    found = command("first", "run", origin, "--jobs=1")
+    assert found.returncode == 1, found.stdout + found.stderr
+    file = min(tmp_path.glob("runs/*/*/plan.json"))
+    plan = read_plan(file)
+
+    same = command("first", "replay", file, "--json")
+    assert json.loads(same.stdout)["digest"] == plan.expect.digest
+    assert "saved with" not in same.stderr
+    other = command("second", "replay", file, "--exact")
+    assert f"saved with prepared folders {plan.python.versions[PREPARED_FOLDERS]} (now " in " ".join(
+        other.stderr.split()
+    )
+
+
+def test_the_option_must_be_a_boolean():
+    with pytest.raises(UsageError, match="`prepare_once` must be True or False"):
+        Service.from_command("python node.py", lambda call: 0, prepare_once=1)
