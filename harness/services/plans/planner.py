@@ -27,11 +27,10 @@ from ...swarm import ROUNDS
 from ...system import Budget, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
-from ..executables import Executables
 from ..host import ServiceHost
-from ..layout import Layout
 from ..machine import ADMIN
-from ..programs import GoBuilds, find_programs
+from ..prepared_folders import PreparedFolders
+from ..programs import Programs
 from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
 from .measurement import RECOVERY_BOUND, Measurer
@@ -98,21 +97,19 @@ class Planner:
         self._has_chains = question is not None and involves_causality(question.ids) and service.workload is None
         self._compares_nodes = question is not None and is_eventual(question)
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
-        builds = GoBuilds()
-        executables = Executables()
+        programs = Programs()
         if cluster := cluster_of(service):
-            nodes = [f"n{number + 1}" for number in range(service.nodes)]
-            find_programs(service, cluster, Layout(cluster, service.addresses, nodes), builds, executables)
+            programs.record(service, cluster)
         has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
             reference=reference,
             warm_up=self._warm_up,
+            prepared_for=self._prepared_for,
             cancel=service.cancel,
             model=model,
             is_strict=is_strict,
             described=service if cluster else None,
-            builds=builds,
-            executables=executables,
+            programs=programs,
             rot_files=service.rot_files,
         )
         variant = Variant(
@@ -151,7 +148,7 @@ class Planner:
     def adjust_script(self, plan: Plan) -> tuple[Plan, ServiceTiming]:
         """Return the empty plan of a script with the environment and the recovery deadline, and the measured timing."""
         timing = self.measurer.timing(plan)
-        plan = self.measurer.with_full_deadline(self._with_environment(plan, self._interpreter()))
+        plan = self.measurer.with_full_deadline(self._with_environment(plan, self._interpreter(plan)))
         bound_ns = DEADLINE_FACTOR * max(QUIET_SCALES * timing.scale_ns, SECOND)
         return replace(plan, settings={RECOVERY_BOUND: bound_ns, **plan.settings}), timing
 
@@ -217,7 +214,7 @@ class Planner:
             phases=replace(phases, end_ns=last_ns + (final_reads + 1) * final_timeout_ns),
             settings={**plan.settings, **fault_settings(plan.profile, plan.seed)},
         )
-        plan = self._with_environment(plan, self._interpreter())
+        plan = self._with_environment(plan, self._interpreter(plan))
         return plan if plan.style else self.finish_styled(plan)
 
     def finish_styled(self, plan: Plan, /) -> Plan:
@@ -309,8 +306,8 @@ class Planner:
             return omitted_actions(self._model, seen, "extend the service's `workload`")
         return omitted_actions(self._model, self._actions, "set the service's `actions`")
 
-    def _interpreter(self) -> Interpreter:
-        return self.measurer.interpreter()
+    def _interpreter(self, plan: Plan) -> Interpreter:
+        return self.measurer.interpreter(plan)
 
     def _draw_operations(
         self,
@@ -359,6 +356,9 @@ class Planner:
 
     def _warm_up(self, python: Interpreter) -> None:
         self.measurer.warm_up(python)
+
+    def _prepared_for(self, plan: Plan) -> PreparedFolders | None:
+        return self.measurer.prepared_for(plan)
 
     def _with_environment(self, plan: Plan, python: Interpreter) -> Plan:
         """Return the plan with the interpreter, the disks and the TCP writes of the service's machines."""
