@@ -6,13 +6,11 @@ import os
 import re
 import sys
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-import psutil
-
 from ..commands.description import ClusterDescription, CommandLine
+from ..plan import Plan
 from . import stub
 from .executables import Executable, traps_cpuid
 from .fixed_layout import HERE
@@ -26,17 +24,20 @@ PYTHON_VARIABLES: Final = {**ENVIRONMENT, "PYTHONDONTWRITEBYTECODE": "1", "PYTHO
 
 
 def executable_command(
-    command: CommandLine, executable: Executable, cluster: ClusterDescription, folder: Path, hash_seed: int
+    command: CommandLine, executable: Executable, cluster: ClusterDescription, folder: Path, plan: Plan
 ) -> CommandLine:
     """Return the arguments and the whole environment of a server, given its command in a `FixedLayout`."""
     name, *arguments = with_fixed_paths(command.words, cluster, folder)
     if "/" not in command.words[0]:
         name = str(executable.path)  # the server has another PATH, and may look for its own files
     environment = {"TZ": "UTC", **login_variables(folder.name), **command.environment}
-    if PYTHON_NAME.fullmatch(Path(command.words[0]).name):
+    is_python = PYTHON_NAME.fullmatch(Path(command.words[0]).name)
+    if is_python or plan.machine_revision >= 3:  # any program may start Python
+        hash_seed = plan.python.hash_seed if plan.python else 0
+        environment = {**PYTHON_VARIABLES, "PYTHONHASHSEED": str(hash_seed), **environment}
+    if is_python:
         entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
         folders = [str(Path(HERE, each)) for each in entries if each]
-        environment = {**PYTHON_VARIABLES, "PYTHONHASHSEED": str(hash_seed), **environment}
         environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE])
     return CommandLine(environment, [name, *arguments])
 
@@ -62,7 +63,6 @@ class ExecutableProcess(ServerProcess):
         self, server: ForkServer, boot: Mapping[str, Any], executable: Executable, command: CommandLine, here: Path
     ) -> None:
         executable.require_unchanged()
-        self._executable = executable
         variables = [f"{name}={value}" for name, value in command.environment.items()]
         needed = [here, server.folder, *executable.files]
         if executable.path == Path(sys.executable):
@@ -75,18 +75,3 @@ class ExecutableProcess(ServerProcess):
             "traps_cpuid": traps_cpuid(),
         }
         super().__init__(server, boot, stub.STUB, CommandLine({}, ["upheld-stub"]))
-
-    def kill(self) -> int:
-        if not self._server.is_warm:
-            self._note_loaded_libraries()
-        return super().kill()
-
-    def _note_loaded_libraries(self) -> None:
-        """Record the libraries that the server has loaded with `dlopen`, except those that it wrote itself."""
-        known = {each.resolve() for each in (stub.STUB, *self._executable.files)}
-        with suppress(psutil.Error):
-            for region in psutil.Process(self._program.pid).memory_maps(grouped=False):
-                file = Path(region.path)
-                is_code = "x" in region.perms and file.is_file()
-                if is_code and file not in known and not file.is_relative_to(self._server.folder):
-                    self._executable.loaded.add(file)

@@ -21,6 +21,7 @@ from ...usercode.ownership import display_path
 from ..commands.description import CommandLine
 from ..platform_support import Feature, require_platform
 from . import stub
+from .shebang import HEADER_BYTES, SCRIPTS_MAX, parse_shebang
 from .versions import digest_file
 
 ELF_HEADER: Final = struct.Struct("<5s11xHH12xQ16xH6x")
@@ -49,17 +50,22 @@ class Executable:
 
     Attributes:
         path: Where it was found. Links are not resolved, since a program may depend on its name.
-        files: The digests of the program, and of the libraries that it is linked with.
-        loaded: The further libraries that it loaded during the warm-up.
+        files: The digests of the program, of its interpreters if it is a script, and of the linked libraries.
+        loaded: The further programs, scripts and libraries that ran during the warm-up.
     """
 
     def __init__(self, command: CommandLine, here: Path) -> None:
         _require_stub()
         self.path = _locate(command, here)
-        files = [self.path, *_list_libraries(self.path, command)]
+        programs = _follow_scripts(self.path, command.words[0])
+        files = [*programs, *_list_libraries(programs[-1], command)]
         self._stamps = {file: _stamp(file) for file in files}
         self.files = {file: digest_file(file) for file in files}
         self.loaded: set[Path] = set()
+        self._real_files = {file.resolve() for file in files}
+
+    def includes(self, real_path: Path) -> bool:
+        return real_path in self._real_files
 
     def require_unchanged(self) -> None:
         """Raise `UsageError` if a file has other contents by now, so that all runs have the same code."""
@@ -130,6 +136,23 @@ def _locate(command: CommandLine, here: Path) -> Path:
     return path
 
 
+def _follow_scripts(path: Path, name: str) -> list[Path]:
+    """Return the program, followed by the interpreters to which its `#!` line leads."""
+    programs = [path]
+    for _ in range(SCRIPTS_MAX + 1):
+        try:
+            with programs[-1].open("rb") as file:
+                words = parse_shebang(file.read(HEADER_BYTES))
+        except OSError as error:
+            raise UsageError(f"cannot load {name}: {error}; check that it runs on this computer") from error
+        if not words:
+            return programs
+        if not words[0].startswith("/") or not os.path.isfile(words[0]):  # noqa: PTH113  # accepts any name
+            raise UsageError(f"{name} needs the interpreter {words[0]!r}, which was not found; correct its #! line")
+        programs.append(Path(words[0]))
+    raise UsageError(f"the #! line of {name} leads through more than {SCRIPTS_MAX} scripts; name an executable there")
+
+
 def _list_libraries(path: Path, command: CommandLine) -> list[Path]:
     """Ask the program's dynamic linker for its libraries, as `ldd` does. This does not start the program."""
     name = command.words[0]
@@ -158,8 +181,7 @@ def _read_linker(file: BinaryIO, name: str) -> bytes | None:
     header = file.read(ELF_HEADER.size)
     if not header.startswith(ELF_64[:-1]):
         raise UsageError(
-            f"{name} is a script, or otherwise no Linux executable; name its interpreter, as in `node server.js`. "
-            "For a shell script, give the command that it runs, or use `upheld live`"
+            f"{name} is no Linux executable and has no #! line; name its interpreter, as in `node server.js`"
         )
     magic, kind, machine, table, count = ELF_HEADER.unpack(header)
     if magic != ELF_64 or machine != EM_X86_64 or kind not in {ET_EXEC, ET_DYN}:

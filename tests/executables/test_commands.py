@@ -191,7 +191,8 @@ def for_arm(data):
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        pytest.param(lambda _: b"#!/bin/sh\n", "name its interpreter", id="script"),
+        pytest.param(lambda _: b"echo\n", "name its interpreter", id="script without a #! line"),
+        pytest.param(lambda _: b"#!/bin/sh\r\n", r"interpreter '/bin/sh\r', which was not", id="missing interpreter"),
         pytest.param(for_arm, "not an executable for x86-64", id="arm64"),
         pytest.param(lambda data: data[:30], "cannot load ./store", id="half a header"),
         pytest.param(lambda data: data[:5000], "is truncated", id="truncated"),

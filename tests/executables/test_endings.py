@@ -150,8 +150,6 @@ def test_a_hang_names_the_call_of_each_thread(run):
     ("action", "message"),
     [
         ("daemon", "stay in the foreground"),
-        ("exec", "failing: starting the program 'other' with exec cannot be simulated"),
-        ("system", "starting the program 'sh' with exec"),
         ("stop", "stopping a process with SIGSTOP"),
         ("profile", "setitimer on CPU time"),
         ("call 222", "the system call timer_create"),

@@ -15,7 +15,7 @@ from typing import Final
 from ..machine import OUTPUT_SUFFIX
 from .file_status import settle_time
 from .link import LINK
-from .paths import is_own, path_of
+from .paths import is_own, is_shared_memory, path_of
 from .write_limits import WRITE_LIMITS
 
 _counts: Final = Counter[str]()
@@ -38,6 +38,8 @@ def on_written(descriptor: int, size: int, *, is_synchronous: bool = False) -> N
         stamp(descriptor)
         if not is_synchronous:
             _report("write", path)
+    elif is_shared_memory(path):
+        WRITE_LIMITS.count_file_write(descriptor, size)
     elif path.endswith(OUTPUT_SUFFIX):
         WRITE_LIMITS.count_output(size)
 

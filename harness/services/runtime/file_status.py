@@ -40,20 +40,25 @@ def settle_time(path: Any, status: os.stat_result, *, dir_fd: int | None = None,
     return time_ns
 
 
+def number_inode(real_inode: int) -> int:
+    """Return the simulated number of an inode."""
+    if real_inode not in INODES:
+        INODES[real_inode] = next(_numbers)
+    return INODES[real_inode]
+
+
 def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
     status = real_stat(path, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
     check_read("os.stat()", resolved := resolve(path, dir_fd, follows=follow_symlinks))
     if not is_own(resolved):
         return status
     time_ns = settle_time(path, status, dir_fd=dir_fd, follow_symlinks=follow_symlinks)
-    if status.st_ino not in INODES:
-        INODES[status.st_ino] = next(_numbers)
     size = BLOCK_BYTES if stat.S_ISDIR(status.st_mode) else status.st_size
     extra: dict[str, float] = {"st_blksize": BLOCK_BYTES, "st_blocks": -(-size // BLOCK_BYTES) * 8, "st_rdev": 0}
     for name in ("st_atime", "st_mtime", "st_ctime"):
         extra |= {name: time_ns / 1e9, f"{name}_ns": time_ns}
     return os.stat_result(
-        (status.st_mode, INODES[status.st_ino], 1, *status[3:6], size, *[time_ns // 10**9] * 3), extra
+        (status.st_mode, number_inode(status.st_ino), 1, *status[3:6], size, *[time_ns // 10**9] * 3), extra
     )
 
 

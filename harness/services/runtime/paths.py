@@ -29,6 +29,15 @@ def is_own(path: str) -> bool:
     return bool(LINK.name) and f"{path}/".startswith(f"{own_root()}/")
 
 
+def shared_memory_root() -> str:
+    """Return the folder that an executable sees as /dev/shm. It is not `is_own`, because it is no part of the disk."""
+    return f"{own_root()}.shm"
+
+
+def is_shared_memory(path: str) -> bool:
+    return bool(LINK.executable_command) and f"{path}/".startswith(f"{shared_memory_root()}/")
+
+
 def path_of(descriptor: int) -> str:
     """Return the real path of an open file, or "" if it has none."""
     try:
@@ -76,7 +85,7 @@ def check_read(call: str, path: str) -> None:
 def check_change(call: str, path: str) -> None:
     """Refuse unless this machine may change what is at a real path."""
     check_read(call, path)
-    if is_own(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
+    if is_own(path) or is_shared_memory(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
         return
     if not (sys.pycache_prefix and f"{path}/".startswith(f"{resolve(sys.pycache_prefix)}/")):
         refuse(

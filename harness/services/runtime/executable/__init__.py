@@ -8,6 +8,6 @@ saved for the handler (`frames`), and the machine switches threads by replacing 
 the code between two calls is atomic. `fork` is real, but the processes take turns like threads.
 
 `tasks` has the state of the threads and processes, and `scheduling` lets the seed choose among them. `processes`,
-`signals`, `delivery`, `futexes`, `clocks` and `attributes` register system calls. `failures` explains ends and hangs,
-and `checksum` serves the determinism check.
+`programs`, `shared_memory`, `signals`, `delivery`, `futexes`, `clocks` and `attributes` register system calls.
+`failures` explains ends and hangs, and `checksum` serves the determinism check.
 """

@@ -3,6 +3,7 @@
 A fault such as SIGSEGV refutes the server, unless the real computer caused it. An exit or an abort may be a deliberate
 answer to a fault of the plan, so it is only listed, unless a thread aborts because of a failed assertion. The evidence
 for that is its own message, after which it has asked for no further input. It may still wait for a lock or a thread.
+These rules apply to every process and program, since a launcher may run the actual server as its child.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import os
 import re
 from collections import defaultdict
 from signal import SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP
-from typing import TYPE_CHECKING, Final, NoReturn
+from typing import Final, NoReturn
 
 from ..errors import refuse, scrub
 from ..link import LINK
@@ -20,14 +21,14 @@ from ..linux.ending import crash, name_signal, shorten
 from ..linux.process import PROCESS
 from ..linux.sockets import OpenSocket
 from .frames import RIP, STUB
-from .tasks import TASKS, Thread
-
-if TYPE_CHECKING:
-    from .loader import Image
+from .tasks import TASKS, Failure, Thread
 
 RUNTIME_ERRORS: Final = frozenset({SIGSEGV, SIGBUS, SIGILL, SIGFPE})
 ABORTS: Final = frozenset({SIGABRT, SIGTRAP})
 FAILED_ASSERTION: Final = re.compile(r"""\bassertion( [`'"(].*)? failed\b|\bAssertionError(:| \[|$)""", re.IGNORECASE)
+SIGNAL_EXIT_CODES: Final = 128
+"""A shell exits with this plus the number of the signal that ended its command."""
+
 OUTPUT_LINES_MAX: Final = 6
 LINE_BYTES_MAX: Final = 4096
 INPUT_CALL: Final = re.compile(r"accept|recv|p?poll|p?select|epoll_p?wait")
@@ -40,10 +41,8 @@ class Failures:
     """Reports the ends of processes.
 
     Attributes:
-        program, image: The name of the executable, and its place in memory.
+        program: The name of the program that the first process runs.
     """
-
-    image: Image
 
     def __init__(self) -> None:
         self.program = ""
@@ -60,13 +59,16 @@ class Failures:
                 thread.assertion = shorten(text)
         if thread.assertion and not self._has_listed_assertion:
             self._has_listed_assertion = True
-            LINK.emit("raised", "assertion", thread.assertion, self.program, "in its output", {"is_handled": True})
+            program = PROCESS.program.name
+            LINK.emit("raised", "assertion", thread.assertion, program, "in its output", {"is_handled": True})
 
     def on_end(self, status: int) -> None:
         """Report that the running process ends with this wait status. If it is the first, end the machine."""
         STUB.read_frame()  # it raises `ServerEnded` if the real process was killed, which would be the true cause
         self.on_output(b"\n")
-        is_first = TASKS.current.process is TASKS.first
+        process = TASKS.current.process
+        process.failure = _find_failure(status)
+        is_first = process is TASKS.first
         fault = TASKS.current.fault
         ends_itself = os.WIFEXITED(status) or status in ABORTS
         if fault and fault.number in RUNTIME_ERRORS and ends_itself:  # the handler has only reported it
@@ -78,7 +80,8 @@ class Failures:
                 refuse("a server that moves to the background", "give it the option to stay in the foreground")
             how = f"status {os.WEXITSTATUS(status)}"
             # The location identifies a crash loop. Without a stack, only the status tells two exits apart.
-            crash("ProcessExit", _add_last_message(how), f"{self.program} ({how})")
+            program = process.failure.program if process.failure else self.program
+            crash("ProcessExit", _add_last_message(how), f"{program} ({how})")
 
     def on_stuck(self) -> NoReturn:
         """Refuse a loop that the watchdog has stopped."""
@@ -92,7 +95,7 @@ class Failures:
         kind = name_signal(number)
         instruction = thread.fault.instruction if thread.fault and thread.fault.number == number else 0
         if cause := self._find_outside_cause(number, instruction):
-            LINK.end("refused", f"{self.program} was ended by {kind}, {cause}")
+            LINK.end("refused", f"{PROCESS.program.name} was ended by {kind}, {cause}")
         location = self._locate(instruction)
         place = f"in thread {_name_thread(thread)}"
         if not is_first:
@@ -118,9 +121,10 @@ class Failures:
 
     def _locate(self, instruction: int) -> str:
         """Return the program's name, and the address for `addr2line` unless the instruction is in a library."""
-        if instruction in self.image.addresses:
-            return f"{self.program}+{instruction - self.image.base:#x}"
-        return self.program
+        program = PROCESS.program
+        if instruction in program.image:
+            return f"{program.image_name}+{instruction - program.base:#x}"
+        return program.name
 
 
 FAILURES: Final = Failures()
@@ -131,6 +135,15 @@ def asks_for_input(thread: Thread) -> bool:
     if thread.call in {"read", "readv"}:
         return isinstance(TABLE.get(thread.arguments[0]), OpenSocket)
     return bool(INPUT_CALL.match(thread.call))
+
+
+def _find_failure(status: int) -> Failure | None:
+    """Return the failure of the running process, which ends. If it only passes on the code of a child, blame that."""
+    code = os.WEXITSTATUS(status) if os.WIFEXITED(status) else SIGNAL_EXIT_CODES + status
+    of_child = TASKS.current.process.failure
+    if of_child and of_child.code == code:
+        return of_child
+    return Failure(code, PROCESS.program.name) if code else None
 
 
 def _has_daemon() -> bool:

@@ -8,16 +8,21 @@ from collections.abc import Sequence
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE, PROT_EXEC, PROT_READ, PROT_WRITE
 from typing import Final, NamedTuple
 
+from .. import originals
 from ..link import LINK
-from ..linux.memory_maps import MAP_FIXED, place
-from ..linux.paths import to_virtual
-from ..linux.process import PROCESS
+from ..linux.memory_maps import END_ADDRESS, MAP_FIXED, place
+from ..linux.process import PROCESS, Program
 from ..linux.system import STACK_BYTES, USER_ID
+from ..network.descriptors import os_error
+from ..paths import path_of
 from .clocks import TICKS_PER_SECOND
 from .frames import REGISTERS, RSP, STUB, WORD
 
-FILE_HEADER: Final = struct.Struct("<16xH6xQQ16xH")
+FILE_HEADER: Final = struct.Struct("<5s11xHH4xQQ16xH")
 PROGRAM_HEADER: Final = struct.Struct("<IIQQ8xQQQ")
+ELF_64: Final = b"\x7fELF\x02"
+EM_X86_64: Final = 62
+ET_EXEC: Final = 2
 ET_DYN: Final = 3
 PT_LOAD: Final = 1
 PT_INTERP: Final = 3
@@ -47,6 +52,58 @@ class _Segment(NamedTuple):
         return sum(protection for flag, protection in PROTECTIONS.items() if self.flags & flag)
 
 
+class ElfFile:
+    """An open executable or dynamic linker. Creating one raises the given error unless it is complete and for x86-64.
+
+    Attributes:
+        loaded: The segments that are mapped into memory.
+        end: The address after them, as the file gives it.
+        interpreter: The path of its dynamic linker, or "" if it is static.
+    """
+
+    def __init__(self, descriptor: int, error: int) -> None:
+        self.descriptor = descriptor
+        try:
+            self._read_headers()
+        except (OSError, ValueError, OverflowError, MemoryError, struct.error):
+            raise os_error(error) from None
+
+    def _read_headers(self) -> None:
+        header = os.pread(self.descriptor, FILE_HEADER.size, 0)
+        magic, kind, machine, entry, headers_offset, count = FILE_HEADER.unpack(header)
+        if magic != ELF_64 or machine != EM_X86_64 or kind not in {ET_EXEC, ET_DYN}:
+            raise ValueError
+        self.is_relocatable: bool = kind == ET_DYN
+        self.entry: int = entry
+        self.headers_offset: int = headers_offset
+        self.header_count: int = count
+
+        headers = os.pread(self.descriptor, count * PROGRAM_HEADER.size, headers_offset)
+        segments = [_Segment(*fields) for fields in PROGRAM_HEADER.iter_unpack(headers)]
+        self.loaded = [each for each in segments if each.kind == PT_LOAD]
+        self.end = max(each.address + each.size for each in self.loaded)
+        file_end = max(each.offset + each.file_size for each in self.loaded)
+        if self.end > END_ADDRESS or file_end > originals.fstat(self.descriptor).st_size:
+            raise ValueError
+        self.interpreter = ""
+        self.stack_protection = PROT_READ | PROT_WRITE
+        for segment in segments:
+            if segment.kind == PT_INTERP:
+                text = os.pread(self.descriptor, segment.file_size, segment.offset)
+                self.interpreter = os.fsdecode(text.partition(b"\0")[0])
+            elif segment.kind == PT_GNU_STACK:
+                self.stack_protection |= segment.protection
+
+
+class Launch(NamedTuple):
+    """The files, the name and the arguments of the executable that runs. For a script, that is its interpreter."""
+
+    program: ElfFile
+    linker: ElfFile | None
+    name: str
+    words: Sequence[str]
+
+
 class Image:
     """An ELF file in the server's memory.
 
@@ -54,39 +111,23 @@ class Image:
         base: The difference between addresses in memory and those in the file.
         addresses: The memory that it occupies.
         entry, headers: The addresses of its first instruction and of its program headers.
-        interpreter: The path of its dynamic linker, or "" if it is static.
     """
 
-    def __init__(self, file: int) -> None:
-        kind, entry, headers_offset, count = FILE_HEADER.unpack(os.pread(file, FILE_HEADER.size, 0))
-        headers = os.pread(file, count * PROGRAM_HEADER.size, headers_offset)
-        segments = [_Segment(*fields) for fields in PROGRAM_HEADER.iter_unpack(headers)]
-        loaded = [each for each in segments if each.kind == PT_LOAD]
-        if not loaded or max(each.offset + each.file_size for each in loaded) > os.fstat(file).st_size:
-            raise ValueError
-        end = max(each.address + each.size for each in loaded)
+    def __init__(self, file: ElfFile) -> None:
         self.base = 0
-        if kind == ET_DYN:
-            alignment = max(PAGESIZE, *(each.alignment for each in loaded))
-            self.base = place(end + alignment)
+        if file.is_relocatable:
+            alignment = max(PAGESIZE, *(each.alignment for each in file.loaded))
+            self.base = place(file.end + alignment)
             self.base += -self.base % alignment
-        self.addresses = range(self.base + loaded[0].address, self.base + end)
-        self.entry: int = self.base + entry
-        self.header_count: int = count
+        self.addresses = range(self.base + file.loaded[0].address, self.base + file.end)
+        self.entry = self.base + file.entry
         self.headers = 0
-        self.interpreter = ""
-        self.stack_protection = PROT_READ | PROT_WRITE
 
-        lent = PROCESS.lend(file)
-        for segment in segments:
-            if segment.kind == PT_INTERP:
-                self.interpreter = os.fsdecode(os.pread(file, segment.file_size, segment.offset).partition(b"\0")[0])
-            elif segment.kind == PT_GNU_STACK:
-                self.stack_protection |= segment.protection
-            elif segment.kind == PT_LOAD:
-                self._map(segment, lent)
-                if 0 <= headers_offset - segment.offset < segment.file_size:
-                    self.headers = self.base + segment.address + headers_offset - segment.offset
+        lent = _lend_code(file.descriptor)
+        for segment in file.loaded:
+            self._map(segment, lent)
+            if 0 <= file.headers_offset - segment.offset < segment.file_size:
+                self.headers = self.base + segment.address + file.headers_offset - segment.offset
         PROCESS.execute("close", lent)
 
     def _map(self, segment: _Segment, lent: int) -> None:
@@ -102,23 +143,39 @@ class Image:
                 PROCESS.write(start + size, bytes(-size % PAGESIZE))
 
 
-def load(path: str, words: Sequence[str], variables: Sequence[str]) -> Image:
-    """Load a program, set the registers for its start, and return its image."""
-    program = _load_file(path)
+def _lend_code(descriptor: int) -> int:
+    """Lend a file to the server, or a copy if its file system forbids running it. In a container, /dev/shm does."""
+    if not os.fstatvfs(descriptor).f_flag & os.ST_NOEXEC:
+        return PROCESS.lend(descriptor)
+    copy = os.memfd_create("program")
+    try:
+        originals.write(copy, os.pread(descriptor, originals.fstat(descriptor).st_size, 0))
+        return PROCESS.lend(copy)
+    finally:
+        os.close(copy)
+
+
+def load(launch: Launch, name: str, given_path: str, variables: Sequence[str]) -> None:
+    """Load a program into the empty memory of the running process, and set the registers for its start.
+
+    `name` is for reports, and `given_path` is the path by which the program was started.
+    """
+    program = _load_file(launch.program)
     entry = program.entry
     linker_base = 0
-    if program.interpreter:
-        linker = _load_file(program.interpreter)
+    if launch.linker:
+        linker = _load_file(launch.linker)
         entry = linker.entry
         linker_base = linker.base
 
-    stack = _Stack(program.stack_protection)
-    (name,) = stack.push_texts([to_virtual(path)])
+    words = launch.words
+    stack = _Stack(launch.program.stack_protection)
+    (path_address,) = stack.push_texts([given_path])
     texts = stack.push_texts([*words, *variables])
     auxiliary = [
         *(3, program.headers),  # AT_PHDR
         *(4, PROGRAM_HEADER.size),  # AT_PHENT
-        *(5, program.header_count),  # AT_PHNUM
+        *(5, launch.program.header_count),  # AT_PHNUM
         *(6, PAGESIZE),  # AT_PAGESZ
         *(7, linker_base),  # AT_BASE
         *(9, program.entry),  # AT_ENTRY
@@ -130,7 +187,7 @@ def load(path: str, words: Sequence[str], variables: Sequence[str]) -> Image:
         *(17, TICKS_PER_SECOND),  # AT_CLKTCK
         *(23, 0),  # AT_SECURE
         *(25, stack.push(os.urandom(RANDOM_BYTES))),  # AT_RANDOM
-        *(31, name),  # AT_EXECFN
+        *(31, path_address),  # AT_EXECFN
         *(0, 0),  # AT_NULL
     ]
     vector = [len(words), *texts[: len(words)], 0, *texts[len(words) :], 0, *auxiliary]
@@ -139,18 +196,25 @@ def load(path: str, words: Sequence[str], variables: Sequence[str]) -> Image:
     frame[REGISTERS:RSP] = bytes(RSP - REGISTERS)  # they have addresses of the stub's own stack, which are random
     frame.enter(entry, stack.push(b"".join(map(WORD.pack, vector))))
     STUB.write_frame(frame)
-    return program
+    PROCESS.program = Program(
+        name=name,
+        path=path_of(launch.program.descriptor),
+        words=words,
+        image_name=launch.name,
+        image=program.addresses,
+        base=program.base,
+        stack_end=stack.end,
+    )
 
 
-def _load_file(path: str) -> Image:
+def _load_file(file: ElfFile) -> Image:
+    path = path_of(file.descriptor)
     try:
-        file = os.open(path, os.O_RDONLY)
         image = Image(file)
     except OSError as error:
         LINK.end("refused", f"cannot load {path}: {error.strerror}; check that the server runs on this computer")
     except (ValueError, OverflowError, MemoryError, struct.error):
         LINK.end("refused", f"cannot load {path}: it is not a complete executable; build or install it again")
-    os.close(file)
     return image
 
 
@@ -160,8 +224,8 @@ class _Stack:
     def __init__(self, protection: int) -> None:
         bottom = place(STACK_GAP_BYTES + STACK_BYTES) + STACK_GAP_BYTES
         PROCESS.execute("mmap", bottom, STACK_BYTES, protection, FIXED | MAP_ANONYMOUS, -1, 0)
-        self._top = bottom + STACK_BYTES
-        PROCESS.stack_end = self._top
+        self.end = bottom + STACK_BYTES
+        self._top = self.end
 
     def push(self, data: bytes) -> int:
         """Push the data, and return its address."""

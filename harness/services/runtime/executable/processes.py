@@ -8,7 +8,7 @@ from errno import ECHILD, EINVAL
 from signal import SIG_IGN, SIGCHLD
 from typing import Final, NoReturn
 
-from ..errors import refuse
+from ..link import LINK
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
 from ..linux.process import PROCESS, Blocked, ServerEnded
 from ..linux.waits import never_ready
@@ -53,7 +53,7 @@ def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: i
         refuse_feature(f"clone with the flags {flags:#x}")
     parent = TASKS.current
     number = next(TASKS.ids)
-    process = parent.process if form == THREAD else _copy_process(number, shares_memory=form == VFORK)
+    process = parent.process if form == THREAD else _copy_process(number, borrows_memory=form == VFORK)
     child = TASKS.add_thread(number, process, parent.name)
     child.frame = STUB.read_frame()
     child.pointer = pointer if flags & CLONE_SETTLS else parent.pointer
@@ -79,13 +79,14 @@ def _clone(flags: int, stack: int = 0, parent_address: int = 0, child_address: i
     if form == THREAD:  # the new thread may spin until its creator has set it up
         return number
     # This is also a switch, so either of the two may run first.
-    raise Blocked(lambda: form != VFORK or process.status is not None, lambda: number)
+    raise Blocked(lambda: not process.borrows_memory or process.status is not None, lambda: number)
 
 
-def _copy_process(number: int, *, shares_memory: bool) -> Process:
+def _copy_process(number: int, *, borrows_memory: bool) -> Process:
     parent = TASKS.current.process
-    connection, memory = (parent.connection, parent.memory) if shares_memory else STUB.fork()
+    connection, memory = (parent.connection, parent.memory) if borrows_memory else STUB.fork()
     child = Process(number, connection, memory, parent.resources.fork(number))
+    child.borrows_memory = borrows_memory
     child.parent = parent
     child.group = parent.group
     child.session = parent.session
@@ -106,21 +107,12 @@ def _vfork() -> int:
     return _clone(VFORK)
 
 
-@system_call("execve", only=EXECUTABLE)
-def _execute(path: int) -> NoReturn:
-    name = os.path.basename(PROCESS.read_text(path))
-    refuse(
-        f"starting the program {name!r} with exec",
-        "name the server's own executable in the command, turn off the feature that starts it, or use `upheld live`",
-    )
-
-
 @system_call("exit", only=EXECUTABLE)
 def _exit_thread(code: int) -> NoReturn:
     thread = TASKS.current
     if thread.process.threads == [thread]:
         _exit_process(code)
-    _remove_thread(thread)
+    remove_thread(thread)
     raise Blocked(never_ready)
 
 
@@ -129,11 +121,16 @@ def _exit_process(code: int) -> NoReturn:
     end_process((code & 0xFF) << 8)
 
 
-def _remove_thread(thread: Thread) -> None:
+def remove_thread(thread: Thread) -> None:
     release_futexes(thread)
     thread.release_file()
     TASKS.threads.remove(thread)
     thread.process.threads.remove(thread)
+
+
+def shares_memory(process: Process) -> bool:
+    """Return whether another process runs in the same real one, which happens only during `vfork`."""
+    return any(each.process is not process and each.process.memory == process.memory for each in TASKS.threads)
 
 
 def end_process(status: int) -> NoReturn:
@@ -142,8 +139,9 @@ def end_process(status: int) -> NoReturn:
     FAILURES.on_end(status)
     process.status = status
     for thread in list(process.threads):
-        _remove_thread(thread)
-    if all(each.process.memory != process.memory for each in TASKS.threads):
+        remove_thread(thread)
+    is_real_parent = process.memory in LINK.passed_descriptors  # all other real processes would end with it
+    if not is_real_parent and not shares_memory(process):
         with suppress(ServerEnded):
             PROCESS.execute("exit_group", 0)
         os.close(process.connection)
@@ -177,6 +175,7 @@ def _reap(child: Process) -> None:
     TASKS.processes.remove(child)
     if child.parent:
         child.parent.children.remove(child)
+        child.parent.failure = child.failure or child.parent.failure
 
 
 def _wait_for_child(selector: int, options: int) -> Process | None:

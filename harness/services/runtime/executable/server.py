@@ -20,12 +20,12 @@ from ..linux.startup import start
 from ..linux.table import NAMES
 from ..linux.waits import CLOCK, Wait
 from ..scheduler import SCHEDULER
-from . import attributes, signal_files  # noqa: F401  # they register their system calls
+from . import attributes, shared_memory, signal_files  # noqa: F401  # they register their system calls
 from .checksum import Checksum
 from .delivery import deliver_fault, deliver_signals, end_if_killed, forget_recovered_fault, is_interrupted
 from .failures import FAILURES, asks_for_input, list_waiting_calls
 from .frames import FAULT, FOREIGN_CALL, KEEP, RESTART, RESUME, SPIN, STUB, STUCK
-from .loader import load
+from .programs import start_command
 from .scheduling import Scheduler, back_off, block
 from .signals import SI_USER, send
 from .tasks import TASKS, Signal, Thread
@@ -54,7 +54,7 @@ def run_server(here: Path) -> NoReturn:
     """Load the program into the stub that the simulator has started for this machine, and serve it until either ends."""
     path, words, variables = LINK.executable_command
     FAILURES.program = os.path.basename(words[0])
-    LINK.locate_caller = lambda: [FAILURES.program]
+    LINK.locate_caller = lambda: [PROCESS.program.name or FAILURES.program]
     LINK.on_query = list_waiting_calls
     OUTPUT.on_write = FAILURES.on_output
     LINK.emit("approximated", RACES_UNEXPLORED)
@@ -68,7 +68,7 @@ def run_server(here: Path) -> NoReturn:
         STUB.start()
         TASKS.start(os.fsencode(FAILURES.program))
         _trap_cpuid()
-        FAILURES.image = load(path, words, variables)
+        start_command(path, words, variables)
         _Server().run()
     LINK.end("refused", f"{FAILURES.program} was ended from outside the simulation; check whether memory ran out")
 
@@ -157,7 +157,7 @@ def _continue_call(thread: Thread, blocked: Blocked) -> int:
 
 def _refuse_shortage(thread: Thread, error: int) -> NoReturn:
     problem = f"{thread.call} exceeded a limit of this computer ({os.strerror(error)})"
-    LINK.end("refused", f"{FAILURES.program}: {problem}; check `ulimit -a`, and the free memory and disk space")
+    LINK.end("refused", f"{PROCESS.program.name}: {problem}; check `ulimit -a`, and the free memory and disk space")
 
 
 def _on_error(thread: Thread, error: int) -> None:

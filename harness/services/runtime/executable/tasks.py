@@ -43,11 +43,19 @@ class Signal(NamedTuple):
     value: int = 0
 
 
+class Failure(NamedTuple):
+    """An exit code other than 0, as a shell reports it, and the name of the program that it came from."""
+
+    code: int
+    program: str
+
+
 class Process:
     """A process of the server.
 
     Attributes:
         connection, memory: The descriptors of its real process, which the child of `vfork` shares with its parent.
+        borrows_memory: Whether it is such a child, and has not called `execve` yet.
         group, session: The ids of its process group and its session.
         children: Those that it has not waited for.
         status: The status for `wait4`, or None until it ends.
@@ -55,6 +63,8 @@ class Process:
         pending: The signals that any of its threads may take.
         settings: The values that `prctl` has set, by option.
         parent_death_signal: What it receives when its parent ends, or 0.
+        failure: The exit code with which it has failed, and the program to blame. Until it ends, this is the failure
+            of the last child that it has waited for and that had one. None if there is no such failure.
     """
 
     def __init__(self, number: int, connection: int, memory: int, resources: Resources) -> None:
@@ -63,6 +73,7 @@ class Process:
         self.session = INIT_ID
         self.connection = connection
         self.memory = memory
+        self.borrows_memory = False
         self.resources = resources
         self.parent: Process | None = None
         self.children: list[Process] = []
@@ -72,6 +83,7 @@ class Process:
         self.pending: list[Signal] = []
         self.settings: dict[int, int] = {}
         self.parent_death_signal = 0
+        self.failure: Failure | None = None
 
 
 class Fault(NamedTuple):

@@ -180,7 +180,6 @@ class Output(File):
 OUTPUT: Final = Output()
 TABLE: Final[dict[int, OpenFile]] = {}
 CLOSE_ON_EXEC: Final[dict[int, bool]] = {}
-"""This flag of each descriptor is only reported, since there is no `exec`."""
 
 HELD: Final[dict[int, OpenFile]] = {}
 """The file for which the continuing call has waited. Another thread may have closed and reused its descriptor."""

@@ -5,21 +5,22 @@ from __future__ import annotations
 import fcntl
 import os
 from collections import deque
-from errno import EBADF, EINVAL, EOPNOTSUPP, ESPIPE
+from errno import EBADF, EINVAL, ENXIO, EOPNOTSUPP, ESPIPE
 from mmap import PAGESIZE
-from stat import S_ISDIR, S_ISLNK, S_ISREG
+from stat import S_IFIFO, S_ISDIR, S_ISLNK, S_ISREG
 from typing import Final
 
 from .. import originals
 from ..file_changes import on_written
+from ..file_status import INODES
 from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
-from ..network.descriptors import os_error
+from ..network.descriptors import allocate, os_error
 from ..network.file_calls import SENDFILE_MAX_BYTES
-from ..paths import STREAMS, is_own
+from ..paths import STREAMS, is_own, is_shared_memory, path_of, real_open
 from ..syncs import JOURNAL, begin_fsync, syncs_only_data
-from .descriptors import OpenFile, add, lookup, open_output
+from .descriptors import OpenFile, Pollable, add, lookup, open_output
 from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
-from .paths import DEVICES, OWN_DESCRIPTORS, read_name, read_path, require_own
+from .paths import DEVICES, OWN_DESCRIPTORS, named_descriptor, read_name, real_link_to, require_own, resolve_name
 from .process import PROCESS, Blocked
 from .record_locks import RECORD_LOCKS, unlock_all
 from .system import getpid
@@ -101,6 +102,8 @@ def lookup_file(number: int, error: int = EINVAL) -> DiskFile:
 @system_call("openat")
 def _open(directory: int, address: int, flags: int, mode: int) -> int:
     name = read_name(address)
+    if (number := named_descriptor(name)) is not None:
+        return add(_reopen(lookup(number), flags))
     if name in STREAMS - DEVICES:
         return open_output()
     if name.rstrip("/") == OWN_DESCRIPTORS and PROCESS.is_executable:
@@ -113,12 +116,15 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
         return add(file)
     if flags & os.O_TMPFILE == os.O_TMPFILE:
         raise os_error(EOPNOTSUPP)
-    path = read_path(
-        directory, address, follows=not flags & (os.O_NOFOLLOW | os.O_EXCL), creates=bool(flags & os.O_CREAT)
-    )
+    follows = not flags & (os.O_NOFOLLOW | os.O_EXCL)
+    path = resolve_name(name, directory, follows=follows, creates=bool(flags & os.O_CREAT))
+    return add(_open_path(path, flags, mode))
+
+
+def _open_path(path: str, flags: int, mode: int) -> DiskFile:
     if path in DEVICES:
         device = RandomDevice if path in RANDOM_DEVICES else DiskFile
-        return add(device(os.open(path, flags & os.O_ACCMODE), flags & os.O_CLOEXEC))
+        return device(os.open(path, flags & os.O_ACCMODE), flags & os.O_CLOEXEC)
     if flags & CHANGE_FLAGS:
         require_own("writing to", path)
     status = None if is_own(path) else file_status_at(path)
@@ -126,7 +132,24 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
         require_own("opening the special file", path)
     # The path is resolved, and must not lead anywhere else. Not every file system has direct I/O.
     real_flags = flags & ~(os.O_SYNC | os.O_DIRECT) | os.O_NOFOLLOW
-    return add(DiskFile(os.open(path, real_flags, mode), flags))
+    descriptor = os.open(path, real_flags, mode)
+    if not status and is_shared_memory(path):  # a new file may have the real inode of a removed one
+        INODES.pop(originals.fstat(descriptor).st_ino, None)
+    return DiskFile(descriptor, flags)
+
+
+def _reopen(file: OpenFile, flags: int) -> OpenFile:
+    """Open the file of a descriptor again, with new flags and a new position."""
+    if isinstance(file, Pollable):
+        if file.file.file_type != S_IFIFO:
+            raise os_error(ENXIO)
+        return Pollable(allocate(file.file), flags)
+    path = path_of(file.descriptor)
+    if path and originals.fstat(file.descriptor).st_nlink:
+        return _open_path(path, flags, 0)
+    if path and flags & CHANGE_FLAGS:
+        require_own("writing to", path)
+    return DiskFile(real_open(real_link_to(file), flags & (os.O_ACCMODE | os.O_APPEND | os.O_TRUNC)), flags)
 
 
 @system_call("lseek")

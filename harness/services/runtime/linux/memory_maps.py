@@ -8,11 +8,13 @@ from collections.abc import Hashable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from errno import EINVAL, ENODEV, ENOMEM, EOPNOTSUPP
+from functools import cache
 from typing import Final
 
 from .. import originals
+from ..link import LINK
 from ..network.descriptors import os_error
-from ..paths import is_own, path_of
+from ..paths import is_own, is_shared_memory, path_of
 from ..syncs import JOURNAL, begin_fsync
 from .dispatch import EXECUTABLE, check_flags, system_call
 from .files import lookup_file, whole_pages
@@ -108,12 +110,18 @@ SHARED_MAPS: Final[dict[int, SharedMap]] = {}
 
 @system_call("mmap")
 def map_memory(address: int, size: int, protection: int, flags: int, number: int, offset: int) -> int:
+    descriptor = None if flags & mmap.MAP_ANONYMOUS else lookup_file(number, ENODEV).descriptor
+    return map_descriptor(address, size, protection, flags, descriptor, offset)
+
+
+def map_descriptor(address: int, size: int, protection: int, flags: int, descriptor: int | None, offset: int) -> int:
+    """Map a file that the machine has open, or anonymous memory for None, and return the address."""
     flags &= ~mmap.MAP_POPULATE  # it would fill the holes of a file in memory
-    descriptor = None
-    if flags & mmap.MAP_ANONYMOUS:
+    if descriptor is None:
         address = _create(address, size, protection, flags, -1, 0)
     else:
-        descriptor = lookup_file(number, ENODEV).descriptor
+        if protection & mmap.PROT_EXEC and PROCESS.is_executable:
+            report_code(path_of(descriptor))
         lent = PROCESS.lend(descriptor)
         try:
             address = _create(address, size, protection, flags, lent, offset)
@@ -124,6 +132,13 @@ def map_memory(address: int, size: int, protection: int, flags: int, number: int
         SHARED_MAPS[address] = SharedMap(_Backing(descriptor), offset, size)
         _track_writes(address, size, protection)
     return address
+
+
+@cache
+def report_code(path: str) -> None:
+    """Tell the simulator the real path of a program, script or library that runs, unless the server wrote it."""
+    if path and not is_own(path) and not is_shared_memory(path):
+        LINK.emit("loaded", path)
 
 
 def _create(address: int, size: int, protection: int, flags: int, lent: int, offset: int) -> int:
@@ -200,7 +215,7 @@ def _protect(address: int, size: int, protection: int) -> None:
 
 
 @system_call("munmap")
-def _unmap(address: int, size: int) -> None:
+def unmap(address: int, size: int) -> None:
     PROCESS.execute("munmap", address, size)
     _forget_shared(address, size)
 
@@ -234,7 +249,7 @@ def _move_break(wanted: int) -> int:
             flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | MAP_FIXED_NOREPLACE
             map_memory(old_end, new_end - old_end, mmap.PROT_READ | mmap.PROT_WRITE, flags, -1, 0)
         elif new_end < old_end:
-            _unmap(new_end, old_end - new_end)
+            unmap(new_end, old_end - new_end)
         PROCESS.heap_bytes = wanted - HEAP_ADDRESS
     return HEAP_ADDRESS + PROCESS.heap_bytes
 

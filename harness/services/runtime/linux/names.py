@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import os
-from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE
+from errno import EEXIST, EINVAL, ENOENT, EPERM, ERANGE, EXDEV
 from typing import Final
 
 from ...fixed_layout import EXECUTABLE as GO_EXECUTABLE
 from ..files import file_status_at
-from ..link import LINK
 from ..network.descriptors import os_error
-from ..paths import path_of
+from ..paths import is_shared_memory, path_of
 from .descriptors import lookup
 from .dispatch import GO, check_flags, system_call
 from .files import lookup_file
@@ -20,6 +19,7 @@ from .paths import (
     OWN_DESCRIPTORS,
     OWN_EXECUTABLE,
     is_mount,
+    named_descriptor,
     read_name,
     read_path,
     require_own,
@@ -55,6 +55,11 @@ def _read_new(directory: int, address: int) -> str:
     return require_own("creating", path)
 
 
+def _require_same_file_system(source: str, target: str) -> None:
+    if is_shared_memory(source) != is_shared_memory(target):
+        raise os_error(EXDEV)
+
+
 @system_call("mkdirat")
 def _mkdir(directory: int, address: int, mode: int) -> None:
     path = read_path(directory, address, follows=False, creates=True)
@@ -81,9 +86,9 @@ def _remove(directory: int, address: int, flags: int) -> None:
 @system_call("renameat")
 def _rename(directory: int, address: int, target_directory: int, target: int) -> None:
     source = _read_existing("renaming", directory, address)
-    os.rename(
-        source, require_own("renaming a file to", read_path(target_directory, target, follows=False, creates=True))
-    )
+    path = require_own("renaming a file to", read_path(target_directory, target, follows=False, creates=True))
+    _require_same_file_system(source, path)
+    os.rename(source, path)
 
 
 @system_call("renameat2")
@@ -99,7 +104,9 @@ def _rename_with_flags(directory: int, address: int, target_directory: int, targ
 def _link(directory: int, address: int, target_directory: int, target: int, flags: int) -> None:
     check_flags(flags, AT_SYMLINK_FOLLOW)
     source = _read_existing("a hard link to", directory, address, follows=bool(flags & AT_SYMLINK_FOLLOW))
-    os.link(source, _read_new(target_directory, target), follow_symlinks=False)
+    path = _read_new(target_directory, target)
+    _require_same_file_system(source, path)
+    os.link(source, path, follow_symlinks=False)
 
 
 @system_call("symlinkat")
@@ -110,10 +117,10 @@ def _symlink(target: int, directory: int, address: int) -> None:
 @system_call("readlinkat")
 def _readlink(directory: int, address: int, buffer: int, size: int) -> int:
     name = read_name(address)
-    if PROCESS.is_executable and system_status(name):
+    if PROCESS.is_executable and named_descriptor(name) is None and system_status(name):
         raise os_error(EINVAL)
     if name == OWN_EXECUTABLE:
-        target = to_virtual(LINK.executable_command[0]) if PROCESS.is_executable else GO_EXECUTABLE
+        target = to_virtual(PROCESS.program.path) if PROCESS.is_executable else GO_EXECUTABLE
     elif os.path.dirname(name) == OWN_DESCRIPTORS and PROCESS.is_executable:
         file = lookup(int(os.path.basename(name)))
         target = to_virtual(path_of(file.descriptor)) or "anon_inode:[upheld]"

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 from contextlib import suppress
-from errno import ENOENT, ENOTDIR
+from errno import EACCES, ENOENT, ENOTDIR
 from pathlib import Path
 from typing import Final
 
@@ -15,8 +16,8 @@ from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import os_error
 from ..originals import lstat
-from ..paths import is_own, own_root, path_of, resolve
-from .descriptors import lookup
+from ..paths import is_own, is_shared_memory, own_root, path_of, resolve, shared_memory_root
+from .descriptors import TABLE, OpenFile, Pollable, lookup
 from .process import PROCESS
 
 AT_FDCWD: Final = -100
@@ -30,6 +31,14 @@ HIDDEN: Final = re.compile(r"/(proc|sys|dev|etc|run|usr(/local)?/share/mime)(/|$
 PACKAGED_FILES: Final = frozenset({"/etc/ld.so.cache", "/etc/mime.types", "/etc/protocols", "/etc/services"})
 OWN_DESCRIPTORS: Final = "/proc/self/fd"
 OWN_EXECUTABLE: Final = "/proc/self/exe"
+SHARED_MEMORY: Final = "/dev/shm"  # noqa: S108  # the machine has its own
+DESCRIPTOR_LINK: Final = re.compile(rf"{OWN_DESCRIPTORS}/([0-9]+)(/.*)?")
+DESCRIPTOR_ALIASES: Final = {
+    "/dev/fd": OWN_DESCRIPTORS,
+    "/dev/stdin": f"{OWN_DESCRIPTORS}/0",
+    "/dev/stdout": f"{OWN_DESCRIPTORS}/1",
+    "/dev/stderr": f"{OWN_DESCRIPTORS}/2",
+}
 SHARED_TEMPORARY: Final = re.compile(r"(/tmp)(?:/+([^/]*)|$)")  # nothing is created there
 
 BYTECODE: Final = re.compile(rf"{HERE}/(.*/)?__pycache__/")
@@ -44,6 +53,16 @@ def mount(here: Path) -> None:
         _mounts[f"/{LINK.name}{suffix}"] = LINK.folder + suffix
     _mounts[f"/{LINK.name}/.."] = own_root()  # for `to_virtual`
     _mounts[HERE] = str(here)
+    if has_full_dev():
+        folder = _mounts[SHARED_MEMORY] = shared_memory_root()
+        shutil.rmtree(folder, ignore_errors=True)  # what the machine's earlier processes left
+        os.makedirs(folder, exist_ok=True)
+        os.chmod(folder, 0o1777)  # noqa: S103  # as on Linux; its parent is private
+
+
+def has_full_dev() -> bool:
+    """Return whether the server has /dev/shm, and can open its descriptors by names such as /dev/fd/3."""
+    return PROCESS.is_executable and LINK.machine_revision >= 3
 
 
 def is_mount(path: str) -> bool:
@@ -51,6 +70,8 @@ def is_mount(path: str) -> bool:
 
 
 def to_real(path: str) -> str:
+    if path.startswith(SHARED_MEMORY) and to_virtual(path) != path:  # the real folders are usually in the real one
+        return path
     for virtual, real in _mounts.items():
         if f"{path}/".startswith(f"{virtual}/"):
             return real + path.removeprefix(virtual)
@@ -70,7 +91,7 @@ def to_virtual(path: str) -> str:
 
 
 def read_name(address: int) -> str:
-    """Return a path as the server gave it, with one spelling for the root and for its own folder in /proc."""
+    """Return a path as the server gave it, with one spelling for the root, its folder in /proc, and its descriptors."""
     name = PROCESS.read_text(address)
     if not PROCESS.is_executable:
         return name
@@ -78,14 +99,44 @@ def read_name(address: int) -> str:
     own_folder = f"/proc/{PROCESS.id}/"
     if name.startswith(own_folder):
         return "/proc/self/" + name.removeprefix(own_folder)
+    if name.startswith("/dev/") and has_full_dev():
+        for alias, target in DESCRIPTOR_ALIASES.items():
+            if f"{name}/".startswith(f"{alias}/"):
+                return target + name.removeprefix(alias)
     return name
+
+
+def named_descriptor(name: str) -> int | None:
+    """Return the descriptor that a result of `read_name` stands for, or None if it is another path."""
+    match = DESCRIPTOR_LINK.fullmatch(name)
+    if not match or match[2] or not has_full_dev():
+        return None
+    if int(match[1]) not in TABLE:
+        raise os_error(ENOENT)
+    return int(match[1])
+
+
+def real_link_to(file: OpenFile) -> str:
+    """Return a real path that leads to an open file of the disk, even if that has no name."""
+    if isinstance(file, Pollable):
+        raise os_error(EACCES)
+    return f"{OWN_DESCRIPTORS}/{file.descriptor}"
 
 
 def read_path(directory: int, address: int, *, follows: bool = True, creates: bool = False) -> str:
     """Return the real path for the arguments of a call such as `openat`. Only its last part can be a link."""
-    name = read_name(address)
+    return resolve_name(read_name(address), directory, follows=follows, creates=creates)
+
+
+def resolve_name(name: str, directory: int = AT_FDCWD, *, follows: bool = True, creates: bool = False) -> str:
+    """Return the real path for a name that the server has given; see `read_path`."""
     if name == OWN_EXECUTABLE and PROCESS.is_executable:
-        return str(LINK.executable_command[0])
+        return PROCESS.program.path
+    link = DESCRIPTOR_LINK.fullmatch(name)
+    if link and (follows or link[2]) and has_full_dev():
+        file = TABLE.get(int(link[1]))
+        target = path_of(file.descriptor) if file else ""
+        name = target and target + (link[2] or "")
     if not name:
         raise os_error(ENOENT)
     if not name.startswith("/"):
@@ -136,7 +187,11 @@ def _check_folders(name: str) -> None:
 
 def require_own(call: str, path: str) -> str:
     """Return a real path if the server may change what is there, and refuse otherwise."""
+    if is_shared_memory(path):
+        return path
     if not is_own(path) or path == own_root():
+        if PROCESS.is_executable and "__pycache__" in path.split("/"):  # Python then does without its cache
+            raise os_error(EACCES)
         refuse(
             f"{call} {to_virtual(path)!r}",
             "all machines and runs would share this change, so give the server a relative path or one in {folder}",

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import struct
 from _socket import CMSG_LEN, CMSG_SPACE, SCM_RIGHTS, SOL_SOCKET
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from enum import IntEnum, auto
 from errno import EFAULT
 from os import pread
-from typing import Any, Final, Literal
+from typing import Any, Final, Literal, NamedTuple
 
 from ..link import LINK
 from ..network.descriptors import os_error
@@ -63,6 +63,26 @@ class Blocked(Exception):
         self.resume = resume
 
 
+class Program(NamedTuple):
+    """What a process of an executable runs.
+
+    Attributes:
+        name: The name of the executable or script that was started.
+        path, words: The real path of the executable, and its arguments. For a script, those of its interpreter.
+        image_name, image: The name of that executable, and the memory that it occupies.
+        base: The difference between addresses in that memory and those in the file.
+        stack_end: The address above the stack of the main thread.
+    """
+
+    name: str = ""
+    path: str = ""
+    words: Sequence[str] = ()
+    image_name: str = ""
+    image: range = range(0)
+    base: int = 0
+    stack_end: int = 0
+
+
 class Process:
     """The server's process.
 
@@ -70,7 +90,7 @@ class Process:
         runtime: Whether it is a Go server or an executable.
         id: For an executable, the simulated id of the process that is running.
         heap_bytes: For an executable, what that process has allocated with `brk`.
-        stack_end: For an executable, the address above the stack of its first thread.
+        program: For an executable, what that process runs.
         errors: The file with what the runtime itself prints, such as a panic.
         scratch: The address of a large buffer that the program does not use.
         context: The address of the registers of a trapped call while it is handled, or 0.
@@ -83,7 +103,7 @@ class Process:
         self.runtime: Runtime = "go"
         self.id = 0
         self.heap_bytes = 0
-        self.stack_end = 0
+        self.program = Program()
         self.numbers = NUMBERS
 
     @property

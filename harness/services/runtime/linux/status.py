@@ -10,9 +10,11 @@ from contextlib import suppress
 from errno import EACCES, EINVAL, ENOTDIR
 from typing import Final, NamedTuple
 
-from ..file_status import BLOCK_BYTES
+from .. import originals
+from ..file_status import BLOCK_BYTES, number_inode
+from ..link import LINK
 from ..network.descriptors import os_error
-from ..paths import is_own, path_of
+from ..paths import is_own, is_shared_memory, path_of
 from .descriptors import TABLE, lookup
 from .dispatch import EXECUTABLE, GO, check_flags, system_call
 from .files import DescriptorFolder, DiskFile, lookup_file
@@ -23,6 +25,7 @@ from .paths import (
     OWN_DESCRIPTORS,
     OWN_EXECUTABLE,
     is_visible,
+    named_descriptor,
     read_name,
     read_path,
     to_virtual,
@@ -51,7 +54,11 @@ _outside_inodes: Final[dict[str, int]] = {}
 
 
 def _inode_of(status: os.stat_result, path: str) -> int:
-    return status.st_ino if is_own(path) else _outside_inodes.setdefault(path, (1 << 24) + len(_outside_inodes))
+    if is_own(path):
+        return status.st_ino
+    if is_shared_memory(path) and stat.S_ISREG(status.st_mode):  # `sem_open` identifies a file that has had two names
+        return number_inode(status.st_ino)
+    return _outside_inodes.setdefault(path, (1 << 24) + len(_outside_inodes))
 
 
 class _Status(NamedTuple):
@@ -69,7 +76,7 @@ def _simulate(status: os.stat_result, path: str) -> _Status:
         size = BLOCK_BYTES
     elif stat.S_ISLNK(mode):
         size = len(os.fsencode(to_virtual(os.readlink(path))))
-    links = status.st_nlink if is_own(path) and stat.S_ISREG(mode) else 1
+    links = status.st_nlink if stat.S_ISREG(mode) and (is_own(path) or is_shared_memory(path)) else 1
     time = divmod(status.st_mtime_ns if is_own(path) else OUTSIDE_TIME_NS, 10**9)
     sectors = -(-size // BLOCK_BYTES) * 8
     return _Status(_inode_of(status, path), mode, links, size, sectors, time)
@@ -94,9 +101,12 @@ def _status_at(directory: int, address: int, flags: int) -> _Status:
     name = read_name(address)
     if not name and flags & AT_EMPTY_PATH:
         return _simulate(os.stat("."), os.getcwd()) if directory == AT_FDCWD else _status_of(directory)
+    follows = not flags & AT_SYMLINK_NOFOLLOW or name.endswith("/")
+    if (number := named_descriptor(name)) is not None:
+        target = _status_of(number)
+        return target if follows else target._replace(mode=LINK_STATUS.st_mode, size=0)
     if status := system_status(name):
         return _simulate(status, name)
-    follows = not flags & AT_SYMLINK_NOFOLLOW or name.endswith("/")
     path = read_path(directory, address, follows=follows)
     simulated = _simulate(os.stat(path, follow_symlinks=follows), path)
     if name == OWN_EXECUTABLE and not follows:
@@ -157,16 +167,23 @@ def _list_names(directory: DiskFile) -> list[str]:
     if not PROCESS.is_executable:
         return names
     folder = path_of(directory.descriptor)
-    return [".", "..", *(name for name in names if is_visible(os.path.join(folder, name)))]
+    if not is_own(folder):
+        names = [name for name in names if is_visible(os.path.join(folder, name))]
+    return [".", "..", *names]
 
 
 def _encode_entry(folder: str, name: str) -> bytes:
     path = os.path.normpath(os.path.join(folder, name))
-    status = LINK_STATUS if folder == OWN_DESCRIPTORS else os.lstat(path)
+    if LINK.machine_revision >= 3 and is_own(path):  # a database has large folders, and `os.lstat` is slow
+        status = originals.lstat(path)
+        inode = number_inode(status.st_ino)
+    else:
+        status = LINK_STATUS if folder == OWN_DESCRIPTORS else os.lstat(path)
+        inode = _inode_of(status, path)
     encoded = os.fsencode(name)
     length = (DIRECTORY_ENTRY.size + len(encoded)) // 8 * 8 + 8  # with a final zero, and aligned
     position = 1  # `lseek` refuses any but 0, so `seekdir` cannot rewind by mistake
-    header = DIRECTORY_ENTRY.pack(_inode_of(status, path), position, length, stat.S_IFMT(status.st_mode) >> 12)
+    header = DIRECTORY_ENTRY.pack(inode, position, length, stat.S_IFMT(status.st_mode) >> 12)
     return (header + encoded).ljust(length, b"\0")
 
 

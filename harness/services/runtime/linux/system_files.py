@@ -16,7 +16,7 @@ from ..link import LINK
 from ..network.declared import NAMES
 from ..network.names import hosts
 from ..paths import STREAMS
-from .paths import DEVICES, OWN_DESCRIPTORS
+from .paths import DEVICES, OWN_DESCRIPTORS, named_descriptor
 from .process import PROCESS
 from .system import BACKLOG_MAX, MEMORY_BYTES, PROCESSORS, STACK_BYTES, USER_ID, getpid
 
@@ -54,13 +54,15 @@ def _describe_activity() -> str:
 
 def _describe_process() -> str:
     """Return the id, name, state, sizes and stack, at the positions that proc(5) gives."""
-    fields = {1: getpid(), 2: "(server)", 3: "R", 23: RESIDENT_BYTES, 24: RESIDENT_PAGES, 28: PROCESS.stack_end - 1}
+    stack = PROCESS.program.stack_end - 1
+    fields = {1: getpid(), 2: "(server)", 3: "R", 23: RESIDENT_BYTES, 24: RESIDENT_PAGES, 28: stack}
     return " ".join(str(fields.get(index + 1, 0)) for index in range(PROCESS_STATUS_FIELDS)) + "\n"
 
 
 def _list_maps() -> str:
     """List only the stack, whose bounds glibc finds in this way."""
-    return f"{PROCESS.stack_end - STACK_BYTES:x}-{PROCESS.stack_end:x} rw-p 00000000 00:00 0 [stack]\n"
+    end = PROCESS.program.stack_end
+    return f"{end - STACK_BYTES:x}-{end:x} rw-p 00000000 00:00 0 [stack]\n"
 
 
 @cache
@@ -93,7 +95,7 @@ EXECUTABLE_FILES: Final[dict[str, Callable[[], str]]] = {
     "/proc/meminfo": _describe_memory,
     **dict.fromkeys(("/etc/mtab", "/proc/mounts", "/proc/self/mounts"), lambda: "/dev/root / ext4 rw 0 0\n"),
     "/proc/stat": _describe_activity,
-    "/proc/self/cmdline": lambda: "".join(f"{word}\0" for word in LINK.executable_command[1]),
+    "/proc/self/cmdline": lambda: "".join(f"{word}\0" for word in PROCESS.program.words),
     "/proc/self/maps": _list_maps,
     "/proc/self/stat": _describe_process,
     "/proc/self/statm": lambda: f"{RESIDENT_PAGES} {RESIDENT_PAGES} 0 0 0 0 0\n",
@@ -121,7 +123,7 @@ def system_status(name: str) -> os.stat_result | None:
         mode = stat.S_IFREG | 0o444
     elif name in FOLDERS and PROCESS.is_executable:
         mode = stat.S_IFDIR | 0o555
-    elif name in STREAMS - DEVICES and PROCESS.is_executable:
+    elif named_descriptor(name) is not None or (name in STREAMS - DEVICES and PROCESS.is_executable):
         mode = stat.S_IFIFO | 0o600
     else:
         return None

@@ -18,7 +18,7 @@ _TABLE: Final = """
  16 ioctl(iup)                 17 pread64(ipll)              18 pwrite64(ipll)             19 readv(ipi)
  20 writev(ipi)                21 access(pi)                 22 pipe(p)                    23 select(ipppp)
  24 sched_yield()              25 mremap(pllip)              26 msync(pli)                 27 mincore(plp)
- 28 madvise(pli)               29 shmget                     30 shmat                      31 shmctl
+ 28 madvise(pli)               29 shmget(ili)                30 shmat(ipi)                 31 shmctl(iip)
  32 dup(i)                     33 dup2(ii)                   34 pause()                    35 nanosleep(pp)
  36 getitimer(ip)              37 alarm(u)                   38 setitimer(ipp)             39 getpid()
  40 sendfile(iipl)             41 socket(iii)                42 connect(ipi)               43 accept(ipp)
@@ -27,7 +27,7 @@ _TABLE: Final = """
  52 getpeername(ipp)           53 socketpair(iiip)           54 setsockopt(iiipi)          55 getsockopt(iiipp)
  56 clone(upppp)               57 fork()                     58 vfork()                    59 execve(ppp)
  60 exit(i)                    61 wait4(ipup)                62 kill(ii)                   63 uname(p)
- 64 semget                     65 semop                      66 semctl                     67 shmdt
+ 64 semget                     65 semop                      66 semctl                     67 shmdt(p)
  68 msgget                     69 msgsnd                     70 msgrcv                     71 msgctl
  72 fcntl(iul)                 73 flock(iu)                  74 fsync(i)                   75 fdatasync(i)
  76 truncate(pl)               77 ftruncate(il)              78 getdents(ipu)              79 getcwd(pl)

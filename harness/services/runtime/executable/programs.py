@@ -1,0 +1,202 @@
+"""Starts programs: that of the command, and those of `execve`.
+
+No real `execve` is made. The stub stays in the process, and the machine replaces the memory below it. The new files are
+opened and checked first, so that a call that fails leaves its caller intact.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from contextlib import ExitStack
+from errno import E2BIG, EACCES, EFAULT, ELIBBAD, ELOOP, ENOENT, ENOEXEC
+from mmap import PAGESIZE
+from signal import SIG_IGN
+from stat import S_ISLNK, S_ISREG, S_IXUSR
+from typing import Final
+
+from ...shebang import HEADER_BYTES, SCRIPTS_MAX, parse_shebang
+from .. import originals
+from ..link import LINK
+from ..linux.aio import CONTEXTS
+from ..linux.descriptors import CLOSE_ON_EXEC, TABLE, close, lookup
+from ..linux.dispatch import EXECUTABLE, check_flags, system_call
+from ..linux.memory_maps import END_ADDRESS, SHARED_MAPS, report_code
+from ..linux.paths import (
+    AT_EMPTY_PATH,
+    AT_FDCWD,
+    AT_SYMLINK_NOFOLLOW,
+    OWN_EXECUTABLE,
+    is_visible,
+    named_descriptor,
+    read_name,
+    real_link_to,
+    resolve_name,
+    to_real,
+    to_virtual,
+)
+from ..linux.process import PATH_MAX, PROCESS
+from ..linux.system import STACK_BYTES
+from ..network.descriptors import os_error
+from ..paths import path_of, real_open, resolve
+from .failures import FAILURES
+from .frames import KEEP, STUB, WORD
+from .futexes import release_futexes
+from .loader import ElfFile, Launch, load
+from .processes import remove_thread, shares_memory
+from .tasks import TASKS, Action, Thread
+
+TEXT_BYTES_MAX: Final = 32 * PAGESIZE
+ALL_TEXTS_BYTES_MAX: Final = STACK_BYTES // 4
+"""The limits of Linux on one argument or variable, and on all of them."""
+
+
+def start_command(path: str, words: Sequence[str], variables: Sequence[str]) -> None:
+    """Load the program of the command, given its real path. Its file does not have to be marked as executable."""
+    with ExitStack() as files:
+        try:
+            launch = _prepare(files, path, words[0], words)
+        except OSError as error:
+            LINK.end("refused", f"cannot load {path}: {error.strerror}; check that the server runs on this computer")
+        load(launch, FAILURES.program, to_virtual(path), variables)
+
+
+def _prepare(files: ExitStack, path: str, name: str, words: Sequence[str]) -> Launch:
+    """Follow the `#!` lines from a real path, which the caller knows as `name`, and open the executable at their end."""
+    for _ in range(SCRIPTS_MAX + 1):
+        file = _open(files, path)
+        interpreter = parse_shebang(os.pread(file, HEADER_BYTES, 0))
+        if not interpreter:
+            program = ElfFile(file, ENOEXEC)
+            return Launch(program, _open_linker(files, program), os.path.basename(name), words)
+        words = [*interpreter, name, *words[1:]]
+        name = interpreter[0]
+        path = _require_runnable(resolve_name(name))
+    raise os_error(ELOOP)
+
+
+def _open_linker(files: ExitStack, program: ElfFile) -> ElfFile | None:
+    if not program.interpreter:
+        return None
+    path = _require_runnable(resolve_name(program.interpreter))
+    return ElfFile(_open(files, path), ELIBBAD)
+
+
+def _open(files: ExitStack, path: str) -> int:
+    file = real_open(path, os.O_RDONLY)
+    files.callback(os.close, file)
+    report_code(path_of(file))
+    return file
+
+
+def _require_runnable(path: str) -> str:
+    mode = originals.stat(path).st_mode
+    if not S_ISREG(mode) or not mode & S_IXUSR:
+        raise os_error(EACCES)
+    return path
+
+
+@system_call("execve", only=EXECUTABLE)
+def _execute(address: int, words_address: int, variables_address: int) -> int:
+    return _execute_at(AT_FDCWD, address, words_address, variables_address, 0)
+
+
+@system_call("execveat", only=EXECUTABLE)
+def _execute_at(directory: int, address: int, words_address: int, variables_address: int, flags: int) -> int:
+    check_flags(flags, AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW)
+    path = _require_runnable(_find_file(directory, read_name(address), flags))
+    given = PROCESS.read_text(address)
+    name = os.path.basename(given)
+    if not name or given == OWN_EXECUTABLE:
+        name = os.path.basename(resolve(path)) or "memfd"
+    uses_descriptor = directory != AT_FDCWD and not given.startswith("/")
+    if uses_descriptor:
+        given = f"/dev/fd/{directory}/{given}".removesuffix("/")
+
+    words = _read_texts(words_address) or [""]
+    variables = _read_texts(variables_address)
+    if sum(len(os.fsencode(text)) + 1 + WORD.size for text in (*words, *variables)) > ALL_TEXTS_BYTES_MAX:
+        raise os_error(E2BIG)
+    with ExitStack() as files:
+        launch = _prepare(files, path, given, words)
+        is_script = launch.words != words
+        if is_script and uses_descriptor and CLOSE_ON_EXEC[directory]:  # its interpreter could not open it
+            raise os_error(ENOENT)
+        _report_named_files(words[1:])
+        _reset_process(TASKS.current)
+        _reset_thread(TASKS.current, name)
+        load(launch if is_script else launch._replace(name=name), name, given, variables)
+    if TASKS.current.process is TASKS.first:
+        FAILURES.program = name
+    return KEEP
+
+
+def _find_file(directory: int, name: str, flags: int) -> str:
+    """Return a real path for the arguments of `execveat`."""
+    number = directory if not name and flags & AT_EMPTY_PATH else named_descriptor(name)
+    if number is not None:
+        return real_link_to(lookup(number))
+    path = resolve_name(name, directory, follows=not flags & AT_SYMLINK_NOFOLLOW)
+    if S_ISLNK(originals.lstat(path).st_mode):
+        raise os_error(ELOOP)
+    return path
+
+
+def _read_texts(address: int) -> list[str]:
+    """Return the strings of an array that ends with a null pointer. A null array is empty."""
+    texts = []
+    while address and (pointer := PROCESS.unpack("P", address)[0]):
+        data = PROCESS.read(pointer, PATH_MAX)
+        if b"\0" not in data:
+            data = PROCESS.read(pointer, TEXT_BYTES_MAX)
+        text, end, _ = data.partition(b"\0")
+        if not end:
+            raise os_error(E2BIG if len(data) == TEXT_BYTES_MAX else EFAULT)
+        texts.append(os.fsdecode(text))
+        address += WORD.size
+    return texts
+
+
+def _report_named_files(arguments: Sequence[str]) -> None:
+    """Report the files that the arguments name, since an interpreter runs them, as in `sh helper.sh`."""
+    for argument in arguments:
+        path = resolve(to_real(argument))
+        if is_visible(path) and os.path.isfile(path):
+            report_code(path)
+
+
+def _reset_process(thread: Thread) -> None:
+    """Remove what does not survive `execve`: other threads, memory, some descriptors, and signal handlers."""
+    process = thread.process
+    for other in list(process.threads):
+        if other is not thread:
+            remove_thread(other)
+    release_futexes(thread)
+    if shares_memory(process):
+        process.connection, process.memory = STUB.fork()
+        PROCESS.connection = process.connection
+        PROCESS.memory = process.memory
+    process.borrows_memory = False
+
+    PROCESS.execute("munmap", 0, END_ADDRESS)
+    SHARED_MAPS.clear()
+    PROCESS.heap_bytes = 0
+    for owner, context in list(CONTEXTS):
+        if owner == process.id:
+            del CONTEXTS[owner, context]
+    for number in list(TABLE):
+        if CLOSE_ON_EXEC[number]:
+            close(number)
+    process.actions = {number: Action(SIG_IGN) for number, each in process.actions.items() if each.handler == SIG_IGN}
+
+
+def _reset_thread(thread: Thread, name: str) -> None:
+    """Make it the main thread of a new program. It keeps its signal mask and its pending signals."""
+    thread.id = thread.process.id
+    thread.name = os.fsencode(name)
+    thread.pointer = 0
+    thread.id_address = 0
+    thread.robust_list = 0
+    thread.signal_stack = range(0)
+    thread.fault = None
+    thread.assertion = ""
