@@ -21,7 +21,8 @@ from ..harness.modules import origin_of_file, program_of, split_origin, with_sav
 from ..harness.plan import Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.pool import forget_programs
-from ..harness.services.host import close_servers
+from ..harness.services.definition import cluster_of
+from ..harness.services.host import ServiceHost, close_servers
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
 from ..harness.simulator.run import Run, Simulator
@@ -74,6 +75,18 @@ def _check_modules_are_used(path: Path, names: Sequence[str], registry: Registry
             raise UsageError(f"the plan is for the system {system}, which {name} does not define")
 
 
+def _describe_version_changes(plan: Plan, registry: Registry) -> str:
+    """Return a phrase for the versions with which a service's plan was saved and that have changed, or ""."""
+    if plan.python is None:
+        return ""
+    here = Path()
+    for variant in registry.system(plan.system).variants.values():
+        service = variant.host.described if isinstance(variant.host, ServiceHost) else None
+        if service and (cluster := cluster_of(service)):
+            here = cluster.here
+    return ", ".join(version_changes(plan.python.versions, here))
+
+
 def _explain_program_replay(result: ReplayResult, system: System, origin: str, options: ReplayOptions) -> None:
     """Say whether a program has changed. Raise `NondeterministicRun` if that is why its run differs from the saved one."""
     program = program_of(origin)
@@ -118,9 +131,8 @@ class SimulatorWorld(Simulator, World[Plan, Run, ReplayResult]):
     @classmethod
     def _replay(cls, path: Path, options: ReplayOptions) -> ReplayResult:
         registry = open_plan_registry(path, options)
-        python = read_plan(path).python
         # The system is loaded first, because it may add folders of packages to the import path.
-        changes = ", ".join(version_changes(python.versions if python else {}))
+        changes = _describe_version_changes(read_plan(path), registry)
         if changes:
             options.warn(f"the replay may differ, because the run was saved with {ascii(changes)[1:-1]}")
         require_finishes(path, partial(_replay_in_worker, path, options.store, options.modules), options.warn)

@@ -346,7 +346,8 @@ class Interpreter(msgspec.Struct, frozen=True):
 
     Attributes:
         hash_seed: Its PYTHONHASHSEED, which decides the order of a set of strings.
-        versions: The versions of Python and of the libraries with which the plan was saved.
+        versions: The versions of Python and of the libraries with which the plan was saved, and the digests of the
+            programs, scripts and libraries that its executables loaded.
         extended_sharing: Whether machines also share the packages whose import only appears to depend on the machine,
             such as numpy. Generated plans set it. An import takes virtual time, so older plans must run without it.
         polled_warm_up: Whether the run that finds the shared packages polls the service, in place of starting it again

@@ -29,6 +29,9 @@ change to a file that triggered a crash, a connection that the network reset, an
 CALL_CHECKSUM: Final = "calls"
 """A diagnostic of a run with a full trace. The facts are the number of an executable's system calls, and their checksum."""
 
+LOADED_CODE: Final = "loaded-code"
+"""A diagnostic. The facts are the path and the digest of a further program, script or library that an executable ran."""
+
 EARLY_DEADLINE: Final = "early-deadline"
 """A diagnostic that no run records. The shrinker adds it, to ask what would fail at the recovery deadline."""
 

@@ -36,6 +36,7 @@ from ...histories.formats import trace
 from ...histories.formats.json import jsonl
 from ...histories.history import History, HistoryBuilder
 from ...histories.steps import StepRecord, write_steps
+from ...histories.trace import LOADED_CODE
 from ...platforms.ancestry import parent_pid
 from ...platforms.files import replace_file
 from ...platforms.links import follow_link_file, write_link
@@ -316,7 +317,7 @@ class EncodedRun(NamedTuple):
         cls, name: str, run: Run, verdicts: Verdicts, world: str = "", steps: StepRecord | None = None
     ) -> EncodedRun:
         files = {
-            PLAN_FILE: write_plan(run.plan),
+            PLAN_FILE: write_plan(_with_loaded_code(run)),
             HISTORY_FILE: b"".join(jsonl.write(run.evidence.history)),
             TRACE_FILE: b"".join(trace.write(run.evidence.trace)),
             VERDICTS_FILE: _encode_verdicts(verdicts),
@@ -327,6 +328,15 @@ class EncodedRun(NamedTuple):
 
     def save(self, store: Store) -> Path:
         return store.write(self.system, self.name, self.files, world=self.world)
+
+
+def _with_loaded_code(run: Run) -> Plan:
+    """Return the run's plan, with the digests of the code that its executables loaded among the versions."""
+    python = run.plan.python
+    loaded = {str(note.facts[0]): str(note.facts[1]) for note in run.evidence.diagnostics if note.kind == LOADED_CODE}
+    if python is None or not loaded:
+        return run.plan
+    return replace(run.plan, python=replace(python, versions=python.versions | loaded))
 
 
 class _Stream(HistoryBuilder):

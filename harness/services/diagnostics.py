@@ -50,9 +50,6 @@ REIMPORTED: Final = "reimported"
 ISOLATED_EXIT: Final = "isolated-exit"
 """A process ended by itself before it had used the network, so no other machine can have caused that."""
 
-LOADED: Final = "loaded"
-"""The fact is the real path of a program, script or library that ran, and that the command does not lead to."""
-
 UNREADY: Final = "unready"
 """The facts are the node for which the cluster is waiting, or "", and the reason. Both are "" once it is ready."""
 

@@ -12,7 +12,6 @@ import struct
 import subprocess
 import sys
 from collections import defaultdict
-from collections.abc import Iterable
 from pathlib import Path
 from typing import BinaryIO, Final
 
@@ -22,7 +21,7 @@ from ..commands.description import CommandLine
 from ..platform_support import Feature, require_platform
 from . import stub
 from .shebang import HEADER_BYTES, SCRIPTS_MAX, parse_shebang
-from .versions import digest_file
+from .versions import digest_file, stamp_of
 
 ELF_HEADER: Final = struct.Struct("<5s11xHH12xQ16xH6x")
 """The magic number with the class, the type, the machine, and the offset and number of the program headers."""
@@ -51,7 +50,6 @@ class Executable:
     Attributes:
         path: Where it was found. Links are not resolved, since a program may depend on its name.
         files: The digests of the program, of its interpreters if it is a script, and of the linked libraries.
-        loaded: The further programs, scripts and libraries that ran during the warm-up.
     """
 
     def __init__(self, command: CommandLine, here: Path) -> None:
@@ -59,9 +57,8 @@ class Executable:
         self.path = _locate(command, here)
         programs = _follow_scripts(self.path, command.words[0])
         files = [*programs, *_list_libraries(programs[-1], command)]
-        self._stamps = {file: _stamp(file) for file in files}
+        self._stamps = {file: stamp_of(file) for file in files}
         self.files = {file: digest_file(file) for file in files}
-        self.loaded: set[Path] = set()
         self._real_files = {file.resolve() for file in files}
 
     def includes(self, real_path: Path) -> bool:
@@ -70,7 +67,7 @@ class Executable:
     def require_unchanged(self) -> None:
         """Raise `UsageError` if a file has other contents by now, so that all runs have the same code."""
         for file, stamp in self._stamps.items():
-            if _stamp(file) != stamp and digest_file(file) != self.files[file]:
+            if stamp_of(file) != stamp and digest_file(file) != self.files[file]:
                 raise UsageError(f"{display_path(file)} has changed since the test began; start again")
 
 
@@ -92,9 +89,6 @@ class Executables:
         """Record an installed file that a command names."""
         if file not in self._inputs:
             self._inputs[file] = digest_file(file)
-
-    def list_loaded(self) -> Iterable[Path]:
-        return sorted({file for each in self._found.values() for file in each.loaded})
 
     def describe(self) -> dict[str, str]:
         """Return the digests of the files by their names. Folders are left out, since they differ between computers."""
@@ -196,11 +190,3 @@ def _read_linker(file: BinaryIO, name: str) -> bytes | None:
             file.seek(offset)
             return file.read(size).partition(b"\0")[0]
     return None
-
-
-def _stamp(file: Path) -> tuple[int, int] | None:
-    try:
-        status = file.stat()
-    except OSError:
-        return None
-    return status.st_ino, status.st_ctime_ns

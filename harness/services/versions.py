@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import hashlib
 import platform
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from functools import cache
 from importlib import metadata
 from pathlib import Path
 from typing import Final
@@ -13,12 +14,33 @@ from typing import Final
 from ...usercode.packages import package_versions
 
 DIGEST_DIGITS: Final = 12
+BESIDE_DESCRIPTION: Final = "{here}/"
 
 
-def versions_of(packages: frozenset[str], libraries: Iterable[Path] = ()) -> dict[str, str]:
-    """Return the versions of Python and of the distributions of these top-level packages, and the libraries' digests."""
-    digests = {str(file): digest_file(file) for file in libraries}
-    return {"python": _version("python"), **package_versions(packages), **digests}
+def versions_of(packages: frozenset[str]) -> dict[str, str]:
+    """Return the versions of Python and of the distributions of these top-level packages."""
+    return {"python": _version("python"), **package_versions(packages)}
+
+
+def identify_code(file: Path, here: Path) -> tuple[str, str]:
+    """Return the name and the version of a file. Below `here`, the name is relative, so that the project can move."""
+    folder = here.resolve()
+    name = f"{BESIDE_DESCRIPTION}{file.relative_to(folder)}" if file.is_relative_to(folder) else str(file)
+    return name, _digest_once(file, stamp_of(file))
+
+
+@cache
+def _digest_once(file: Path, _stamp: object) -> str:
+    return digest_file(file)
+
+
+def stamp_of(file: Path) -> tuple[int, int] | None:
+    """Return a value that changes whenever the file does, or None if it is missing."""
+    try:
+        status = file.stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_ctime_ns
 
 
 def digest_file(file: Path) -> str:
@@ -30,9 +52,13 @@ def digest_file(file: Path) -> str:
     return "missing"
 
 
-def version_changes(saved: Mapping[str, str]) -> Iterator[str]:
-    """Describe each saved version that differs from the installed one."""
-    return (f"{name} {version} (now {now})" for name, version in saved.items() if (now := _version(name)) != version)
+def version_changes(saved: Mapping[str, str], here: Path) -> Iterator[str]:
+    """Describe each saved version that differs from the installed one. `here` is the folder of the description."""
+    for name, version in saved.items():
+        is_relative = name.startswith(BESIDE_DESCRIPTION)
+        now = digest_file(here / name.removeprefix(BESIDE_DESCRIPTION)) if is_relative else _version(name)
+        if now != version:
+            yield f"{name} {version} (now {now})"
 
 
 def _version(name: str) -> str:

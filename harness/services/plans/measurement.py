@@ -99,7 +99,7 @@ class Measurer:
 
     def interpreter(self) -> Interpreter:
         """Return the interpreter of new plans. Call `timing` first, which finds the packages."""
-        versions = versions_of(frozenset(self._host.packages), self._host.executables.list_loaded())
+        versions = versions_of(frozenset(self._host.packages))
         return replace(self._python, versions=versions)
 
     def warm_up(self, python: Interpreter) -> None:
