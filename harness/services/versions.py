@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import hashlib
 import platform
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from functools import cache
 from importlib import metadata
 from pathlib import Path
 from typing import Final
@@ -14,12 +15,33 @@ from ...usercode.packages import package_versions
 from ..plan import PREPARED_FOLDERS
 
 DIGEST_DIGITS: Final = 12
+BESIDE_DESCRIPTION: Final = "{here}/"
 
 
-def versions_of(packages: frozenset[str], libraries: Iterable[Path] = ()) -> dict[str, str]:
-    """Return the versions of Python and of the distributions of these top-level packages, and the libraries' digests."""
-    digests = {str(file): digest_file(file) for file in libraries}
-    return {"python": _version("python"), **package_versions(packages), **digests}
+def versions_of(packages: frozenset[str]) -> dict[str, str]:
+    """Return the versions of Python and of the distributions of these top-level packages."""
+    return {"python": _version("python"), **package_versions(packages)}
+
+
+def identify_code(file: Path, here: Path) -> tuple[str, str]:
+    """Return the name and the version of a file. Below `here`, the name is relative, so that the project can move."""
+    folder = here.resolve()
+    name = f"{BESIDE_DESCRIPTION}{file.relative_to(folder)}" if file.is_relative_to(folder) else str(file)
+    return name, _digest_once(file, stamp_of(file))
+
+
+@cache
+def _digest_once(file: Path, _stamp: object) -> str:
+    return digest_file(file)
+
+
+def stamp_of(file: Path) -> tuple[int, int] | None:
+    """Return a value that changes whenever the file does, or None if it is missing."""
+    try:
+        status = file.stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_ctime_ns
 
 
 def digest_file(file: Path) -> str:
@@ -31,10 +53,18 @@ def digest_file(file: Path) -> str:
     return "missing"
 
 
-def version_changes(saved: Mapping[str, str], folders_digest: str = "") -> Iterator[str]:
-    """Describe each saved version that differs from the installed one, or from the digest of the prepared folders."""
+def version_changes(saved: Mapping[str, str], here: Path, folders_digest: str = "") -> Iterator[str]:
+    """Describe each saved version that differs from the installed one.
+
+    `here` is the folder of the description, and `folders_digest` that of the folders which a preparation gives now.
+    """
     for name, version in saved.items():
-        now = (folders_digest or "none") if name == PREPARED_FOLDERS else _version(name)
+        if name == PREPARED_FOLDERS:
+            now = folders_digest or "none"
+        elif name.startswith(BESIDE_DESCRIPTION):
+            now = digest_file(here / name.removeprefix(BESIDE_DESCRIPTION))
+        else:
+            now = _version(name)
         if now != version:
             yield f"{name} {version} (now {now})"
 

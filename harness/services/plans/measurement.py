@@ -104,7 +104,7 @@ class Measurer:
 
         Call `timing` first, which finds the packages.
         """
-        versions = versions_of(frozenset(self._host.packages), self._host.programs.executables.list_loaded())
+        versions = versions_of(frozenset(self._host.packages))
         if plan and (prepared := self.prepared_for(self._with_environment(plan, self._python))):
             versions[PREPARED_FOLDERS] = prepared.digest
         return replace(self._python, versions=versions)
