@@ -431,7 +431,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
             With 3, which generated plans have, the order of a listing follows the seed, each boot of a machine gives
             its monotonic clock a new origin, the nodes' wall clocks differ by microseconds, an executable sleeps for at
             least 1 ms, `file_change` and `dirty_sync` count from readiness, the dynamic linker's cache has a fixed
-            size, and endless writes meet a limit.
+            size, and endless writes meet a limit. An executable also has /dev/shm, /dev/fd and Python's variables.
         whole_writes: Whether the TCP writes of a service are not split. One that would be arrives whole, at the time of
             its second part, so that the timing of the run changes little.
         module: The module that defines the system, as a dotted name or as a path relative to the plan file. It is "" if

@@ -93,6 +93,29 @@ def test_a_replay_names_another_executable_library_and_processor(failure, tmp_pa
 
 
 @pytest.mark.slow
+def test_a_saved_run_has_the_digests_of_all_code_that_ran(programs, tmp_path):
+    project = tmp_path / "project"
+    project.mkdir()
+    (project / "recover.sh").write_text("cat log > /dev/null\n")
+    (project / "start").write_text('#!/bin/sh\ntest -e log && sh "$1/recover.sh"\nexec "$1/store" "$2" sync\n')
+    with SimulatedCluster(write_project(programs, project, "'./start {here} {port}'")) as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        cluster.crash("n1", cause="kill")
+        cluster.restart("n1")
+        cluster.finish()
+        [saved] = cluster.save(project / "runs").glob("plan.json")
+    plan = json.loads(saved.read_text())
+    assert {"start", "sh", "libc.so.6"} <= plan["expect"]["toolchain"].keys()
+    assert {"{here}/store", "{here}/recover.sh", os.path.realpath("/bin/cat")} <= plan["python"]["versions"].keys()
+
+    moved = project.rename(tmp_path / "moved")
+    append_byte(moved / "store")
+    done = command(moved, "replay", saved.relative_to(project), "--json")
+    assert json.loads(done.stdout)["digest"] == plan["expect"]["digest"]
+    assert re.search(r"saved with \{here\}/store \w+ \(now \w+\)$", done.stderr, re.MULTILINE)
+
+
+@pytest.mark.slow
 def test_the_debugger_is_refused(failure):
     done = command(failure, "replay", "latest", "--debug-at", "n1@0s")
     assert done.returncode == 2

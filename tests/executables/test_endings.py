@@ -1,6 +1,7 @@
 """How an executable fails, hangs, is refused or is killed, and what it cannot see or reach."""
 
 import errno
+import os
 import re
 import signal
 import subprocess
@@ -205,6 +206,15 @@ def test_a_signal_cannot_reach_a_real_process(run):
         # A simulated id may happen to equal the real one.
         seed = next(each for each in range(9) if abs(int(results(run("pid", seed=each))[0]) - real.pid) > len(requests))
         assert results(run(*requests, seed=seed)) == [str(errno.ESRCH)] * len(requests)
+        assert real.communicate(b"alive")[0] == b"alive"
+
+
+@pytest.mark.slow
+def test_a_signal_of_a_child_program_cannot_reach_a_real_process(run):
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0) as real:
+        seed = next(each for each in range(9) if abs(int(results(run("pid", seed=each))[0]) - real.pid) > 9)
+        statuses = results(run(f"system kill -KILL {real.pid}", f"system kill -KILL -{real.pid}", seed=seed))
+        assert [os.waitstatus_to_exitcode(int(each)) for each in statuses] == [1, 1]
         assert real.communicate(b"alive")[0] == b"alive"
 
 

@@ -35,6 +35,16 @@ def perform(programs, program):
     return lambda name, argument="", **fields: output(programs.run(f"{program} {name} {argument}", **fields))
 
 
+@pytest.fixture(params=["first program", pytest.param("child program", marks=pytest.mark.slow)])
+def perform_anywhere(programs, program, perform, request):
+    """Return a function like `perform`, once for the command's program and once for one that a shell starts."""
+
+    def perform_in_child(name, argument):
+        return output(programs.run(f"sh -c '{{here}}/{program} {name} {argument}; exit'", machine_revision=3))
+
+    return perform if request.param == "first program" else perform_in_child
+
+
 @pytest.mark.parametrize("behavior", list_behaviors("linux"))
 def test_real_linux(programs, program, behavior, tmp_path):
     ended = subprocess.run([programs.here / program, behavior], cwd=tmp_path, capture_output=True, check=False)
@@ -68,7 +78,7 @@ def test_a_refusal_names_the_feature(perform, step, name):
         ("dial_path", socket.AF_UNIX, socket.SOCK_STREAM),
     ],
 )
-def test_a_real_listener_receives_nothing(perform, step, family, kind, tmp_path_factory):
+def test_a_real_listener_receives_nothing(perform_anywhere, step, family, kind, tmp_path_factory):
     with socket.socket(family, kind) as listener:
         if family == socket.AF_UNIX:
             address = str(tmp_path_factory.mktemp("unix") / "s")
@@ -78,7 +88,7 @@ def test_a_real_listener_receives_nothing(perform, step, family, kind, tmp_path_
             address = listener.getsockname()[1]
         if kind == socket.SOCK_STREAM:
             listener.listen()
-        assert perform(step, address) == ["ok"]
+        assert perform_anywhere(step, address) == ["ok"]
         assert not select.select([listener], [], [], 0)[0]
 
 
@@ -106,18 +116,23 @@ def outside(tmp_path):
         ("change_times_of_reader", "changing the times of"),
     ],
 )
-def test_a_change_outside_the_folders_is_refused(perform, outside, step, call):
+def test_a_change_outside_the_folders_is_refused(perform_anywhere, outside, step, call):
     with pytest.raises(UsageError, match=f"{call} '.*/kept' cannot be simulated"):
-        perform(step, outside)
+        perform_anywhere(step, outside)
 
 
-def test_a_file_that_is_open_for_reading_cannot_be_changed(perform, outside):
-    assert perform("write_through_a_reader", outside) == ["ok"]
+def test_a_descriptor_for_reading_cannot_be_opened_again_for_writing(perform, outside):
+    with pytest.raises(UsageError, match=r"writing to '.*/kept' cannot be simulated"):
+        perform("create_through_descriptor", outside, machine_revision=3)
 
 
-def test_a_new_name_in_tmp_belongs_to_the_node(perform):
+def test_a_file_that_is_open_for_reading_cannot_be_changed(perform_anywhere, outside):
+    assert perform_anywhere("write_through_a_reader", outside) == ["ok"]
+
+
+def test_a_new_name_in_tmp_belongs_to_the_node(perform_anywhere):
     path = Path("/tmp", uuid4().hex)
-    assert perform("create_temporary", path) == ["ok"]
+    assert perform_anywhere("create_temporary", path) == ["ok"]
     assert not path.exists()
 
 

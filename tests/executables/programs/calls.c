@@ -562,6 +562,11 @@ void create_in_tmp(void) {
     CHECK(asprintf(&path, "/tmp/%s", argument) > 0 && !mkdir(path, 0700));
 }
 
+void create_through_descriptor(void) {
+    sprintf(buffer, "/dev/fd/%d", open(argument, O_RDONLY));
+    creat(buffer, 0600);
+}
+
 void create_file(void) { creat(argument, 0600); }
 void create_through_link(void) { CHECK(!symlink(argument, "b") && creat("b", 0600)); }
 void link_file(void) { CHECK(!link(argument, "b")); }

@@ -82,8 +82,7 @@ static long perform(const char *line) {
     ON("deadlock") for (;;) pthread_mutex_lock(&mutex);
     ON("spin") while (!zero) {}
     ON("daemon") return daemon(1, 1);
-    ON("exec") execl("./other", "other", NULL);
-    ON("system") return system("true");
+    ON("system") return system(rest);
     ON("stop") raise(SIGSTOP);
     ON("int80") __asm__ volatile("int $0x80" : : "a"(20));  // getpid
     ON("vector") __asm__ volatile(".byte 0xc5, 0xf8, 0x0b, 0xc0");  // no processor has it

@@ -1,4 +1,4 @@
-// Behaviors of threads, signals, processes and clocks. Each runs in a child, and prints "ok" or the check that failed.
+// Behaviors of threads, signals, processes and clocks.
 // No check has an upper limit on time that a busy computer could exceed.
 #define _GNU_SOURCE
 #include <errno.h>
@@ -27,32 +27,15 @@
 #include <unistd.h>
 #include <xmmintrin.h>
 
-static struct { const char *name; void (*run)(void); } behaviors[100];
-static int behavior_count;
+#include "behaviors.h"
 
-#define BEHAVIOR(function) \
-    static void function(void); \
-    __attribute__((constructor)) static void add_##function(void) { \
-        behaviors[behavior_count].name = #function; \
-        behaviors[behavior_count++].run = function; \
-    } \
-    static void function(void)
-#define CHECK(condition) ((condition) ? (void)0 : fail(__LINE__, #condition))
-#define FAILS(call, error) CHECK((call) == -1 && errno == error)
-#define CHILD(...) ({ pid_t forked = fork(); if (!forked) { __VA_ARGS__; _exit(0); } forked; })
 #define MS 1000000L
 
 static volatile int handled, handling_thread, flag;
 static siginfo_t last;
-static int ends[2];
 static char byte;
 static struct timespec minute = {60};
 static sigset_t none;
-
-static void fail(int line, const char *condition) {
-    dprintf(1, "line %d, errno %d: %s; ", line, errno, condition);
-    _exit(1);
-}
 
 static void record(int number, siginfo_t *info, void *context) {
     last = *info;
@@ -92,12 +75,6 @@ static long join(pthread_t thread) {
     void *result;
     CHECK(!pthread_join(thread, &result));
     return (long)result;
-}
-
-static int status_of(pid_t child) {
-    int status;
-    CHECK(waitpid(child, &status, 0) == child);
-    return status & ~WCOREFLAG;
 }
 
 static long now(clockid_t clock) {
@@ -484,11 +461,4 @@ BEHAVIOR(the_auxiliary_vector_is_filled) {
     CHECK(strstr((char *)getauxval(AT_EXECFN), "tasks") && !strcmp((char *)getauxval(AT_PLATFORM), "x86_64"));
 }
 
-int main(void) {
-    for (int i = 0; i < behavior_count; i++) {
-        dprintf(1, "%s: ", behaviors[i].name);
-        int status = status_of(CHILD(CHECK(!pipe(ends)); behaviors[i].run()));
-        dprintf(1, status ? "status %#x\n" : "ok\n", status);
-    }
-    return 0;
-}
+int main(void) { return run_behaviors(); }

@@ -33,6 +33,7 @@ PROTECTIONS: Final = {1: PROT_EXEC, 2: PROT_WRITE, 4: PROT_READ}
 STACK_GAP_BYTES: Final = 1 << 20
 """The unmapped space below the stack, which turns an overflow into a fault."""
 
+NAMELESS_PATH: Final = "/memfd:program (deleted)"
 STACK_ALIGNMENT: Final = 16
 RANDOM_BYTES: Final = 16
 FIXED: Final = MAP_PRIVATE | MAP_FIXED
@@ -198,7 +199,7 @@ def load(launch: Launch, name: str, given_path: str, variables: Sequence[str]) -
     STUB.write_frame(frame)
     PROCESS.program = Program(
         name=name,
-        path=path_of(launch.program.descriptor),
+        path=path_of(launch.program.descriptor) or NAMELESS_PATH,
         words=words,
         image_name=launch.name,
         image=program.addresses,
