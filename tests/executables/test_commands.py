@@ -92,7 +92,7 @@ def test_a_replay_names_another_executable_library_and_processor(failure, tmp_pa
     assert re.search(r"saved with store \w+ \(now \w+\), libc.so.6 older \(now \w+\), processor Z80", done.stderr)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_saved_run_has_the_digests_of_all_code_that_ran(programs, tmp_path):
     project = tmp_path / "project"
     project.mkdir()

@@ -13,7 +13,7 @@ from c_programs import SECOND, SOURCES, output
 from upheld import Fault, UsageError
 from upheld.claims.services.exceptions import find_violation
 from upheld.harness.plan import Occurrence
-from upheld.histories.trace import INTERRUPTED, UNSYNCED
+from upheld.histories.trace import INTERRUPTED, LOADED_CODE, UNSYNCED
 
 pytestmark = [pytest.mark.linux("runs simulated services"), pytest.mark.slow]
 
@@ -45,13 +45,13 @@ def run_script(programs):
     return run
 
 
-@pytest.mark.parametrize("linking", ["-pie", "-static"])
+@pytest.mark.parametrize("linking", [pytest.param("-pie", marks=pytest.mark.long), "-static"])
 def test_behaviors_on_linux(programs, linking, tmp_path):
     program = programs.here / programs.build("launching.c", linking)
     assert subprocess.check_output([program], cwd=tmp_path, text=True).splitlines() == EXPECTED
 
 
-@pytest.mark.parametrize(("linking", "seed"), [("-pie", 0), ("-static", 1)])
+@pytest.mark.parametrize(("linking", "seed"), [pytest.param("-pie", 0, marks=pytest.mark.long), ("-static", 1)])
 @pytest.mark.determinism
 def test_behaviors_are_simulated_and_repeat(programs, linking, seed):
     program = programs.build("launching.c", linking)
@@ -77,6 +77,7 @@ def test_a_script_has_pipelines_and_substitutions(run_script):
             id="signal passed on twice",
         ),
         pytest.param('"$1" 80 "exit 3"; exit 4', r"ProcessExit at script-\w+ \(status 4\)", id="own status"),
+        pytest.param('/bin/false; exec "$1" 80 "exit 1"', r"ProcessExit at failing \(status 1\)", id="earlier child"),
         pytest.param('"$1" 80 abort; exec sleep 99', "SIGABRT at failing", id="abort of a child"),
     ],
 )
@@ -84,6 +85,18 @@ def test_an_end_is_listed_with_the_program_that_caused_it(run_script, text, site
     ((_, error),) = run_script(text).evidence.raised
     assert re.fullmatch(site, error.site)
     assert not error.is_failure
+
+
+def test_a_child_whose_failure_the_server_has_survived_is_not_blamed(programs):
+    run = programs.run(f"{programs.build('failing.c')} {{port}}", "system /bin/false", "exit 1")
+    assert [error.site for _, error in run.evidence.raised] == ["ProcessExit at failing (status 1)"]
+
+
+def test_a_long_list_of_paths_is_searched_for_code(programs, run_script):
+    (programs.here / "last.jar").write_text("")
+    run = run_script(f'/bin/true -cp {"/absent/a.jar:" * 1000}"$(dirname "$0")/last.jar" /dev/stdout; sleep 99')
+    names = [note.facts[0] for note in run.evidence.diagnostics if note.kind == LOADED_CODE]
+    assert [name for name in names if not name.startswith(("/usr/", "/bin/", "/lib"))] == ["{here}/last.jar"]
 
 
 def test_a_fault_of_a_child_program_refutes(run_script):
@@ -117,7 +130,8 @@ def test_older_plans_keep_their_variables_and_devices(run_script):
     assert output(run_script(text)) == ["[0]", "0", "0"]
 
 
-@pytest.mark.parametrize("method", ["fork", pytest.param("spawn", marks=pytest.mark.long)])
+@pytest.mark.long
+@pytest.mark.parametrize("method", ["fork", "spawn"])
 def test_python_in_a_script_is_deterministic_and_writes_no_bytecode(programs, run_script, method):
     (programs.here / "pool.py").write_text(POOL)
     (programs.here / "imported.py").write_text("")

@@ -22,7 +22,7 @@ from .errors import OR_AS_EXECUTABLE, refusing
 from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
-from .refusals import FORK_ADVICE, NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
+from .refusals import NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
 from .seccomp import real_pid
 
 ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
@@ -43,7 +43,7 @@ REFUSED: Final = {
     "psycopg2": ("connect", "psycopg2.connect()", LIBPQ_ADVICE),
     "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
     "OpenSSL.SSL": ("Connection.__init__", "a TLS handshake", TLS_ADVICE),
-    "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", FORK_ADVICE),
+    "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", PROCESS_ADVICE),
     "multiprocessing.context": ("BaseContext.Pool", "multiprocessing.Pool()", PROCESS_ADVICE),
     "concurrent.futures.process": ("ProcessPoolExecutor.submit", "ProcessPoolExecutor.submit()", PROCESS_ADVICE),
     "_interpreters": ("create", "a subinterpreter", INTERPRETER_ADVICE),

@@ -18,8 +18,9 @@ NETWORK_ADVICE: Final = (
     "use a library that does its I/O through Python's socket or asyncio module, such as asyncpg, grpclib or httpx"
     + OR_AS_EXECUTABLE
 )
-PROCESS_ADVICE: Final = "a machine is one process, so use a thread or another node, and run servers with one worker"
-FORK_ADVICE: Final = PROCESS_ADVICE + OR_AS_EXECUTABLE
+PROCESS_ADVICE: Final = (
+    "a machine is one process, so use a thread or another node, and run servers with one worker" + OR_AS_EXECUTABLE
+)
 TLS_ADVICE: Final = (
     "its bytes differ in every run, so turn TLS off in the test (http:// instead of https://)" + OR_AS_EXECUTABLE
 )
@@ -59,7 +60,7 @@ def _refuse_tls() -> None:
 def install() -> None:
     patch(subprocess.Popen, __init__=_popen)
     patch(_posixsubprocess, fork_exec=refusing("starting a process", PROCESS_ADVICE))
-    patch(os, fork=refusing("os.fork()", FORK_ADVICE))
+    patch(os, fork=refusing("os.fork()", PROCESS_ADVICE))
     for name in ("forkpty", "execv", "execve", "posix_spawn", "posix_spawnp"):
         patch(os, **{name: refusing(f"os.{name}()", PROCESS_ADVICE)})
     patch(os, system=_system)

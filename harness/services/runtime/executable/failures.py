@@ -79,9 +79,10 @@ class Failures:
             if not status and _has_daemon():
                 refuse("a server that moves to the background", "give it the option to stay in the foreground")
             how = f"status {os.WEXITSTATUS(status)}"
-            # The location identifies a crash loop. Without a stack, only the status tells two exits apart.
             program = process.failure.program if process.failure else self.program
-            crash("ProcessExit", _add_last_message(how), f"{program} ({how})")
+            message = how if program == self.program else f"{how}, which {self.program} passed on"
+            # The location identifies a crash loop. Without a stack, only the status tells two exits apart.
+            crash("ProcessExit", _add_last_message(message), f"{program} ({how})")
 
     def on_stuck(self) -> NoReturn:
         """Refuse a loop that the watchdog has stopped."""
@@ -141,9 +142,10 @@ def _find_failure(status: int) -> Failure | None:
     """Return the failure of the running process, which ends. If it only passes on the code of a child, blame that."""
     code = os.WEXITSTATUS(status) if os.WIFEXITED(status) else SIGNAL_EXIT_CODES + status
     of_child = TASKS.current.process.failure
-    if of_child and of_child.code == code:
+    # A server that has sent data since then has survived the failure of its child.
+    if of_child and of_child.code == code and of_child.sends == LINK.sends:
         return of_child
-    return Failure(code, PROCESS.program.name) if code else None
+    return Failure(code, PROCESS.program.name, LINK.sends) if code else None
 
 
 def _has_daemon() -> bool:

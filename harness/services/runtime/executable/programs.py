@@ -7,8 +7,9 @@ opened and checked first, so that a call that fails leaves its caller intact.
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from errno import E2BIG, EACCES, EFAULT, ELIBBAD, ELOOP, ENOENT, ENOEXEC
 from mmap import PAGESIZE
 from signal import SIG_IGN
@@ -158,11 +159,12 @@ def _read_texts(address: int) -> list[str]:
 
 
 def _report_named_files(arguments: Sequence[str]) -> None:
-    """Report the files that the arguments name, since an interpreter runs them, as in `sh helper.sh`."""
-    for argument in arguments:
-        path = resolve(to_real(argument))
-        if is_visible(path) and os.path.isfile(path):
-            report_code(path)
+    """Report the files that the arguments name, since an interpreter runs them, as in `java -cp a.jar:b.jar`."""
+    for name in re.split("[:=]", ":".join(arguments)):
+        path = to_real(name)
+        with suppress(OSError):  # most arguments are not files
+            if is_visible(path) and S_ISREG(originals.stat(path).st_mode):
+                report_code(resolve(path))
 
 
 def _reset_process(thread: Thread) -> None:
@@ -177,6 +179,7 @@ def _reset_process(thread: Thread) -> None:
         PROCESS.connection = process.connection
         PROCESS.memory = process.memory
     process.borrows_memory = False
+    process.failure = None
 
     PROCESS.execute("munmap", 0, END_ADDRESS)
     SHARED_MAPS.clear()

@@ -44,10 +44,11 @@ class Signal(NamedTuple):
 
 
 class Failure(NamedTuple):
-    """An exit code other than 0, as a shell reports it, and the name of the program that it came from."""
+    """An exit code other than 0, as a shell reports it, the program that it came from, and `LINK.sends` at the time."""
 
     code: int
     program: str
+    sends: int
 
 
 class Process:
