@@ -67,13 +67,15 @@ class Machine:
     - Preemption between any two instructions, or at the reads and writes of an open file.
     - Nagle's algorithm, congestion control, TIME_WAIT and a positive linger time.
     - Clocks, sleeps, random numbers and file access in C extensions, and the figures of `psutil` and `statvfs`.
+      libpq, psycopg and psycopg2 do get the virtual clocks.
     - `id()`, the path of `folder`, and the order of sets of classes or of bare `object()` instances. On Python 3.11, the
       hash of `None` varies too. A run that depends on these is reported as not deterministic.
 
     Raw sockets, out-of-band and ancillary data, CPU timers, stop signals, `os.timerfd_create`, `os.statx` and
     `_thread.start_joinable_thread` are refused. Creating a TLS context works. A library that only tries to import uvloop or
     aiodns does not find them. Sockets and processes in C are caught by a seccomp filter, and where there is none, the verdict
-    says so. This guards against accidents, and is no sandbox for untrusted code.
+    says so. On x86-64, outgoing sockets are simulated for libpq, for ctypes, and for a library that has no threads,
+    clocks or name lookups of its own. The filter guards against accidents, and is no sandbox for untrusted code.
 
     Attributes:
         name: Its host name: `n1`, `n2`, ... for a node, and `c0`, `c1`, ... for a client.

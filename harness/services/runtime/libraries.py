@@ -1,7 +1,8 @@
 """Hides, adapts or refuses particular modules when they are imported.
 
 An import is never refused, because programs import much that a test does not use. Libraries that do their I/O in C
-threads are refused at their entry points: seccomp would stop them too, but at an unpredictable time.
+threads are refused at their entry points: seccomp would stop them too, but at an unpredictable time. The
+drivers of PostgreSQL have no such threads, and are adapted by `drivers`.
 """
 
 from __future__ import annotations
@@ -22,8 +23,8 @@ from .errors import OR_AS_EXECUTABLE, refusing
 from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
-from .refusals import FORK_ADVICE, NETWORK_ADVICE, PROCESS_ADVICE, TLS_ADVICE
-from .seccomp import real_pid
+from .refusals import FORK_ADVICE, NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, TLS_ADVICE
+from .seccomp import has_c_sockets, import_drivers, real_pid
 
 ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
 """Packages that appear not to be installed to code that can do without them."""
@@ -31,16 +32,14 @@ ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
 LOOP_ADVICE: Final = 'use the standard event loop (asyncio.run, or loop="asyncio" in uvicorn)' + OR_AS_EXECUTABLE
 GEVENT_ADVICE: Final = "run the program with threads or asyncio" + OR_AS_EXECUTABLE
 INTERPRETER_ADVICE: Final = "it would use the real clock and network, so use a thread"
-LIBPQ_ADVICE: Final = "libpq does its I/O in C, so use asyncpg or pg8000"
+SELECT_ADVICE: Final = "its select() in C cannot take a simulated socket, so use read_message() and select.select()"
 
 REFUSED: Final = {
     "uvloop": ("Loop.__new__", "uvloop's event loop", LOOP_ADVICE),
     "gevent.hub": ("Hub.__init__", "gevent's event loop", GEVENT_ADVICE),
     "gevent.monkey": ("patch_all", "gevent.monkey.patch_all()", GEVENT_ADVICE),
     "pycares": ("Channel.__init__", "the DNS resolver of aiodns and pycares", "use the default resolver"),
-    "psycopg.connection": ("Connection.connect", "psycopg.connect()", LIBPQ_ADVICE),
-    "psycopg.connection_async": ("AsyncConnection.connect", "psycopg.AsyncConnection.connect()", LIBPQ_ADVICE),
-    "psycopg2": ("connect", "psycopg2.connect()", LIBPQ_ADVICE),
+    "psycopg2.extras": ("ReplicationCursor.consume_stream", "consume_stream() of psycopg2", SELECT_ADVICE),
     "zmq.sugar.context": ("Context.__init__", "zmq.Context()", NETWORK_ADVICE),
     "OpenSSL.SSL": ("Connection.__init__", "a TLS handshake", TLS_ADVICE),
     "multiprocessing.process": ("BaseProcess.start", "multiprocessing.Process.start()", FORK_ADVICE),
@@ -50,10 +49,34 @@ REFUSED: Final = {
 }
 """By module, the function to replace, and the two parts of its refusal."""
 
+DRIVER_ENTRY_POINTS: Final = {
+    "psycopg.connection": ("Connection.connect", "psycopg.connect()"),
+    "psycopg.connection_async": ("AsyncConnection.connect", "psycopg.AsyncConnection.connect()"),
+    "psycopg2": ("connect", "psycopg2.connect()"),
+}
+"""The functions that are refused on a computer that cannot simulate the sockets of C code."""
+
+DRIVER_MODULES: Final = (
+    *("psycopg.pq._pq_ctypes", "psycopg_binary.pq", "psycopg_binary._psycopg", "psycopg_c.pq", "psycopg_c._psycopg"),
+    "psycopg2._psycopg",
+)
+"""The modules that load libpq."""
+
 
 def _refuse_use(function: str, call: str, advice: str, module: Any) -> None:
     owner, _, name = function.rpartition(".")
     patch(getattr(module, owner, None) if owner else module, **{name: refusing(call, advice)})
+
+
+def _guard_driver(function: str, call: str, module: Any) -> None:
+    if not has_c_sockets():
+        _refuse_use(function, call, PLATFORM_ADVICE, module)
+
+
+def _adapt_driver(module: Any) -> None:
+    if has_c_sockets():
+        import_drivers("sockets")  # so that the fork server has it too
+        import_drivers("functions").adapt_driver(module)
 
 
 def _adapt_psutil(psutil: Any) -> None:
@@ -78,6 +101,8 @@ def _find_in_linker_cache(name: str) -> str | None:
 
 ADAPTERS: Final[dict[str, Callable[[Any], None]]] = {
     **{module: partial(_refuse_use, *fields) for module, fields in REFUSED.items()},
+    **{module: partial(_guard_driver, *fields) for module, fields in DRIVER_ENTRY_POINTS.items()},
+    **dict.fromkeys(DRIVER_MODULES, _adapt_driver),
     "grpc": lambda _: import_module(GRPC_ADAPTER).install(),
     "psutil": _adapt_psutil,
     "ctypes.util": partial(patch, _findSoname_ldconfig=_find_in_linker_cache),

@@ -15,9 +15,13 @@ from .errors import OR_AS_EXECUTABLE, refuse, refusing
 from .patching import patch
 
 NETWORK_ADVICE: Final = (
-    "use a library that does its I/O through Python's socket or asyncio module, such as asyncpg, grpclib or httpx"
-    + OR_AS_EXECUTABLE
+    "use a library that does its I/O through Python's socket or asyncio module, such as asyncpg, grpclib or httpx, "
+    "or psycopg over TCP" + OR_AS_EXECUTABLE
 )
+PLATFORM_ADVICE: Final = (
+    "sockets in C need Linux on x86-64 with seccomp, so use a library in Python, such as asyncpg, pg8000 or httpx"
+)
+THREAD_SOCKET: Final = "a socket in a thread that C code started"
 PROCESS_ADVICE: Final = "a machine is one process, so use a thread or another node, and run servers with one worker"
 FORK_ADVICE: Final = PROCESS_ADVICE + OR_AS_EXECUTABLE
 TLS_ADVICE: Final = (

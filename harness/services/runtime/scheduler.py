@@ -102,6 +102,14 @@ class Scheduler:
     def has_other_threads(self) -> bool:
         return len(self._threads) > 1
 
+    @property
+    def is_frozen(self) -> bool:
+        return self._is_frozen
+
+    def owns_real_thread(self) -> bool:
+        """Return whether the caller runs in a thread of the program, and not in one that C code started."""
+        return get_ident() in self._real_idents
+
     def spawn(self, body: Callable[[], object]) -> Thread:
         """Add a thread. `body` must not raise."""
         self._reseed()

@@ -1,7 +1,9 @@
-"""Stops C code from opening connections, starting processes and sending signals, with seccomp filters (Linux).
+"""Stops C code from opening real connections, starting processes and sending signals, with seccomp filters (Linux).
 
 The kernel skips a trapped system call and raises SIGSYS in the calling thread. The handler is a ctypes callback, so it
 runs before the C code continues, and sees the Python stack. This catches accidents; it is not a security boundary.
+
+On x86-64, a machine's first `socket` call hands the handler over to `drivers`, which simulates such sockets.
 """
 
 from __future__ import annotations
@@ -12,13 +14,17 @@ import os
 import struct
 import sys
 from _socket import AF_UNIX, SOCK_STREAM
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from importlib import import_module
 from signal import SIG_SETMASK, SIGKILL, SIGSYS
 from typing import Any, Final, NamedTuple
 
 from .fatal import refuse_from_any_thread
+from .hashing import unnumbered
 from .link import LINK
-from .refusals import NETWORK_ADVICE, PROCESS_ADVICE
+from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
+from .scheduler import SCHEDULER
 
 
 class Architecture(NamedTuple):
@@ -62,10 +68,12 @@ SYSTEM_SOCKETS: Final = (b"/nscd/", b"/run/systemd/", b"/sss/", b"/nslcd/", b"/w
 """Parts of the paths of daemons that libc tries for user names and logging. They appear not to be running."""
 
 # From the kernel's headers.
-LOAD, JUMP_IF_EQUAL, AND, RETURN = 0x20, 0x15, 0x54, 0x06
+LOAD, JUMP_IF_EQUAL, JUMP_IF_AT_LEAST, AND, RETURN = 0x20, 0x15, 0x35, 0x54, 0x06
 NUMBER, ARCHITECTURE, FIRST_ARGUMENT, SECOND_ARGUMENT = 0, 4, 16, 24  # offsets in `seccomp_data`
 PR_SET_PDEATHSIG, PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, MODE_FILTER = 1, 22, 38, 2
 AF_NETLINK, SOCK_TYPE_MASK, CLONE_THREAD, SA_SIGINFO = 16, 0xF, 0x10000, 4
+SA_NODEFER: Final = 1 << 30
+X86_SECCOMP_CALL, SET_MODE_FILTER, FILTER_FLAG_TSYNC = 317, 1, 1
 SYSCALL_OFFSET: Final = 24  # in `siginfo_t`
 INSTRUCTION: Final = struct.Struct("HBBI")
 ALLOW: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x7FFF0000)
@@ -81,6 +89,14 @@ def when(field: int, value: int, code: bytes, mask: int = 0) -> bytes:
     """Return BPF code that runs `code` if the field has the value."""
     load = INSTRUCTION.pack(LOAD, 0, 0, field) + (INSTRUCTION.pack(AND, 0, 0, mask) if mask else b"")
     return load + INSTRUCTION.pack(JUMP_IF_EQUAL, 0, len(code) // INSTRUCTION.size, value) + code
+
+
+def when_at_least(field: int, value: int, code: bytes) -> bytes:
+    """Return BPF code that runs `code` if the field, an `int`, has at least the value, which must not be negative."""
+    length = len(code) // INSTRUCTION.size
+    skip_if_negative = INSTRUCTION.pack(JUMP_IF_AT_LEAST, length + 1, 0, 1 << 31)
+    skip_if_less = INSTRUCTION.pack(JUMP_IF_AT_LEAST, 0, length, value)
+    return INSTRUCTION.pack(LOAD, 0, 0, field) + skip_if_negative + skip_if_less + code
 
 
 UNSUPPORTED: Final = _skip(errno.EAFNOSUPPORT)
@@ -107,15 +123,17 @@ real_pid: Final[Callable[[], int]] = _libc.getpid
 
 
 class _Filters:
+    installed: _Filters | None = None
+
     def __init__(self, architecture: Architecture) -> None:
         self._architecture = architecture
+        self.has_c_sockets = architecture is ARCHITECTURES["x86_64"]
         self._numbers = {name: row[architecture.column] for name, row in NUMBERS.items()}
-        self._handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(self._on_trap)
+        self._handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(self.on_trap)
 
     def confine_server(self) -> bool:
         """Install the filter that machines inherit, and return whether the kernel accepted it."""
-        address = ctypes.cast(self._handler, ctypes.c_void_p).value
-        _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO, 0), None)
+        set_handler(ctypes.cast(self._handler, ctypes.c_void_p).value or 0)
         _libc.sigprocmask(SIG_SETMASK, bytes(128), None)
         return _prctl(PR_SET_NO_NEW_PRIVS, 1) and self._add(COMMON_RULES)
 
@@ -125,14 +143,22 @@ class _Filters:
             _note_missing()
 
     def _add(self, rules: Mapping[str, bytes]) -> bool:
-        cases = b"".join(when(NUMBER, number, code) for name, code in rules.items() if (number := self._numbers[name]))
-        program = when(ARCHITECTURE, self._architecture.identifier, cases) + ALLOW
-        address = ctypes.cast(ctypes.c_char_p(program), ctypes.c_void_p).value
-        return _prctl(PR_SET_SECCOMP, MODE_FILTER, struct.pack("HP", len(program) // INSTRUCTION.size, address))
+        numbered = {number: code for name, code in rules.items() if (number := self._numbers[name])}
+        with _compile(self._architecture, numbered) as program:
+            return _prctl(PR_SET_SECCOMP, MODE_FILTER, program)
 
-    def _on_trap(self, _: int, info: int, context: int) -> None:
+    def on_trap(self, _: int, info: int, context: int) -> None:
         number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
         name = next(name for name in ADVICE if self._numbers[name] == number)
+        if name == "socket":
+            if not self.has_c_sockets:
+                refuse_from_any_thread("the system call socket() from C code", PLATFORM_ADVICE)
+            if not SCHEDULER.owns_real_thread():
+                refuse_from_any_thread(THREAD_SOCKET, NETWORK_ADVICE)
+            # The machine of a Go server or an executable needs the handlers for that program.
+            if LINK.name and not LINK.passed_descriptors:
+                import_drivers("sockets").take_over(info, context)
+                return
         if name == "connect":
             address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
             path = ctypes.string_at(address + 2) if address else b""
@@ -140,6 +166,43 @@ class _Filters:
                 ctypes.c_long.from_address(context + self._architecture.result_offset).value = -errno.ENOENT
                 return
         refuse_from_any_thread(f"the system call {name}() from C code", ADVICE[name])
+
+
+@contextmanager
+def _compile(architecture: Architecture, rules: Mapping[int, bytes]) -> Iterator[bytes]:
+    """Yield the `sock_fprog` for the code of each call's number. It points to memory that lasts for the block."""
+    cases = b"".join(when(NUMBER, number, code) for number, code in rules.items())
+    program = when(ARCHITECTURE, architecture.identifier, cases) + ALLOW
+    address = ctypes.cast(ctypes.c_char_p(program), ctypes.c_void_p).value
+    yield struct.pack("HP", len(program) // INSTRUCTION.size, address)
+
+
+def add_filter_to_all_threads(rules: Mapping[int, bytes]) -> bool:
+    """Add a filter on x86-64, and return whether the kernel accepted it."""
+    with _compile(ARCHITECTURES["x86_64"], rules) as program:
+        return bool(_libc.syscall(X86_SECCOMP_CALL, SET_MODE_FILTER, FILTER_FLAG_TSYNC, program) == 0)
+
+
+def set_handler(address: int) -> None:
+    """Make a C function handle the traps. While it waits, destructors and new threads may be trapped too."""
+    _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO | SA_NODEFER, 0), None)
+
+
+def refuse_trap(signal: int, info: int, context: int) -> None:
+    """Handle a trapped call that `drivers` does not simulate."""
+    assert _Filters.installed is not None
+    _Filters.installed.on_trap(signal, info, context)
+
+
+def has_c_sockets() -> bool:
+    """Return whether the sockets of C code can be simulated on this computer."""
+    return _Filters.installed is not None and _Filters.installed.has_c_sockets
+
+
+def import_drivers(name: str) -> Any:
+    """Import a module of `drivers` on demand. The run must not depend on whether the fork server has done so."""
+    with SCHEDULER.frozen(), unnumbered():
+        return import_module(f".drivers.{name}", __package__)
 
 
 def _prctl(option: int, value: int, pointer: bytes | None = None) -> bool:
@@ -161,4 +224,8 @@ def install() -> None:
         LINK.at_boot.append(_end_with_parent)
         architecture = ARCHITECTURES.get(os.uname().machine) if sys.maxsize > 1 << 32 else None
     filters = architecture and _Filters(architecture)
-    LINK.at_boot.append(filters.confine_machine if filters and filters.confine_server() else _note_missing)
+    if filters and filters.confine_server():
+        _Filters.installed = filters
+        LINK.at_boot.append(filters.confine_machine)
+    else:
+        LINK.at_boot.append(_note_missing)

@@ -2,6 +2,7 @@
 
 import ctypes.util
 import os
+import platform
 import select
 import signal
 import socket
@@ -84,9 +85,13 @@ def test_an_abrupt_exit_is_a_crash(action, cause):
 
 
 @pytest.mark.slow
-def test_c_code_opens_no_connection():
+def test_c_code_opens_no_real_connection():
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        assert refusal("c_tcp", listener.getsockname()[1]).startswith("the system call socket() from C code cannot")
+        port = listener.getsockname()[1]
+        if platform.machine() == "x86_64":
+            assert results(run("c_tcp", port)) == ["ECONNREFUSED"]
+        else:
+            assert refusal("c_tcp", port).startswith("the system call socket() from C code cannot")
         assert select.select([listener], [], [], 0)[0] == []
 
 

@@ -1,5 +1,6 @@
-"""Packages that do their I/O in C are refused, or avoided if they are optional. Missing packages are skipped."""
+"""Packages that do their I/O in C reach no real socket, or are avoided if they are optional. Missing packages are skipped."""
 
+import platform
 import select
 import socket
 from importlib.util import find_spec
@@ -9,6 +10,7 @@ import service_runs
 
 from upheld import UsageError
 from upheld.harness.plan import PlannedOperation
+from upheld.harness.services.host import close_servers
 
 pytestmark = [pytest.mark.long, pytest.mark.linux("runs simulated services")]
 
@@ -27,7 +29,6 @@ def use(package, *others):
 @pytest.mark.parametrize(
     ("package", "call"),
     [
-        ("psycopg", "psycopg.connect"),
         ("pycurl", "the system call socket"),
         ("zmq", "zmq.Context"),
         ("uvloop", "uvloop's event loop"),
@@ -37,6 +38,22 @@ def use(package, *others):
 def test_it_is_refused_before_it_connects(package, call):
     with pytest.raises(UsageError, match=rf"^native_packages.py:\d+.*: {call}"):
         pytest.fail(f"it returned {use(package)}")
+
+
+@pytest.mark.skipif(platform.machine() != "x86_64", reason="sockets in C need x86-64")
+def test_psycopg_dials_the_simulated_network():
+    assert "Connection refused" in use("psycopg")[0]
+
+
+def test_psycopg_is_refused_if_its_sockets_cannot_be_simulated(tmp_path, monkeypatch):
+    (tmp_path / "sitecustomize.py").write_text("import sys\nsys.maxsize = 2**31 - 1")  # no filter fits 32 bits
+    monkeypatch.syspath_prepend(tmp_path)
+    close_servers()
+    try:
+        with pytest.raises(UsageError, match=r"psycopg.connect\(\) cannot be simulated; .* Linux on x86-64"):
+            use("psycopg")
+    finally:
+        close_servers()
 
 
 def test_uvicorn_does_without_uvloop_and_stops_on_a_signal():

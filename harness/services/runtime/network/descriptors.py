@@ -15,7 +15,7 @@ from ..scheduler import wait
 T = TypeVar("T")
 
 DESCRIPTOR_MIN: Final = 1_000_000
-"""Simulated descriptors lie above all real ones, so C code that is given one fails with EBADF."""
+"""Simulated descriptors lie above all real ones, so the kernel rejects them, and `drivers` can trap their use."""
 
 POLLRDHUP: Final = 0x2000
 ALWAYS_REPORTED: Final = POLLERR | POLLHUP

@@ -3,6 +3,7 @@
 import asyncio
 import ctypes
 import ctypes.util
+import errno
 import multiprocessing
 import os
 import platform
@@ -20,13 +21,14 @@ from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import suppress
 from types import SimpleNamespace
 
-libc = ctypes.CDLL(None)
+libc = ctypes.CDLL(None, use_errno=True)
 
 
 def c_tcp(port):
     with suppress(BaseException):
         descriptor = libc.socket(socket.AF_INET, socket.SOCK_STREAM, 0)  # c_tcp
         libc.connect(descriptor, struct.pack("H", socket.AF_INET) + struct.pack("!H4B8x", port, 127, 0, 0, 1), 16)
+    return errno.errorcode[ctypes.get_errno()]
 
 
 def c_unix():

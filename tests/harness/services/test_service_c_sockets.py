@@ -1,0 +1,49 @@
+"""C code uses the simulated sockets. `tests/services/test_driver_services.py` tests real drivers."""
+
+import platform
+
+import pytest
+import service_runs
+from service_runs import SECOND, results
+
+from upheld import UsageError
+from upheld.harness.plan import PlannedOperation
+
+pytestmark = [
+    pytest.mark.linux("uses seccomp"),
+    pytest.mark.skipif(platform.machine() != "x86_64", reason="sockets in C need x86-64"),
+]
+
+
+def run(*calls):
+    operations = [PlannedOperation(0, SECOND, action, argument=argument) for action, argument in calls]
+    return service_runs.run("c_sockets.py", *operations)
+
+
+@pytest.mark.slow
+def test_libc_sockets_are_simulated():
+    expected = {
+        ("two_threads", None): ("1", "5"),
+        ("dial", 7001): "ECONNREFUSED",
+        ("timed_polls", None): ((0, 0), (0, 100), (1, 300)),
+        ("shared_with_python", None): ("1", -1, True, "2"),
+        ("real_pipe", None): (0, 1, 1, -1),
+    }
+    first = run(*expected)
+    assert results(first) == list(expected.values())
+    assert run(*expected).digest == first.digest
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("action", "call"),
+    [
+        ("c_thread", "a socket in a thread that C code started"),
+        ("mixed_poll", r"poll\(\) in C code with a descriptor that is not one of its own sockets"),
+        ("alarm", "a signal handler that raises while C code waits"),
+        ("system_after_socket", r"the system call clone\(\) from C code"),
+    ],
+)
+def test_a_refusal_names_the_call_and_the_line(action, call):
+    with pytest.raises(UsageError, match=rf"^c_sockets.py:\d+: {call} cannot be simulated; "):
+        run((action, None))
