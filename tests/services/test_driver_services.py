@@ -1,6 +1,7 @@
 """The drivers of PostgreSQL that use libpq run repeatably, or are refused. Run by `tox -e services`."""
 
 import ctypes.util
+import json
 import platform
 import subprocess
 import sys
@@ -10,7 +11,7 @@ import pytest
 
 from upheld import Plan, UsageError, run_plan
 from upheld.claims.registry import open_registry
-from upheld.harness.plan import Fault, Phases, PlannedOperation, write_plan
+from upheld.harness.plan import Fault, Interpreter, Phases, PlannedOperation, write_plan
 from upheld.harness.services.diagnostics import WAITING
 from upheld.harness.services.host import close_servers
 
@@ -46,7 +47,9 @@ def run(*calls, faults=(), timeout_s=100):
     )
     phases = Phases(*[(10 * len(calls) - 8) * SECOND] * 3, 1_000 * SECOND)
     fields = {"nodes": 1, "client_timeout_ns": timeout_s * SECOND, "phases": phases, "disk_revision": 2}
-    return run_plan(Plan(system=system.name, operations=operations, faults=faults, **fields), system, trace="notes")
+    fields["python"] = Interpreter()
+    plan = Plan(system=system.name, module=str(CASE), operations=operations, faults=faults, **fields)
+    return run_plan(plan, system, trace="notes")
 
 
 def results(run):
@@ -88,6 +91,11 @@ def test_connection_options_do_not_depend_on_the_computer():
     assert "Connection refused" in local[0]
 
 
+@pytest.mark.usefixtures("driver")
+def test_a_node_can_use_the_driver():
+    assert results(run(("relay", 3), ("read", None))) == ["3", 3]
+
+
 def test_an_operation_that_times_out_names_its_line(driver):
     timed_out = run(("sleep", 1000), timeout_s=5)
     assert results(timed_out) == [("timeout", 5)]
@@ -119,6 +127,7 @@ def test_threads_share_a_connection_and_errors_survive_its_closing(driver):
     [
         pytest.param("dbname=scram password=secret", "SCRAM authentication .* use trust or md5", id="SCRAM"),
         pytest.param("port=5433", "a TLS handshake in libpq .* sslmode=disable", id="TLS"),
+        pytest.param("host=/tmp/none", r"the system call connect\(\) .* psycopg over TCP", id="Unix socket"),
     ],
 )
 def test_what_would_not_repeat_is_refused(options, message):
@@ -132,3 +141,17 @@ def test_another_process_replays_a_run_with_its_digest(tmp_path):
     (tmp_path / "plan.json").write_bytes(write_plan(first.plan))
     command = [sys.executable, CASE.parents[1] / "repeat.py", CASE, tmp_path / "plan.json", "2"]
     assert subprocess.check_output(command, cwd=tmp_path, text=True).split() == [first.digest] * 2
+
+
+def test_the_debugger_stops_while_the_driver_waits_and_keeps_the_digest(driver, tmp_path):
+    if driver == "psycopg-async":
+        pytest.skip("the async client waits in its event loop")
+    first = run(("read", None))
+    (tmp_path / "plan.json").write_bytes(write_plan(first.plan))
+    command = [sys.executable, "-m", "upheld", "replay", "plan.json", "--debug-at", "c0@1.001s", "--json"]
+    done = subprocess.run(
+        command, input="up\np call.action\nc\n", cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+    assert "where it waits" in done.stderr
+    assert "(Pdb) 'read'" in done.stderr
+    assert json.loads(done.stdout)["digest"] == first.digest

@@ -77,6 +77,8 @@ class Session(socketserver.StreamRequestHandler):
             if command == "write":
                 Path("next").write_text(argument)
                 Path("next").replace(VALUE)
+            if command == "relay":  # the node is its own client
+                execute(connect(), f"write {argument}")
             stored = VALUE.read_text() if VALUE.exists() else ""
             value = (self.user if command == "user" else stored).encode()
             self.send(b"T", struct.pack("!h2sihihih", 1, b"v", 0, 0, 25, -1, -1, 0))

@@ -19,7 +19,7 @@ from ..link import LINK
 from ..linux.system import USER_ID
 from ..linux.waits import MICROSECOND_NS, SECOND_NS
 from ..refusals import NETWORK_ADVICE
-from ..scheduler import step, wait
+from ..scheduler import SCHEDULER, step, wait
 from .callbacks import LIBC, address_of, make_callback
 from .shared_objects import find_library, list_imports, redirect
 
@@ -98,6 +98,8 @@ def _lock_mutex(address: int) -> int:
         return not LIBC.pthread_mutex_trylock(mutex) and not LIBC.pthread_mutex_unlock(mutex)
 
     while (error := LIBC.pthread_mutex_trylock(mutex)) == EBUSY:
+        if SCHEDULER.is_frozen:  # the C code would ignore an error
+            refuse("waiting for a driver's lock in an invariant or the debugger", "use a connection that is idle")
         wait(is_free)
     return int(error)
 
