@@ -28,6 +28,7 @@ from ..claims.scripts.cluster import SimulatedCluster, save_failure
 from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
 from ..harness.plan import Fences
+from ..harness.services.definition import crashable_among
 from ..harness.services.plans.faults import POWER_LOSS, fault_kinds, has_power_loss
 from ..harness.shrinking.failure import find_move
 from ..histories.errors import UsageError
@@ -129,7 +130,7 @@ class ClusterMachine(RuleBasedStateMachine):
             folder=Path(getattr(sys.modules.get(cls.__module__), "__file__", None) or ".").parent,
         )
         planner = planner_of(self.cluster.system)
-        self._never_crash = set(planner.service.never_crash if planner else ())
+        self._service = planner.service if planner else None
         try:
             kinds = self._choose_fault_kinds()
             self._routes = self._choose_routes() if "partition" in kinds else []
@@ -279,9 +280,11 @@ class ClusterMachine(RuleBasedStateMachine):
         self._route = route
 
     def _may_crash(self, node: str) -> bool:
-        if node in self._never_crash:
+        nodes = self.cluster.nodes
+        crashable = crashable_among(self._service, nodes) if self._service else nodes
+        if node not in crashable:
             return False
-        size = len(self.cluster.nodes) - len(self._never_crash)
+        size = len(crashable)
         limits = {"none": 0, "minority": (size - 1) // 2, "all": size}
         return len(self.cluster.crashed) < limits[self.cluster.system.budget.crashed_max]
 
