@@ -21,8 +21,14 @@ class PreparedFolders(NamedTuple):
 
     @classmethod
     def pack(cls, folders: Mapping[str, Sequence[SavedName]]) -> PreparedFolders:
-        # Names need not be UTF-8, so JSON and MessagePack cannot hold them. Version 2 has no shared references.
-        encoded = marshal.dumps({node: [tuple(name) for name in folders[node]] for node in sorted(folders)}, 2)
+        # A database has many equal files, so each name holds an index into the distinct contents.
+        indices: dict[bytes, int] = {}
+        entries = {
+            node: [(tuple(name._replace(data=b"")), indices.setdefault(name.data, len(indices))) for name in names]
+            for node, names in sorted(folders.items())
+        }
+        # Names need not be UTF-8, so JSON cannot hold them. With version 2, equal values have equal encodings.
+        encoded = marshal.dumps((entries, list(indices)), 2)
         return cls(hashlib.sha256(encoded).hexdigest()[:DIGEST_DIGITS], zlib.compress(encoded, level=1))
 
     def unpack(self) -> Mapping[str, Sequence[SavedName]]:
@@ -31,5 +37,8 @@ class PreparedFolders(NamedTuple):
 
 @lru_cache(maxsize=2)
 def _unpack(archive: bytes) -> Mapping[str, Sequence[SavedName]]:
-    folders = marshal.loads(zlib.decompress(archive))  # noqa: S302  # from a process of the same command
-    return {node: [SavedName(*fields) for fields in names] for node, names in folders.items()}
+    entries, contents = marshal.loads(zlib.decompress(archive))  # noqa: S302  # from a process of the same command
+    return {
+        node: [SavedName(*fields)._replace(data=contents[index]) for fields, index in names]
+        for node, names in entries.items()
+    }

@@ -84,6 +84,12 @@ def test_an_executable_gets_sigterm_and_need_not_exit(name):
 
 
 @pytest.mark.slow
+def test_a_power_loss_keeps_a_prepared_file_of_c_code_whole():
+    crash = Fault(fault="crash", cause="power-loss", nodes=("n1",), at_ns=SECOND + SECOND // 4, undo_after_ns=1)
+    assert run("NATIVE", ("put", "native", 7), ("get", "native"), faults=(crash,))[1] == 7
+
+
+@pytest.mark.slow
 def test_a_wiped_node_has_an_empty_folder():
     wipe = Fault(fault="wipe", nodes=("n1",), at_ns=SECOND + SECOND // 4, undo_after_ns=1)
     assert run("SERVICE", ("get", "setups"), ("get", "setups"), faults=(wipe,)) == [1, None]

@@ -1,5 +1,6 @@
 """Keeps each key in a file, and never syncs. The files `started` and `stopped` record its first start and a SIGTERM."""
 
+import ctypes
 import json
 import os
 import signal
@@ -33,6 +34,8 @@ if "broken" in sys.argv:
 if not Path("started").exists():
     Path("started").write_text(json.dumps(time.time()))
     Path("started").chmod(0o600)
+    if "native" in sys.argv:
+        ctypes.CDLL(None).creat(b"native", 0o644)
     os.link("started", "hard")
     Path("soft").symlink_to(Path("started").absolute())
 signal.signal(signal.SIGTERM, stop)
