@@ -42,7 +42,7 @@ SERVICES = [
 def draw(monkeypatch):
     def draw_plans(*, timing=TIMING, style="turns", seeds=range(6), **options):
         monkeypatch.setattr(Measurer, "timing", lambda *_: timing)
-        monkeypatch.setattr(Planner, "_interpreter", lambda _: Interpreter())
+        monkeypatch.setattr(Planner, "_interpreter", lambda *_: Interpreter())
         service = replace(STORE, **options)
         system = _build(service, "store", f"{__file__}:STORE")["SYSTEM"]
         arguments = {"workload": "service", "profile": ",".join(service.faults), "calibration": Calibration()}
