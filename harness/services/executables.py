@@ -8,32 +8,19 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import struct
 import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import Final
 
 from ...histories.errors import UsageError
 from ...usercode.ownership import display_path
 from ..commands.description import CommandLine
 from ..platform_support import Feature, require_platform
 from . import stub
-from .shebang import HEADER_BYTES, SCRIPTS_MAX, parse_shebang
+from .program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
 from .versions import digest_file, stamp_of
-
-ELF_HEADER: Final = struct.Struct("<5s11xHH12xQ16xH6x")
-"""The magic number with the class, the type, the machine, and the offset and number of the program headers."""
-
-PROGRAM_HEADER: Final = struct.Struct("<I4xQ16xQ16x")
-"""The type of a segment, and its offset and size in the file."""
-
-ELF_64: Final = b"\x7fELF\x02"
-ET_EXEC: Final = 2
-ET_DYN: Final = 3
-EM_X86_64: Final = 62
-PT_INTERP: Final = 3
 
 LINKER_VARIABLES: Final = frozenset({"LD_LIBRARY_PATH", "LD_PRELOAD"})
 LISTED_LIBRARY: Final = re.compile(r"^\s*(?:\S+ => )?(/.*) \(0x[0-9a-f]+\)$", re.MULTILINE)
@@ -152,8 +139,8 @@ def _list_libraries(path: Path, command: CommandLine) -> list[Path]:
     name = command.words[0]
     try:
         with path.open("rb") as file:
-            linker = _read_linker(file, name)
-        if linker is None:
+            linker = ElfFile(file.fileno(), path.stat().st_size).interpreter
+        if not linker:
             return []
         listing = subprocess.run(  # noqa: S603  # the linker of the user's program
             [linker, "--list", path.resolve()],
@@ -162,31 +149,11 @@ def _list_libraries(path: Path, command: CommandLine) -> list[Path]:
             capture_output=True,
             check=False,
         )
-    except (OSError, ValueError, struct.error) as error:
+    except ValueError as error:
+        raise UsageError(f"cannot load {name}: {error}") from error
+    except OSError as error:
         raise UsageError(f"cannot load {name}: {error}; check that it runs on this computer") from error
     if listing.returncode:
         problem = listing.stderr.decode(errors="replace").strip().partition("\n")[0]
         raise UsageError(f"cannot load {name}: {problem}; if it needs LD_LIBRARY_PATH, set that in the command")
     return [Path(each) for each in LISTED_LIBRARY.findall(os.fsdecode(listing.stdout))]
-
-
-def _read_linker(file: BinaryIO, name: str) -> bytes | None:
-    """Return the path of the dynamic linker, or None for a static executable. Raise `UsageError` for any other file."""
-    header = file.read(ELF_HEADER.size)
-    if not header.startswith(ELF_64[:-1]):
-        raise UsageError(
-            f"{name} is no Linux executable and has no #! line; name its interpreter, as in `node server.js`"
-        )
-    magic, kind, machine, table, count = ELF_HEADER.unpack(header)
-    if magic != ELF_64 or machine != EM_X86_64 or kind not in {ET_EXEC, ET_DYN}:
-        raise UsageError(f"{name} is not an executable for x86-64; build it for that processor")
-    file.seek(table)
-    segments = [PROGRAM_HEADER.unpack(file.read(PROGRAM_HEADER.size)) for _ in range(count)]
-    length = os.fstat(file.fileno()).st_size
-    if any(size and offset + size > length for _, offset, size in segments):
-        raise UsageError(f"{name} is truncated; build or install it again")
-    for segment_type, offset, size in segments:
-        if segment_type == PT_INTERP:
-            file.seek(offset)
-            return file.read(size).partition(b"\0")[0]
-    return None

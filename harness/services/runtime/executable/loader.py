@@ -5,30 +5,18 @@ from __future__ import annotations
 import os
 import struct
 from collections.abc import Sequence
-from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE, PROT_EXEC, PROT_READ, PROT_WRITE
+from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE
 from typing import Final, NamedTuple
 
+from ...program_files import PROGRAM_HEADER, ElfFile, Segment
 from .. import originals
 from ..link import LINK
-from ..linux.memory_maps import END_ADDRESS, MAP_FIXED, place
+from ..linux.memory_maps import MAP_FIXED, place
 from ..linux.process import PROCESS, Program
 from ..linux.system import STACK_BYTES, USER_ID
-from ..network.descriptors import os_error
 from ..paths import path_of
 from .clocks import TICKS_PER_SECOND
 from .frames import REGISTERS, RSP, STUB, WORD
-
-FILE_HEADER: Final = struct.Struct("<5s11xHH4xQQ16xH")
-PROGRAM_HEADER: Final = struct.Struct("<IIQQ8xQQQ")
-ELF_64: Final = b"\x7fELF\x02"
-EM_X86_64: Final = 62
-ET_EXEC: Final = 2
-ET_DYN: Final = 3
-PT_LOAD: Final = 1
-PT_INTERP: Final = 3
-PT_GNU_STACK: Final = 0x6474E551
-PROTECTIONS: Final = {1: PROT_EXEC, 2: PROT_WRITE, 4: PROT_READ}
-"""The protection for each flag of a segment."""
 
 STACK_GAP_BYTES: Final = 1 << 20
 """The unmapped space below the stack, which turns an overflow into a fault."""
@@ -37,63 +25,6 @@ NAMELESS_PATH: Final = "/memfd:program (deleted)"
 STACK_ALIGNMENT: Final = 16
 RANDOM_BYTES: Final = 16
 FIXED: Final = MAP_PRIVATE | MAP_FIXED
-
-
-class _Segment(NamedTuple):
-    kind: int
-    flags: int
-    offset: int
-    address: int
-    file_size: int
-    size: int
-    alignment: int
-
-    @property
-    def protection(self) -> int:
-        return sum(protection for flag, protection in PROTECTIONS.items() if self.flags & flag)
-
-
-class ElfFile:
-    """An open executable or dynamic linker. Creating one raises the given error unless it is complete and for x86-64.
-
-    Attributes:
-        loaded: The segments that are mapped into memory.
-        end: The address after them, as the file gives it.
-        interpreter: The path of its dynamic linker, or "" if it is static.
-    """
-
-    def __init__(self, descriptor: int, error: int) -> None:
-        self.descriptor = descriptor
-        try:
-            self._read_headers()
-        except (OSError, ValueError, OverflowError, MemoryError, struct.error):
-            raise os_error(error) from None
-
-    def _read_headers(self) -> None:
-        header = os.pread(self.descriptor, FILE_HEADER.size, 0)
-        magic, kind, machine, entry, headers_offset, count = FILE_HEADER.unpack(header)
-        if magic != ELF_64 or machine != EM_X86_64 or kind not in {ET_EXEC, ET_DYN}:
-            raise ValueError
-        self.is_relocatable: bool = kind == ET_DYN
-        self.entry: int = entry
-        self.headers_offset: int = headers_offset
-        self.header_count: int = count
-
-        headers = os.pread(self.descriptor, count * PROGRAM_HEADER.size, headers_offset)
-        segments = [_Segment(*fields) for fields in PROGRAM_HEADER.iter_unpack(headers)]
-        self.loaded = [each for each in segments if each.kind == PT_LOAD]
-        self.end = max(each.address + each.size for each in self.loaded)
-        file_end = max(each.offset + each.file_size for each in self.loaded)
-        if self.end > END_ADDRESS or file_end > originals.fstat(self.descriptor).st_size:
-            raise ValueError
-        self.interpreter = ""
-        self.stack_protection = PROT_READ | PROT_WRITE
-        for segment in segments:
-            if segment.kind == PT_INTERP:
-                text = os.pread(self.descriptor, segment.file_size, segment.offset)
-                self.interpreter = os.fsdecode(text.partition(b"\0")[0])
-            elif segment.kind == PT_GNU_STACK:
-                self.stack_protection |= segment.protection
 
 
 class Launch(NamedTuple):
@@ -131,7 +62,7 @@ class Image:
                 self.headers = self.base + segment.address + file.headers_offset - segment.offset
         PROCESS.execute("close", lent)
 
-    def _map(self, segment: _Segment, lent: int) -> None:
+    def _map(self, segment: Segment, lent: int) -> None:
         skew = segment.address % PAGESIZE
         start = self.base + segment.address - skew
         has_zeros = segment.size > segment.file_size

@@ -16,7 +16,7 @@ from signal import SIG_IGN
 from stat import S_ISLNK, S_ISREG, S_IXUSR
 from typing import Final
 
-from ...shebang import HEADER_BYTES, SCRIPTS_MAX, parse_shebang
+from ...program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
 from .. import originals
 from ..link import LINK
 from ..linux.aio import CONTEXTS
@@ -43,7 +43,7 @@ from ..paths import path_of, real_open, resolve
 from .failures import FAILURES
 from .frames import KEEP, STUB, WORD
 from .futexes import release_futexes
-from .loader import ElfFile, Launch, load
+from .loader import Launch, load
 from .processes import remove_thread, shares_memory
 from .tasks import TASKS, Action, Thread
 
@@ -68,7 +68,7 @@ def _prepare(files: ExitStack, path: str, name: str, words: Sequence[str]) -> La
         file = _open(files, path)
         interpreter = parse_shebang(os.pread(file, HEADER_BYTES, 0))
         if not interpreter:
-            program = ElfFile(file, ENOEXEC)
+            program = _read_elf(file, ENOEXEC)
             return Launch(program, _open_linker(files, program), os.path.basename(name), words)
         words = [*interpreter, name, *words[1:]]
         name = interpreter[0]
@@ -80,7 +80,16 @@ def _open_linker(files: ExitStack, program: ElfFile) -> ElfFile | None:
     if not program.interpreter:
         return None
     path = _require_runnable(resolve_name(program.interpreter))
-    return ElfFile(_open(files, path), ELIBBAD)
+    return _read_elf(_open(files, path), ELIBBAD)
+
+
+def _read_elf(descriptor: int, error: int) -> ElfFile:
+    """Return the headers of a file, or fail with this error number if it cannot be loaded."""
+    with suppress(ValueError):
+        file = ElfFile(descriptor, originals.fstat(descriptor).st_size)
+        if file.end <= END_ADDRESS:
+            return file
+    raise os_error(error)
 
 
 def _open(files: ExitStack, path: str) -> int:
