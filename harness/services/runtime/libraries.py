@@ -20,11 +20,13 @@ from traceback import walk_stack
 from typing import Any, Final
 
 from .errors import OR_AS_EXECUTABLE, refusing
+from .hashing import unnumbered
 from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, TLS_ADVICE
-from .seccomp import has_c_sockets, import_drivers, real_pid
+from .scheduler import SCHEDULER
+from .seccomp import TRAPS, real_pid
 
 ACCELERATORS: Final = frozenset({"uvloop", "zuvloop", "aiodns"})
 """Packages that appear not to be installed to code that can do without them."""
@@ -69,14 +71,20 @@ def _refuse_use(function: str, call: str, advice: str, module: Any) -> None:
 
 
 def _guard_driver(function: str, call: str, module: Any) -> None:
-    if not has_c_sockets():
+    if not TRAPS.has_c_sockets:
         _refuse_use(function, call, PLATFORM_ADVICE, module)
 
 
+def _import_drivers() -> Any:
+    """Return the package `drivers`. The run must not depend on whether the fork server has already imported it."""
+    with SCHEDULER.frozen(), unnumbered():
+        from . import drivers  # noqa: PLC0415  # other programs must not pay for it
+    return drivers
+
+
 def _adapt_driver(module: Any) -> None:
-    if has_c_sockets():
-        import_drivers("sockets")  # so that the fork server has it too
-        import_drivers("functions").adapt_driver(module)
+    if TRAPS.has_c_sockets:
+        _import_drivers().adapt_driver(module)
 
 
 def _adapt_psutil(psutil: Any) -> None:
@@ -140,6 +148,7 @@ class _Finder:
 
 
 def install() -> None:
+    TRAPS.on_first_socket = lambda info, context: _import_drivers().take_over(info, context)
     sys.meta_path.insert(0, _Finder())
     for name, adapt in ADAPTERS.items():
         if name in sys.modules:

@@ -16,12 +16,11 @@ import sys
 from _socket import AF_UNIX, SOCK_STREAM
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from importlib import import_module
+from dataclasses import dataclass
 from signal import SIG_SETMASK, SIGKILL, SIGSYS
 from typing import Any, Final, NamedTuple
 
 from .fatal import refuse_from_any_thread
-from .hashing import unnumbered
 from .link import LINK
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
 from .scheduler import SCHEDULER
@@ -122,12 +121,27 @@ _libc: Final[Any] = ctypes.CDLL(None)
 real_pid: Final[Callable[[], int]] = _libc.getpid
 
 
-class _Filters:
-    installed: _Filters | None = None
+@dataclass
+class Traps:
+    """Connects this module with `drivers`, which imports it.
 
+    Attributes:
+        has_c_sockets: Whether the sockets of C code can be simulated on this computer.
+        on_first_socket: Answers that call, given the addresses of `siginfo_t` and `ucontext_t`. `libraries` sets it.
+        refuse: The signal handler for a call that `drivers` does not simulate.
+    """
+
+    has_c_sockets: bool = False
+    on_first_socket: Callable[[int, int], None] = lambda *_: None
+    refuse: Callable[[int, int, int], None] = lambda *_: None
+
+
+TRAPS: Final = Traps()
+
+
+class _Filters:
     def __init__(self, architecture: Architecture) -> None:
         self._architecture = architecture
-        self.has_c_sockets = architecture is ARCHITECTURES["x86_64"]
         self._numbers = {name: row[architecture.column] for name, row in NUMBERS.items()}
         self._handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(self.on_trap)
 
@@ -151,13 +165,13 @@ class _Filters:
         number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
         name = next(name for name in ADVICE if self._numbers[name] == number)
         if name == "socket":
-            if not self.has_c_sockets:
+            if not TRAPS.has_c_sockets:
                 refuse_from_any_thread("the system call socket() from C code", PLATFORM_ADVICE)
             if not SCHEDULER.owns_real_thread():
                 refuse_from_any_thread(THREAD_SOCKET, NETWORK_ADVICE)
             # The machine of a Go server or an executable needs the handlers for that program.
             if LINK.name and not LINK.passed_descriptors:
-                import_drivers("sockets").take_over(info, context)
+                TRAPS.on_first_socket(info, context)
                 return
         if name == "connect":
             address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
@@ -188,23 +202,6 @@ def set_handler(address: int) -> None:
     _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO | SA_NODEFER, 0), None)
 
 
-def refuse_trap(signal: int, info: int, context: int) -> None:
-    """Handle a trapped call that `drivers` does not simulate."""
-    assert _Filters.installed is not None
-    _Filters.installed.on_trap(signal, info, context)
-
-
-def has_c_sockets() -> bool:
-    """Return whether the sockets of C code can be simulated on this computer."""
-    return _Filters.installed is not None and _Filters.installed.has_c_sockets
-
-
-def import_drivers(name: str) -> Any:
-    """Import a module of `drivers` on demand. The run must not depend on whether the fork server has done so."""
-    with SCHEDULER.frozen(), unnumbered():
-        return import_module(f".drivers.{name}", __package__)
-
-
 def _prctl(option: int, value: int, pointer: bytes | None = None) -> bool:
     return bool(_libc.prctl(option, ctypes.c_ulong(value), pointer, None, None) == 0)
 
@@ -225,7 +222,8 @@ def install() -> None:
         architecture = ARCHITECTURES.get(os.uname().machine) if sys.maxsize > 1 << 32 else None
     filters = architecture and _Filters(architecture)
     if filters and filters.confine_server():
-        _Filters.installed = filters
+        TRAPS.has_c_sockets = architecture is ARCHITECTURES["x86_64"]
+        TRAPS.refuse = filters.on_trap
         LINK.at_boot.append(filters.confine_machine)
     else:
         LINK.at_boot.append(_note_missing)

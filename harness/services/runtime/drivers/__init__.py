@@ -11,3 +11,8 @@ Any other library may open a socket only if it imports none of these functions, 
 Both ways call Python on top of the C code's stack (`callbacks`). A call therefore waits in the scheduler like any
 other, and reports and the debugger find the program's line below it.
 """
+
+from .functions import adapt_driver
+from .sockets import take_over
+
+__all__ = ["adapt_driver", "take_over"]

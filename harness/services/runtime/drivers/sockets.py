@@ -70,7 +70,7 @@ def _on_trap(signal: int, info: int, context: int) -> None:
     elif name in ON_DESCRIPTORS and arguments[0] >= DESCRIPTOR_MIN:
         result = _answer(name, arguments, arguments[:1])
     else:
-        seccomp.refuse_trap(signal, info, context)
+        seccomp.TRAPS.refuse(signal, info, context)
         return
     ctypes.c_long.from_address(context + RESULT_OFFSET).value = result
 
