@@ -21,7 +21,6 @@ from ..harness.modules import origin_of_file, program_of, split_origin, with_sav
 from ..harness.plan import PREPARED_FOLDERS, Plan, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.pool import forget_programs
-from ..harness.services.definition import cluster_of
 from ..harness.services.host import ServiceHost, close_servers
 from ..harness.services.plans.faults import SUPPORTED
 from ..harness.services.versions import version_changes
@@ -102,14 +101,11 @@ def _describe_version_changes(plan: Plan, registry: Registry) -> str:
     """Return a phrase for the versions with which a service's plan was saved and that have changed, or ""."""
     if plan.python is None:
         return ""
-    here = Path()
-    folders_digest = ""
     host = registry.system(plan.system).variant(plan.variant).host
-    if isinstance(host, ServiceHost) and host.described and (cluster := cluster_of(host.described)):
-        here = cluster.here
-        if PREPARED_FOLDERS in plan.python.versions and (prepared := host.prepared_for(plan)):
-            folders_digest = prepared.digest
-    return ", ".join(version_changes(plan.python.versions, here, folders_digest))
+    if not isinstance(host, ServiceHost):
+        return ", ".join(version_changes(plan.python.versions, Path()))
+    prepared = host.prepared_for(plan) if PREPARED_FOLDERS in plan.python.versions else None
+    return ", ".join(version_changes(plan.python.versions, host.here, prepared.digest if prepared else ""))
 
 
 def _replay_in_worker(path: Path, store: Path, modules: Sequence[str], _seed: int) -> None:

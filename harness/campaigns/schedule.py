@@ -37,6 +37,7 @@ from .policy import ROUND_MIN, Policy, choose_quota
 from .probe_checks import ProbeResults, check_probes, has_probes
 from .results_file import Line
 from .run_ids import RunId
+from .source import ExecutableHost
 from .timed_search import take_turns
 
 CAMPAIGNS_PER_ROUND: Final = 12
@@ -145,6 +146,7 @@ class Schedule:
         claims = [each.open_claims for each in self.campaigns]
         resumed = 0
         for line in lines:
+            self._require_same_programs(line)
             if line.seed == self.options.seed and not line.lost:
                 self._require_same_system(line)
             for run in unpack_line(self.campaigns, line):
@@ -155,6 +157,18 @@ class Schedule:
         while remaining:
             yield [LockstepBatch(self.campaigns, claims, remaining[:size], self.journal)]
             remaining = remaining[size:]
+
+    def _require_same_programs(self, line: Line) -> None:
+        """Raise `UsageError` if code that an executable loaded has changed. The file's header cannot cover it."""
+        assert self.journal is not None
+        for campaign, stored in zip(self.campaigns, line.runs, strict=False):
+            host = campaign.group.system.variant(campaign.group.variant).host
+            if not stored.loaded_code or not isinstance(host, ExecutableHost):
+                continue
+            if changes := host.describe_code_changes(stored.loaded_code):
+                raise UsageError(
+                    f"{self.journal.file.path}: written with {changes[0]}; use another file, or remove this one"
+                )
 
     def _require_same_system(self, first_line: Line) -> None:
         """Raise `UsageError` unless the first seed gives the runs that the results file has for it."""

@@ -8,6 +8,8 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Final, Protocol, runtime_checkable
 
+from ...histories.evidence import Evidence
+from ...histories.trace import LOADED_CODE
 from ...usercode.digests import UserCode, find_user_code
 from ...usercode.line_recording import LineRecorder
 from ...usercode.loading import import_code
@@ -29,6 +31,15 @@ class ExecutableHost(Protocol):
     def describe_executables(self) -> dict[str, str]:
         """Return the digests of the executables and of their libraries, by name."""
         ...
+
+    def describe_code_changes(self, loaded_code: Mapping[str, str]) -> list[str]:
+        """Describe each file in a result of `find_loaded_code` that has other contents by now."""
+        ...
+
+
+def find_loaded_code(evidence: Evidence) -> dict[str, str]:
+    """Return the digests of the programs, scripts and libraries that a run loaded beyond `describe_executables`."""
+    return {str(note.facts[0]): str(note.facts[1]) for note in evidence.diagnostics if note.kind == LOADED_CODE}
 
 
 def describe_executables(origin: str) -> dict[str, str]:

@@ -36,7 +36,6 @@ from ...histories.formats import trace
 from ...histories.formats.json import jsonl
 from ...histories.history import History, HistoryBuilder
 from ...histories.steps import StepRecord, write_steps
-from ...histories.trace import LOADED_CODE
 from ...platforms.ancestry import parent_pid
 from ...platforms.files import replace_file
 from ...platforms.links import follow_link_file, write_link
@@ -59,7 +58,7 @@ from ..world import (
     StoredRun,
     encode_manifest,
 )
-from .source import code_digest
+from .source import code_digest, find_loaded_code
 from .toolchain import describe_origin_toolchain
 
 Verdicts: TypeAlias = Mapping[str, Verdict] | Sequence[Mapping[str, Any]]
@@ -333,7 +332,7 @@ class EncodedRun(NamedTuple):
 def _with_loaded_code(run: Run) -> Plan:
     """Return the run's plan, with the digests of the code that its executables loaded among the versions."""
     python = run.plan.python
-    loaded = {str(note.facts[0]): str(note.facts[1]) for note in run.evidence.diagnostics if note.kind == LOADED_CODE}
+    loaded = find_loaded_code(run.evidence)
     if python is None or not loaded:
         return run.plan
     return replace(run.plan, python=replace(python, versions=python.versions | loaded))

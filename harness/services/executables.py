@@ -12,7 +12,7 @@ import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
-from typing import Final
+from typing import Final, NoReturn
 
 from ...histories.errors import UsageError
 from ...usercode.ownership import display_path
@@ -20,7 +20,7 @@ from ..commands.description import CommandLine
 from ..platform_support import Feature, require_platform
 from . import stub
 from .program_files import HEADER_BYTES, SCRIPTS_MAX, ElfFile, parse_shebang
-from .versions import digest_file, stamp_of
+from .versions import digest_file, identify_code, stamp_of
 
 LINKER_VARIABLES: Final = frozenset({"LD_LIBRARY_PATH", "LD_PRELOAD"})
 LISTED_LIBRARY: Final = re.compile(r"^\s*(?:\S+ => )?(/.*) \(0x[0-9a-f]+\)$", re.MULTILINE)
@@ -47,15 +47,30 @@ class Executable:
         self._stamps = {file: stamp_of(file) for file in files}
         self.files = {file: digest_file(file) for file in files}
         self._real_files = {file.resolve() for file in files}
+        self._loaded: dict[str, str] = {}
 
-    def includes(self, real_path: Path) -> bool:
-        return real_path in self._real_files
+    def identify_loaded(self, real_path: Path, here: Path) -> tuple[str, str] | None:
+        """Return the name and the digest of code that the program has loaded, or None if it is among `files`.
+
+        Raises:
+            UsageError: An earlier run has loaded other contents.
+        """
+        if real_path in self._real_files:
+            return None
+        name, digest = identify_code(real_path, here)
+        if self._loaded.setdefault(name, digest) != digest:
+            _refuse_change(real_path)
+        return name, digest
 
     def require_unchanged(self) -> None:
         """Raise `UsageError` if a file has other contents by now, so that all runs have the same code."""
         for file, stamp in self._stamps.items():
             if stamp_of(file) != stamp and digest_file(file) != self.files[file]:
-                raise UsageError(f"{display_path(file)} has changed since the test began; start again")
+                _refuse_change(file)
+
+
+def _refuse_change(file: Path) -> NoReturn:
+    raise UsageError(f"{display_path(file)} has changed since the test began; start again")
 
 
 class Executables:

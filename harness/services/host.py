@@ -8,7 +8,7 @@ import shutil
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
@@ -30,6 +30,7 @@ from .prepared_folders import PreparedFolders
 from .processes import ForkServer
 from .programs import Programs
 from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
+from .versions import version_changes
 
 SERVERS_MAX: Final = 4
 """The number of fork servers that a thread keeps for later runs."""
@@ -97,6 +98,15 @@ class ServiceHost:
 
     def describe_executables(self) -> dict[str, str]:
         return self.programs.executables.describe()
+
+    def describe_code_changes(self, loaded_code: Mapping[str, str]) -> list[str]:
+        return list(version_changes(loaded_code, self.here))
+
+    @property
+    def here(self) -> Path:
+        """The folder of the file that describes the commands, or the working directory if there are none."""
+        cluster = cluster_of(self.described) if self.described else None
+        return cluster.here if cluster else Path()
 
     def close_server(self, python: Interpreter) -> None:
         """End the fork server, if it is running."""

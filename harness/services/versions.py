@@ -27,7 +27,11 @@ def identify_code(file: Path, here: Path) -> tuple[str, str]:
     """Return the name and the version of a file. Below `here`, the name is relative, so that the project can move."""
     folder = here.resolve()
     name = f"{BESIDE_DESCRIPTION}{file.relative_to(folder)}" if file.is_relative_to(folder) else str(file)
-    return name, _digest_once(file, stamp_of(file))
+    return name, _digest_code(file)
+
+
+def _digest_code(file: Path) -> str:
+    return _digest_once(file, stamp_of(file))
 
 
 @cache
@@ -62,7 +66,7 @@ def version_changes(saved: Mapping[str, str], here: Path, folders_digest: str = 
         if name == PREPARED_FOLDERS:
             now = folders_digest or "none"
         elif name.startswith(BESIDE_DESCRIPTION):
-            now = digest_file(here / name.removeprefix(BESIDE_DESCRIPTION))
+            now = _digest_code(here / name.removeprefix(BESIDE_DESCRIPTION))
         else:
             now = _version(name)
         if now != version:
@@ -71,7 +75,7 @@ def version_changes(saved: Mapping[str, str], here: Path, folders_digest: str = 
 
 def _version(name: str) -> str:
     if name.startswith("/"):
-        return digest_file(Path(name))
+        return _digest_code(Path(name))
     try:
         return platform.python_version() if name == "python" else metadata.version(name)
     except (metadata.PackageNotFoundError, ValueError):

@@ -182,6 +182,29 @@ def test_an_executable_that_changes_during_a_test_is_refused(programs):
         programs.run("./changing {port} sync")
 
 
+@pytest.mark.slow
+def test_a_child_program_that_changes_during_a_test_is_refused(programs):
+    file = Path(shutil.copy(programs.here / programs.build("store.c"), programs.here / "changing-child"))
+    start = "sh -c '{here}/changing-child {port} sync'"
+    programs.run(start)
+    append_byte(file)
+    with pytest.raises(UsageError, match="changing-child has changed since the test began"):
+        programs.run(start)
+
+
+@pytest.mark.long
+def test_results_are_not_resumed_after_a_child_program_has_changed(programs, tmp_path):
+    (tmp_path / "start").write_text('#!/bin/sh\nexec "$1/store" "$2" sync\n')
+    origin = write_project(programs, tmp_path, "'./start {here} {port}'")
+    arguments = ("run", origin, "--jobs=1", "--runs=2", "--keep-going", "--results=runs/results.jsonl")
+    first, resumed = command(tmp_path, *arguments), command(tmp_path, *arguments)
+    assert first.returncode == resumed.returncode != 2, first.stderr + resumed.stderr
+    append_byte(tmp_path / "store")
+    done = command(tmp_path, *arguments)
+    assert done.returncode == 2
+    assert re.search(r"written with \{here\}/store \w+ \(now \w+\)", " ".join(done.stderr.split()))
+
+
 def test_a_script_loses_an_unsynced_write(programs, tmp_path):
     with SimulatedCluster(write_project(programs, tmp_path, "'./store {port} no-sync'")) as cluster:
         cluster.call("put", "x", 1, at="n1")
