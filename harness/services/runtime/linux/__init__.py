@@ -7,7 +7,8 @@ The server's process holds no real file or socket. Only calls on its memory run 
 
 Two runtimes use this layer, each with its own main loop: `go` for `go run`, and `executable` for any other program.
 They own threads, signals and clocks. A handler never waits: it raises `Blocked`, and the loop runs another thread
-until the call can continue (`waits`).
+until the call can continue (`waits`). `drivers` also calls the handlers of sockets, for C code in a Python program.
+`PROCESS` is then the machine itself, and `is_executable`, but it has no program and no mounted folders.
 
 `table` lists the calls, and `dispatch` finds their handlers. A call, command or flag is treated in one of three ways:
 
