@@ -18,7 +18,7 @@ from ..harness.campaigns.source import describe_executables
 from ..harness.campaigns.store import Store
 from ..harness.campaigns.toolchain import explain_toolchain_changes, find_origin_changes
 from ..harness.modules import origin_of_file, program_of, split_origin, with_saved_suffix
-from ..harness.plan import PREPARED_FOLDERS, Plan, module_of, read_plan
+from ..harness.plan import Plan, is_prepared, module_of, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.programs.bridge.pool import forget_programs
 from ..harness.services.host import ServiceHost, close_servers
@@ -104,7 +104,7 @@ def _describe_version_changes(plan: Plan, registry: Registry) -> str:
     host = registry.system(plan.system).variant(plan.variant).host
     if not isinstance(host, ServiceHost):
         return ", ".join(version_changes(plan.python.versions, Path()))
-    prepared = host.prepared_for(plan) if PREPARED_FOLDERS in plan.python.versions else None
+    prepared = host.prepared_for(plan) if is_prepared(plan) else None
     return ", ".join(version_changes(plan.python.versions, host.here, prepared.digest if prepared else ""))
 
 

@@ -513,6 +513,11 @@ def label_system(system: str, variant: str, mutants: Iterable[str] = ()) -> str:
     return f"{system} {label_variant(variant, mutants)}".rstrip()
 
 
+def is_prepared(plan: Plan) -> bool:
+    """Return whether the plan was drawn for a cluster that is prepared once."""
+    return plan.python is not None and PREPARED_FOLDERS in plan.python.versions
+
+
 def write_plan(plan: Plan) -> bytes:
     """Return the plan as canonical JSON, with one line per operation and fault so that plans are easy to diff.
 

@@ -27,7 +27,7 @@ from ...histories.trace import CALL_CHECKSUM
 from ...histories.values import to_json
 from ...usercode.sources import record_imports, sources_in_use
 from ..modules import import_origin, names_built_in, program_of
-from ..plan import Plan, label_system, parse_plan, write_plan
+from ..plan import Plan, is_prepared, label_system, parse_plan, write_plan
 from ..programs.bridge.determinism import explain_difference
 from ..programs.bridge.pool import connect
 from ..programs.child import ProgramKilled
@@ -43,6 +43,9 @@ Timeline: TypeAlias = tuple[tuple[int, str], ...]
 
 PlanWithSystem: TypeAlias = tuple[Plan, str]
 """A plan and a `load_system` reference to its system, which a fresh process can import."""
+
+Request: TypeAlias = Literal["digests", "snapshot", "replay"]
+"""What a fresh process returns. For "replay", it is a snapshot for which the process prepares the cluster itself."""
 
 HASH_SEEDS: Final = ("1", "2", "3")
 
@@ -70,6 +73,11 @@ EXECUTABLE_ADVICE: Final = (
     "two runs of one plan differ (check whether the server reads files or folders that change during the test, "
     "or takes random numbers from the processor with rdrand, as std::random_device does; "
     "upheld can hide that instruction only on a processor that traps cpuid)"
+)
+
+PREPARATION_ADVICE: Final = (
+    "two preparations of the cluster differ, so a failure would not replay (check whether `setup` or the first start "
+    "depends on files that change, environment variables or id(); without `prepare_once`, this check shows where)"
 )
 
 INTERMITTENT: Final = "its runs differ intermittently"
@@ -195,6 +203,8 @@ def check_determinism(plan: Plan, system_reference: str, pinned_hash_seed: str |
 def check_replay(run: Run, origin: str, earlier_digest: str) -> None:
     """Repeat the run of a service in a fresh process, and make the full check if anything differs.
 
+    Like a replay, that process prepares the cluster again if the service has `prepare_once`.
+
     Args:
         run: A run with a full trace.
         origin: The module that defines the service.
@@ -205,11 +215,13 @@ def check_replay(run: Run, origin: str, earlier_digest: str) -> None:
     """
     reference = f"{origin}:SYSTEM"
     first = take_snapshot(run)
-    fresh = _in_fresh_process(run.plan, reference, HASH_SEEDS[0])
+    fresh = _in_fresh_process(run.plan, reference, HASH_SEEDS[0], "replay")
     has_same_digest = first.digest == fresh.digest == earlier_digest
     if has_same_digest and not _describe_service_difference(first, fresh):
         return
     _check_alone(run.plan, reference, None)
+    if first.digest == earlier_digest != fresh.digest and is_prepared(run.plan):  # it repeats from the same folders
+        raise NondeterministicRun(_subject(run.plan), f"{PREPARATION_ADVICE}. {describe_difference(first, fresh)}")
     # Otherwise only system calls have differed, as they do if a file is created in a folder that the server lists.
     if not has_same_digest:
         raise NondeterministicRun(_subject(run.plan), _describe_service_difference(first, fresh) or INTERMITTENT)
@@ -324,14 +336,12 @@ def _events(order: bytes) -> Timeline:
 # --- fresh process
 
 
-def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str) -> RunSnapshot:
-    output = _from_fresh_process([(plan, system_reference)], hash_seed, "snapshot")
+def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str, request: Request = "snapshot") -> RunSnapshot:
+    output = _from_fresh_process([(plan, system_reference)], hash_seed, request)
     return msgspec.msgpack.decode(output, type=RunSnapshot)
 
 
-def _from_fresh_process(
-    cases: Sequence[PlanWithSystem], hash_seed: str, request: Literal["digests", "snapshot"]
-) -> bytes:
+def _from_fresh_process(cases: Sequence[PlanWithSystem], hash_seed: str, request: Request) -> bytes:
     """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
     overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
     references = [reference for _, reference in cases]
@@ -339,8 +349,10 @@ def _from_fresh_process(
     origins = [each.rpartition(":")[0] for each in references]
     has_program = any(find_external_program(each) or describe_executables(each) for each in origins)
     texts = [write_plan(plan) for plan, _ in cases]
-    # The prepared folders of a service are among these.
-    calibrations = [known_calibrations(load_system(reference)) if plan.python else {} for plan, reference in cases]
+    calibrations = [  # the prepared folders of a service are among these
+        known_calibrations(load_system(reference)) if plan.python and request != "replay" else {}
+        for plan, reference in cases
+    ]
     process = subprocess.run(  # noqa: S603  # our own interpreter and module
         [sys.executable, "-P", "-m", __name__, request, *references],
         input=pickle.dumps((texts, sources_in_use(), CODE_MEASUREMENTS, calibrations)),
@@ -379,7 +391,7 @@ def main() -> None:
             known_calibrations(system).update(known)
         result: Any = (
             take_snapshot(run_plan(*cases[0], trace="full"))
-            if request == "snapshot"
+            if request != "digests"
             else [run_plan(plan, system).digest for plan, system in cases]
         )
         output.write(msgspec.msgpack.encode(result))

@@ -152,8 +152,7 @@ class ServiceHost:
             return ServiceRun(self.reference, server, plan, root)
         layout = Layout(cluster, service.addresses, plan.node_ids)
         records = self.programs.describe_nodes(service, cluster, layout)
-        folders = prepared.unpack() if prepared else None
-        return CommandRun(self.reference, server, plan, root, folders, cluster=cluster, layout=layout, records=records)
+        return CommandRun(self.reference, server, plan, root, prepared, cluster=cluster, layout=layout, records=records)
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

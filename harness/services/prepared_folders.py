@@ -14,13 +14,14 @@ from .versions import DIGEST_DIGITS
 
 
 class PreparedFolders(NamedTuple):
-    """The compressed folders of all nodes, and their digest."""
+    """The compressed folders of all nodes, their digest, and the digests of the programs that made them, by path."""
 
     digest: str
     archive: bytes
+    loaded_code: Mapping[str, str]
 
     @classmethod
-    def pack(cls, folders: Mapping[str, Sequence[SavedName]]) -> PreparedFolders:
+    def pack(cls, folders: Mapping[str, Sequence[SavedName]], loaded_code: Mapping[str, str]) -> PreparedFolders:
         # A database has many equal files, so each name holds an index into the distinct contents.
         indices: dict[bytes, int] = {}
         entries = {
@@ -29,7 +30,7 @@ class PreparedFolders(NamedTuple):
         }
         # Names need not be UTF-8, so JSON cannot hold them. With version 2, equal values have equal encodings.
         encoded = marshal.dumps((entries, list(indices)), 2)
-        return cls(hashlib.sha256(encoded).hexdigest()[:DIGEST_DIGITS], zlib.compress(encoded, level=1))
+        return cls(hashlib.sha256(encoded).hexdigest()[:DIGEST_DIGITS], zlib.compress(encoded, level=1), loaded_code)
 
     def unpack(self) -> Mapping[str, Sequence[SavedName]]:
         return _unpack(self.archive)

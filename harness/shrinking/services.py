@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 from msgspec.structs import astuple, replace
 
 from ...checkers.minimal import ddmin
-from ..plan import PREPARED_FOLDERS, Fault, Occurrence, Phases, Plan
+from ..plan import Fault, Occurrence, Phases, Plan, is_prepared
 from .counterexample import (
     has_stable_trigger,
     keep_counterexample,
@@ -146,8 +146,7 @@ def leave_time_to_finish(failure: Failure) -> Proposals:
 
 def remove_unprepared_nodes(failure: Failure) -> Proposals:
     """Remove nodes, unless the cluster is prepared once. Each size would need its own preparation."""
-    python = failure.plan.python
-    if python is None or PREPARED_FOLDERS not in python.versions:
+    if not is_prepared(failure.plan):
         yield from remove_nodes(failure)
 
 

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from ....histories.errors import UsageError
 from ....histories.text import escape
 from ....impl.node import SECOND, Context
+from ...campaigns.source import find_loaded_code
 from ...plan import Phases, Plan
 from ...simulator.clock import EPOCH_NS
 from ...simulator.kernel import Kernel
@@ -71,7 +72,7 @@ def prepare_folders(service: Service, system: System, host: ServiceHost, plan: P
         host.close_server(plan.python)
     if preparation.folders is None or any(error.is_failure for error in run.errors):
         raise UsageError(_explain(run))
-    return PreparedFolders.pack(preparation.folders)
+    return PreparedFolders.pack(preparation.folders, find_loaded_code(run.evidence))
 
 
 class _Preparation:

@@ -19,6 +19,8 @@ from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import PREPARED_FOLDERS, Phases, PlannedOperation, read_plan
 from upheld.harness.services import stub
+from upheld.harness.styles.calibration import known_calibrations
+from upheld.histories.errors import NondeterministicRun
 
 SOURCES = Path(__file__).resolve().parent / "programs" / "prepared"
 FILE = SOURCES / "prepared_files.py"
@@ -42,6 +44,12 @@ def run(name, *calls, faults=(), nodes=1):
         machine_revision=3,
     )
     return results(run_plan(plan, system))
+
+
+def group_of(origin):
+    registry = open_registry([origin])
+    (group,) = run_groups(registry.select([origin]), registry, Options())
+    return group
 
 
 @pytest.fixture
@@ -121,13 +129,12 @@ def test_a_script_starts_from_the_folders(origin):
 @pytest.mark.determinism
 def test_other_processes_get_the_folders(origin, tmp_path, monkeypatch):
     monkeypatch.setenv("PREPARED_LABEL", "first")
-    registry = open_registry([origin])
-    (group,) = run_groups(registry.select([origin]), registry, Options())
+    group = group_of(origin)
     plan = group.plan(0)
     done = run_plan(plan, group.system, trace="full")
 
     monkeypatch.setenv("PREPARED_LABEL", "that of another preparation")
-    determinism.check_replay(done, origin, done.digest)
+    assert determinism.check_digests([(plan, f"{origin}:SYSTEM")]) == (done.digest,)
     job, session = pack(Job("plan", group.plan, [0]), Session(MEMORY_MAX, 60))
     worker = Host()
     try:
@@ -157,6 +164,40 @@ def test_a_replay_prepares_the_same_folders_or_notes_the_difference(origin, tmp_
     assert f"saved with prepared folders {plan.python.versions[PREPARED_FOLDERS]} (now " in " ".join(
         other.stderr.split()
     )
+
+
+@pytest.mark.long
+@pytest.mark.determinism
+def test_a_failure_is_repeated_after_another_preparation(origin, monkeypatch):
+    monkeypatch.setenv("PREPARED_LABEL", "first")
+    group = group_of(origin)
+    done = run_plan(group.plan(0), group.system, trace="full")
+    monkeypatch.setenv("PREPARED_LABEL", "that of another preparation")
+    with pytest.raises(NondeterministicRun, match="two preparations of the cluster differ"):
+        determinism.check_replay(done, origin, done.digest)
+
+
+@pytest.mark.long
+def test_a_saved_failure_is_still_tried_with_other_folders(origin, monkeypatch):
+    group = group_of(origin)
+
+    def draw(label):
+        monkeypatch.setenv("PREPARED_LABEL", label)
+        known_calibrations(group.system).clear()
+        return group.plan(0).python.versions[PREPARED_FOLDERS], group.digest_drawn(0, group.profile, None)
+
+    (old_folders, old_drawn), (new_folders, new_drawn) = draw("a"), draw("b")
+    assert old_folders != new_folders
+    assert old_drawn == new_drawn
+
+
+@pytest.mark.long
+@NEEDS_STUB
+def test_a_saved_run_has_the_programs_of_the_preparation(tmp_path):
+    with SimulatedCluster(f"{FILE}:SCRIPT") as cluster:
+        cluster.finish()
+        [saved] = cluster.save(tmp_path).glob("plan.json")
+    assert os.path.realpath("/bin/mkdir") in read_plan(saved).python.versions
 
 
 def test_the_option_must_be_a_boolean():

@@ -3,7 +3,9 @@
 import json
 import os
 import socket
+import sys
 import time
+from pathlib import Path
 
 from upheld import Service
 
@@ -33,9 +35,9 @@ def ready(server):
     return True
 
 
-def describe(arguments="", **options):
+def describe(arguments="", launcher="python file_server.py", **options):
     defaults = {"setup": setup, "ready": ready, "nodes": 1, "faults": "power-loss", "time_scale": 1}
-    command = f"python file_server.py {{port}} {arguments}"
+    command = f"{launcher} {{port}} {arguments}"
     return Service.from_command(command, ask, prepare_once=True, actions="get,put", **(defaults | options))
 
 
@@ -43,6 +45,9 @@ SERVICE = describe()
 PAIR = describe(nodes=2)
 EXECUTABLE = describe(as_executable=True)
 STUBBORN = describe("stubborn", as_executable=True)
+SCRIPT = describe(
+    launcher=f"sh -c 'test -d data || mkdir data; exec {Path(sys.executable).resolve()} -S {{here}}/file_server.py $0'"
+)
 NATIVE = describe("native")
 BROKEN = describe("broken")
 BAD_SETUP = describe(setup=lambda servers: servers[7])
