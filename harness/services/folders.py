@@ -47,8 +47,9 @@ DATABASE_HEADER: Final = re.compile(
 COMMIT_ODDS: Final = (3, 4)
 """How often the journal has committed before a torn power loss. Otherwise, little differs from a plain power loss."""
 
-SAVED_ROOT: Final = "\0"
-"""No real path contains this."""
+SAVED_ROOT: Final = "\0root"
+SAVED_HERE: Final = "\0here"
+"""They stand for the folders of the run and of the description, which move. No real path contains them."""
 
 HEADER_BYTES: Final = 20
 KEPT_WHOLE: Final = "a power loss kept all file names, and all data in files that C code writes"
@@ -111,7 +112,7 @@ class SavedName(NamedTuple):
 
     Attributes:
         path: Relative to the parent of the working directory.
-        target: That of a symbolic link, with `SAVED_ROOT` for the folder of the run.
+        target: That of a symbolic link, which may begin with `SAVED_ROOT` or `SAVED_HERE`.
         first_path: For a regular file, the first of its names. Only that one has the `data` and `size` of `Contents`.
         is_tracked: False for a file that C code has created, which a power loss keeps whole.
     """
@@ -164,13 +165,13 @@ class Folder:
             self._ignores_umask = True
             self._restore_directory_modes()
 
-    def save(self, now_ns: int) -> list[SavedName]:
+    def save(self, now_ns: int, here: Path) -> list[SavedName]:
         """Return all names and data, synced or not. `now_ns` is the wall time. No process may be running."""
         saved = []
         first_paths: dict[int, str] = {}
         for path, (mode, inode, target) in scan(str(self._root)).items():
             time_ns = min(os.lstat(path).st_mtime_ns, now_ns)  # the real kernel may have set it
-            saved_target = target.replace(str(self._root.parent), SAVED_ROOT)
+            saved_target = _replace_folder(target, {str(self._root.parent): SAVED_ROOT, str(here): SAVED_HERE})
             name = SavedName(os.path.relpath(path, self._root), mode, time_ns, saved_target)
             if stat.S_ISREG(mode):
                 is_tracked = self.sees_all_syncs or inode in self._files
@@ -181,7 +182,7 @@ class Folder:
             saved.append(name)
         return saved
 
-    def restore(self, saved: Sequence[SavedName]) -> None:
+    def restore(self, saved: Sequence[SavedName], here: Path) -> None:
         """Replace the contents with a result of `save`, which is then durable. Call it before the first start."""
         paths = {f"{self._root}/{name.path}": name for name in saved}
         files = {
@@ -189,8 +190,9 @@ class Folder:
             for name in saved
             if name.first_path == name.path
         }
+        folders = {SAVED_ROOT: str(self._root.parent), SAVED_HERE: str(here)}
         self._names = {
-            path: (name.mode, files.get(name.first_path), name.target.replace(SAVED_ROOT, str(self._root.parent)))
+            path: (name.mode, files.get(name.first_path), _replace_folder(name.target, folders))
             for path, name in paths.items()
         }
         shutil.rmtree(self._root)
@@ -409,6 +411,14 @@ class Folder:
     def _has_unknown_file(self, names: _Names) -> bool:
         known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self.sees_all_syncs else {stat.S_IFDIR}
         return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
+
+
+def _replace_folder(path: str, replacements: dict[str, str]) -> str:
+    """Return the path with the replacement for the first of these folders that contains it."""
+    for folder, replacement in replacements.items():
+        if f"{path}/".startswith(f"{folder}/"):
+            return replacement + path.removeprefix(folder)
+    return path
 
 
 def _paths_of(file: _File, names: _Names) -> list[str]:

@@ -129,7 +129,8 @@ class _Preparation:
             return
         run.end_processes()
         now_ns = EPOCH_NS + self.wall_shift_ns + kernel.now
-        self.folders = {node: run.machines[node].folder.save(now_ns) for node in run.records if node in run.machines}
+        nodes = [node for node in run.records if node in run.machines]
+        self.folders = {node: run.machines[node].folder.save(now_ns, run.cluster.here) for node in nodes}
         _require_portable(self.folders, os.fsencode(run.root))
         kernel.stop()
 

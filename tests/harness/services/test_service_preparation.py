@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from random import Random
 
 import pytest
 from service_runs import SECOND, results
@@ -18,7 +19,9 @@ from upheld.harness.campaigns.executors import MEMORY_MAX, Job
 from upheld.harness.campaigns.executors.remote import Host, Session, loads, pack
 from upheld.harness.campaigns.options import Options
 from upheld.harness.plan import PREPARED_FOLDERS, Phases, PlannedOperation, read_plan
+from upheld.harness.randomness import SeededRng
 from upheld.harness.services import stub
+from upheld.harness.services.folders import Folder
 from upheld.harness.styles.calibration import known_calibrations
 from upheld.histories.errors import NondeterministicRun
 
@@ -198,6 +201,21 @@ def test_a_saved_run_has_the_programs_of_the_preparation(tmp_path):
         cluster.finish()
         [saved] = cluster.save(tmp_path).glob("plan.json")
     assert os.path.realpath("/bin/mkdir") in read_plan(saved).python.versions
+
+
+@pytest.mark.linux("uses the folders of services")
+def test_saved_links_follow_the_run_and_the_description(tmp_path):
+    def create(run):
+        (tmp_path / run).mkdir()
+        return Folder(tmp_path / run / "n1", SeededRng(Random(0)), disk_revision=2, keeps_times=True)
+
+    old, new = create("old"), create("new")
+    (old.path / "own").symlink_to(old.path / "data")
+    (old.path / "config").symlink_to("/project/config")
+    (old.path / "other").symlink_to("/projects/config")
+    new.restore(old.save(0, Path("/project")), Path("/moved"))
+    targets = [str((new.path / name).readlink()) for name in ("own", "config", "other")]
+    assert targets == [str(new.path / "data"), "/moved/config", "/projects/config"]
 
 
 def test_the_option_must_be_a_boolean():
