@@ -28,7 +28,7 @@ PROTECTIONS: Final = {1: 4, 2: 2, 4: 1}
 """The `PROT_` bit for each flag of a segment: executable, writable and readable."""
 
 READ_AND_WRITE: Final = 3
-"""The protection for each flag of a segment."""
+"""The `PROT_` bits that every stack has."""
 
 
 def parse_shebang(header: bytes) -> list[str]:
