@@ -10,6 +10,7 @@ default faults. Bugs of syncing get disk faults too, and so does `correct-disks`
 The stores etcd, redis, dqlite, nats and sentinel are real servers with published failures, and keep their own faults.
 You supply the programs of the last four. Each case takes the first one that has the right version, from the PATH or
 else from the folders of --programs. If there is none, the error says how to get it.
+The store shop is the example on PostgreSQL, and needs what `tox -e postgres` installs.
 
 result  found, missed (the command passed), capped, or undecided. For a correct store: passed or FALSE ALARM.
 run     The run in which the first failure was announced, or `extra` for a probe, calibration or rounds.
@@ -205,6 +206,13 @@ STORES = {
         bugs=["lost-write"],
         has_own_faults=True,
         releases={"lost-write": Release("redis-server", "", "install Debian's package redis-server")},
+    ),
+    "shop": Store(
+        "examples/postgres/shop_service.py",
+        bugs=["lost-update", "double-charge"],
+        service="CORRECTED",
+        services={"lost-update": "LOST_UPDATE", "double-charge": "DOUBLE_CHARGE"},
+        has_own_faults=True,
     ),
 }
 

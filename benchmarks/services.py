@@ -5,6 +5,7 @@ It needs aiohttp. The baseline makes the same requests over real loopback socket
 With `--imports numpy`, it instead compares the CPU time of `upheld run` on a small service with and without that import.
 With `--other ENV/bin/python`, it compares that time with another installed release, for that service and for aiohttp.
 With `--redis`, it compares the CPU time of a run of one Redis with that of the small service.
+With `--shop`, it compares a run of the shop on PostgreSQL with one of Redis. That needs psycopg and SQLAlchemy.
 """
 
 from __future__ import annotations
@@ -37,6 +38,7 @@ CHECKOUT = Path(__file__).parent.parent
 SMALL_SERVICE = CHECKOUT / "benchmarks/lib/synced_kv.py"
 SMALL_SERVER = CHECKOUT / "examples/servers/kv.py"
 REDIS_SERVICE = CHECKOUT / "examples/executables/redis_service.py"
+SHOP_SERVICE = CHECKOUT / "examples/postgres/shop_service.py"
 SHARDED_SERVICE = CHECKOUT / "tests/services/cases/aiohttp_shards.py"
 
 
@@ -166,6 +168,15 @@ def compare_redis(seeds: int) -> None:
         print(f"kv.py with nodes={nodes}: {cpu_s:.2f} CPU s; Redis takes {redis_s / cpu_s:.2f} times as much")
 
 
+def compare_shop(seeds: int) -> None:
+    """Alternate between the services, so that they share the load of the machine."""
+    cases = [(f"{REDIS_SERVICE}:ALWAYS", 1), (f"{SHOP_SERVICE}:CORRECTED", 2)]
+    rounds = [[run_cpu_s(origin, nodes, seed) for origin, nodes in cases] for seed in range(seeds)]
+    redis_s, shop_s = map(statistics.mean, zip(*rounds, strict=True))
+    print(f"one Redis: {redis_s:.2f} CPU s for a run")
+    print(f"the shop: {shop_s:.2f} CPU s, {shop_s / redis_s:.2f} times as much")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, nargs="+", default=[6, 60], help="virtual time of a run")
@@ -175,7 +186,11 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=100, help="runs of a command, with --imports or --other")
     parser.add_argument("--repeats", type=int, default=3, help="commands for each median, with --imports or --other")
     parser.add_argument("--redis", action="store_true", help="compare the runs of Redis and kv.py, for --seeds")
+    parser.add_argument("--shop", action="store_true", help="compare the runs of the shop and Redis, for --seeds")
     options = parser.parse_args()
+    if options.shop:
+        compare_shop(options.seeds)
+        return
     if options.redis:
         compare_redis(options.seeds)
         return
