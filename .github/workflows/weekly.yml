@@ -35,6 +35,7 @@ jobs:
           - mbt
           - mechanical
           - models
+          - postgres
           - races
           - replication
           - services
@@ -45,7 +46,7 @@ jobs:
           - zoo
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    # browser, executables, live and windows install Debian's packages as root, and live also creates network namespaces.
+    # browser, executables, live, postgres and windows install Debian's packages as root, and live also creates network namespaces.
     # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
       image: rust:1-bookworm

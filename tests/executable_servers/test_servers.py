@@ -1,13 +1,11 @@
 """Redis, and small stores on several runtimes, get their known verdicts, and their failures repeat exactly."""
 
-import json
 import shutil
 import subprocess
-import sys
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from server_commands import assert_repeats, command, run
 
 from upheld import generate_plan, run_plan
 from upheld.harness.campaigns.determinism import load_system
@@ -22,8 +20,6 @@ STORES = ("TOKIO", "NODE", "JVM", "ZMQ")
 STORE_RUNS = 6
 REDIS_RUNS = 100
 SENTINEL_RUNS = 6
-PROCESSES = 4
-REPEATS = 5
 
 pytestmark = [pytest.mark.long, pytest.mark.linux("runs simulated services")]
 
@@ -49,33 +45,6 @@ def built(tmp_path_factory):
 def project(built, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(built, tmp_path / "project"))
     monkeypatch.delenv("UPHELD_STORE", raising=False)
-
-
-def command(*arguments, status, module="upheld"):
-    """Run a command in a new process, with its default budgets, and assert its exit status."""
-    words = [sys.executable, "-m", module, *map(str, arguments)]
-    done = subprocess.run(words, capture_output=True, text=True, check=False)
-    assert done.returncode == status, done.stdout + done.stderr
-    return done
-
-
-def run(service, *options, status):
-    """Return the result for the claim of a service."""
-    return json.loads(command("run", service, "--json", *options, status=status).stdout)["claims"][0]
-
-
-def assert_repeats(service, plan, digest):
-    """Assert that a plan has the same trace and system calls in several processes and folders."""
-
-    def repeat(number):
-        copy = shutil.copytree(".", Path.cwd().with_name("copy" * (number + 1)))
-        words = [sys.executable, HERE / "repeat.py", copy / service, plan, str(REPEATS)]
-        return subprocess.check_output(words, text=True).split()
-
-    with ThreadPoolExecutor(PROCESSES) as pool:  # together they keep the processors busy
-        lines = [line for each in pool.map(repeat, range(PROCESSES)) for line in each]
-    assert lines == lines[:1] * PROCESSES * REPEATS
-    assert lines[0].startswith(digest)
 
 
 @pytest.mark.parametrize("service", ["redis_service.py:EVERYSEC", *(f"stores.py:{each}_NO_SYNC" for each in STORES)])
