@@ -1,6 +1,7 @@
 """A PostgreSQL primary on n1, and a streaming standby on n2, without failover.
 
-A standby rejects writes, and its reads can be stale. That is documented behavior, not a bug.
+The standby rejects writes. Its reads can be stale, and with synchronous replication it can show a write before the
+primary does. Neither is a bug, because PostgreSQL does not promise that the two agree at each moment.
 """
 
 from postgres_service import BIN, KV_OPTIONS, START, ask
