@@ -388,6 +388,12 @@ void linux_mremap(void) {
     FAILS(mmap(0, 1L << 60, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), ENOMEM);
 }
 
+void linux_times_of_a_removed_file(void) {
+    int removed = open("removed", O_RDWR | O_CREAT, 0600);
+    CHECK(!unlink("removed") && !futimens(removed, (struct timespec[]){{5}, {7}}));
+    CHECK(!fstat(removed, &status) && status.st_mtim.tv_sec == 7);
+}
+
 void linux_file_status(void) {
     struct statx extended;
     struct statvfs disk = {.f_flag = ST_RDONLY};

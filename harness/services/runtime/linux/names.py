@@ -165,14 +165,16 @@ def _chown(directory: int, address: int, user: int, group: int, flags: int) -> N
 def _set_times(directory: int, address: int, times: int, flags: int) -> None:
     """Set the modification time, which `stat` reports as all three times."""
     check_flags(flags, AT_SYMLINK_NOFOLLOW)
+    file: int | str
     if not address:
-        path = require_own("changing the times of", path_of(lookup_file(directory).descriptor))
+        file = lookup_file(directory).descriptor  # it may have no name
+        require_own("changing the times of", path_of(file))
     else:
-        path = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
+        file = _read_existing("changing the times of", directory, address, follows=not flags & AT_SYMLINK_NOFOLLOW)
     seconds, nanoseconds = PROCESS.unpack("16xqq", times) if times else (0, UTIME_NOW)
     if nanoseconds != UTIME_OMIT:
         time_ns = wall_ns() if nanoseconds == UTIME_NOW else seconds * 10**9 + nanoseconds
-        os.utime(path, ns=(time_ns, time_ns), follow_symlinks=False)
+        os.utime(file, ns=(time_ns, time_ns), follow_symlinks=isinstance(file, int))
 
 
 @system_call("utime")
