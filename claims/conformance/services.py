@@ -66,7 +66,8 @@ def build_for_service(
     assert isinstance(service, Service)
     if suite.name not in SERVICE_SUITES:
         raise UsageError(f"the suite {suite.name} takes no Service; those that do are {', '.join(SERVICE_SUITES)}")
-    _reject(service, "targets", "never_crash", "initial", why="it uses and crashes every node, and keys start absent")
+    _reject(service, "targets", "never_crash", "infrastructure", why="it uses and crashes every node")
+    _reject(service, "initial", why="its keys start absent")
     _reject(implementation, "client", "operator", "services", "mutants", "masks", why="they are for simulated nodes")
     if "membership" in implementation.features:
         raise UsageError('the nodes of a service are fixed; remove "membership" from `features`')

@@ -27,7 +27,7 @@ def load_described(source: str) -> tuple[Service, ClusterDescription]:
     cluster = cluster_of(service) if isinstance(service, Service) else None
     if cluster is None:
         raise UsageError(f"{source} has no command line; describe it with Service.from_command (docs/services.md)")
-    for option in ("targets", "never_crash", "workload"):
+    for option in ("targets", "never_crash", "infrastructure", "workload"):
         if getattr(service, option):
             raise UsageError(f"{source}: only the simulator supports `{option}`; remove it to test real servers")
     if service.model is None:
