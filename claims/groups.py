@@ -17,6 +17,7 @@ from ..harness.modules import names_service
 from ..harness.plan import Plan, read_plan
 from ..harness.platform_support import Feature, require_platform
 from ..harness.simulator.checks import check_definition
+from ..harness.simulator.run import Run
 from ..harness.system import System
 from ..usercode.blame import blaming
 from .claim import Claim, Examination, Trials
@@ -25,6 +26,7 @@ from .conformance.suite import SuiteClaim, needed_notes, needs_requests
 from .digests import PACKAGE_PATH
 from .registry import Module, Registry, load
 from .services.localhost import require_declared_addresses
+from .services.properties import require_working_queries
 from .stored_kills import vagueness
 
 CORPUS: Final = PACKAGE_PATH / "histories" / "corpus"
@@ -80,11 +82,17 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         fences=options.fences,
         first_seed=options.seed,
         returns_histories=options.histories is not None,
-        validate_run=None if options.accepts("localhost") else require_declared_addresses,
+        validate_run=partial(_validate_service_run, accepts_localhost=options.accepts("localhost")),
         store=options.store.root if options.store else None,
         records_lines=records_lines and not names_service(origin) and bool(user_sources(origin)),
         **setup,
     )
+
+
+def _validate_service_run(group: RunGroup, run: Run, *, accepts_localhost: bool) -> None:
+    if not accepts_localhost:
+        require_declared_addresses(group, run)
+    require_working_queries(group, run)
 
 
 def _choose_forbidden_exceptions(module: Module, claims: Sequence[str], options: Options) -> ForbiddenExceptions:

@@ -249,7 +249,7 @@ class Phases(msgspec.Struct, frozen=True):
         heal_ns: The end of the fault phase, when all faults end and crashed nodes restart.
         quiet_ns: The start of the quiet phase, when clients stop invoking operations.
         final_ns: The start of the final reads.
-        end_ns: The latest end of the run.
+        end_ns: The latest end of the run, except for the calls of a service's `always` and `eventually`.
     """
 
     heal_ns: int = 0

@@ -26,6 +26,9 @@ SERVICE_KINDS: Final = (OUTPUT, FRAMING, UNSYNCED, INTERRUPTED, RESET, PROTOBUF)
 """The note kinds of a service: a printed line, TCP data that arrives split or joined, what a power loss undid, the
 change to a file that triggered a crash, a connection that the network reset, and the text of a gRPC message."""
 
+PROPERTY: Final = "upheld.property"
+"""The note kind for the result of a function in a service's `always` or `eventually`."""
+
 CALL_CHECKSUM: Final = "calls"
 """A diagnostic of a run with a full trace. The facts are the number of an executable's system calls, and their checksum."""
 
@@ -58,6 +61,7 @@ FACTS: Final[Mapping[str, tuple[str, ...]]] = {
     INTERRUPTED: ("change",),
     RESET: ("peer", "connection"),
     PROTOBUF: ("frame", "method", "body_crc32", "text"),
+    PROPERTY: ("location", "option", "name", "outcome", "message", "cited"),
     # programs
     "misbehaved": ("how", "what"),
     # consensus

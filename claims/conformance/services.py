@@ -12,7 +12,7 @@ from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
-from ...harness.services.definition import DEFAULT_FAULTS, Service
+from ...harness.services.definition import DEFAULT_FAULTS, Service, refuse_properties
 from ...harness.services.nodes import ServiceClient
 from ...harness.services.plans.faults import POWER_LOSS, ROT, fault_kinds
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
@@ -66,6 +66,7 @@ def build_for_service(
     assert isinstance(service, Service)
     if suite.name not in SERVICE_SUITES:
         raise UsageError(f"the suite {suite.name} takes no Service; those that do are {', '.join(SERVICE_SUITES)}")
+    refuse_properties(service, "a suite")
     _reject(service, "targets", "never_crash", "infrastructure", why="it uses and crashes every node")
     _reject(service, "initial", why="its keys start absent")
     _reject(implementation, "client", "operator", "services", "mutants", "masks", why="they are for simulated nodes")

@@ -13,6 +13,7 @@ from typing import Any, Final
 from ...harness.modules import names_built_in, origin_of_file
 from ...harness.plan import Fences, Plan
 from ...harness.randomness import SeededRng, stream
+from ...harness.services.definition import refuse_properties
 from ...harness.simulator.checks import check_definition, check_generated
 from ...harness.swarm import generate_plan
 from ...harness.system import System, Variant
@@ -93,7 +94,9 @@ def empty_plan(
     system = found.system
     check_definition(system, variant)
     implementation = system.variant(variant, mutants)
-    if implementation.host is not None and planner_of(system) is None:
+    if planner := planner_of(system):
+        refuse_properties(planner.service, "a script")
+    elif implementation.host is not None:
         raise UsageError(
             f"the nodes of {system.name} are processes, and a script can drive only Python node classes and "
             "services; pass a service without a suite, and test a program with `upheld conform --bin`"

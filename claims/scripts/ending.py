@@ -19,9 +19,8 @@ from ...checkers.convergence.quiescence import DECLARED
 from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
-from ...harness.services.definition import DEADLINE_FACTOR
+from ...harness.services.definition import DEADLINE_FACTOR, RECOVERY_BOUND
 from ...harness.services.nodes import FINAL_WRITER
-from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS
 from ...harness.system import System

@@ -18,7 +18,7 @@ from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import QUIET_SCALES, Service
+from ...harness.services.definition import QUIET_SCALES, Service, numbers_calls, properties_of
 from ...harness.services.diagnostics import (
     ASSERTION_VANISHED,
     HEARD_PEER,
@@ -46,6 +46,7 @@ from ...specs.workloads.locks import LockWorkload
 from ..sessions import account_for_ended_sessions
 from .damage import damaged_nodes, excuse_if_damaged
 from .exceptions import find_violation
+from .properties import check_properties, with_new_numbers
 from .recovery import (
     RECOVERY_ADVICE,
     check_calls_finish,
@@ -95,17 +96,21 @@ class ServiceChecker:
         if crash_loop:
             reason = "a node keeps crashing, but the run ended before the deadline"
             return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
+        observed = check_properties(self.service, evidence, fields)
+        if isinstance(observed, Refuted):
+            return observed
         may_block = isinstance(self.workload, LockWorkload | ContainerWorkload | None)
         if (hang := check_calls_finish(self.service, evidence, may_block=may_block)) is not None:
             return excuse_if_damaged(hang, evidence)
         # A failed final read leaves convergence undecided, but may show that the service has not recovered.
         unrecovered = self._check_final_phase(before_probes, probes, fields)
         if unrecovered is not None:
+            unrecovered = with_new_numbers(unrecovered, evidence) if numbers_calls(self.service) else unrecovered
             return excuse_if_damaged(unless_unsent(unrecovered, evidence), evidence)
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             is_unread = self._must_converge and _has_unread_damage(before_probes)
             return excuse_if_damaged(verdict, evidence) if is_unread else verdict
-        return self._unless_untested(verdict, evidence)
+        return self._unless_untested(verdict, evidence) if observed is None else observed
 
     @property
     def _must_converge(self) -> bool:
@@ -113,6 +118,8 @@ class ServiceChecker:
 
     def count_at_risk(self, evidence: Evidence) -> int:
         """Return the number of writes that succeeded before the faults ended. Without a model, any call may be one."""
+        if self.service.perform is None:
+            return 1
         writes = None if self.workload is None else self.workload.write_actions or self.workload.actions
         early = _split_at(evidence.history, "heal")[0]
         if count := sum(each.outcome is Kind.OK and (writes is None or each.action in writes) for each in early):
@@ -125,13 +132,15 @@ class ServiceChecker:
     def _check_history(self, evidence: Evidence, probes: Sequence[Operation], whole: History) -> Verdict:
         """Check a run, given the two results of `split_probes` and its whole history."""
         history = evidence.history
-        if not history.operations:
+        if not history.operations and self.service.perform:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
         if not self.service.time_scale:
             entries += _measured_scale(evidence)
         if self.question is None or self.workload is None:
-            return add_entries(Upheld(checker="invariant", operations=len(history.operations)), entries)
+            checker = "properties" if properties_of(self.service) else "invariant"
+            entries += _unmodeled(self.service)
+            return add_entries(Upheld(checker=checker, operations=len(history.operations)), entries)
         if not probes:
             entries += _failed_writes(history, self.workload)
 
@@ -256,6 +265,13 @@ def _measured_scale(evidence: Evidence) -> Iterator[CoverageEntry]:
     if deadline := recovery_deadline(evidence):
         scale_s = deadline.period_ns / QUIET_SCALES / SECOND
         name = f"faults were sized for timeouts of up to {scale_s:.3g} s; if yours are longer, set `time_scale`"
+        yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
+
+
+def _unmodeled(service: Service) -> Iterator[CoverageEntry]:
+    """Yield a caveat for a store that has lost its default model by getting `always` or `eventually`."""
+    if properties_of(service) and {"get", "put"} <= set(service.actions):
+        name = 'no model checked the results; to check them too, set `model="kv"`'
         yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
 
 

@@ -14,7 +14,7 @@ from ...harness.campaigns.features import RuleFeature
 from ...harness.clients.client import with_initial_value
 from ...harness.clients.evidence_rules import Rule, rules_for
 from ...harness.modules import import_plugin, resolve_model, split_origin
-from ...harness.services.definition import Service, cluster_of
+from ...harness.services.definition import DEFAULT_ACTION, Service, cluster_of, properties_of
 from ...harness.services.plans.faults import fault_kinds
 from ...harness.services.plans.planner import WORKLOAD, Planner
 from ...harness.traits import SERVICE_TRAITS, TRAITS_ATTRIBUTE
@@ -30,6 +30,7 @@ from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
 from .checker import ServiceChecker
 from .finding import service_names
+from .properties import EVIDENCE_RULES
 from .splits import hints_for
 
 STEPS_MAX: Final = 200_000
@@ -57,7 +58,8 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
     profile = ",".join(service.faults) or "calm"
     fault_kinds(service, profile)
     if service.model is None:
-        model, actions, level = None, frozenset(service.actions), "invariant"
+        model, actions = None, frozenset(service.actions if service.perform else [DEFAULT_ACTION])
+        level = "properties" if properties_of(service) else "invariant"
         checker, properties, has_final_writes = ServiceChecker(service), [], False
     elif isinstance(service.model, str) and service.model in SET_CHECKERS:
         level = service.model
@@ -82,7 +84,7 @@ def _build(service: Service, name: str, origin: str) -> dict[str, object]:
         statement=_statement(service, properties),
         by=Trials(checker, system=name, workload=WORKLOAD, faults=profile, hints=hints_for(service)),
         antecedent=checker.count_at_risk,
-        features=_features_of(checker.workload),
+        features=(*_features_of(checker.workload), *(EVIDENCE_RULES if properties_of(service) else ())),
         variants=("reference",),
     )
     planner = Planner(
@@ -141,6 +143,7 @@ def _meets(rule: Rule, evidence: Evidence) -> bool | None:
 
 
 def _statement(service: Service, properties: list[str]) -> str:
+    properties = [*properties, *(f"`{each.name}` {each.option} holds" for each in properties_of(service))]
     if service.invariant:
         properties = [*properties, "its invariant holds" if properties else "the service's invariant holds"]
     properties = [*properties, "no assertion fails"]

@@ -20,7 +20,7 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import DEADLINE_FACTOR, Service, kills_clients, must_finish
+from ...harness.services.definition import DEADLINE_FACTOR, RECOVERY_BOUND, Service, kills_clients, must_finish
 from ...harness.services.diagnostics import (
     NO_ANSWER,
     client_state,
@@ -29,7 +29,6 @@ from ...harness.services.diagnostics import (
     is_unanswered,
     machine_of,
 )
-from ...harness.services.plans.measurement import RECOVERY_BOUND
 from ...harness.services.startup import NOT_READY
 from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind, Operation

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
@@ -25,7 +25,7 @@ class Feature:
     """
 
     name: str
-    uses: Callable[[Evidence], int | None]
+    uses: Callable[[Evidence], int | Mapping[str, int] | None]
     reason: str
     remedy: str
     notes: tuple[str, ...] = ()
@@ -35,7 +35,8 @@ class Feature:
 class RuleFeature(Feature):
     """A rule for the evidence of a service's clients. Several may share a name.
 
-    It is required only if some run could have met it, and reported only if none did.
+    It is required only if some run could have met it, and reported only if none did. If only the runs reveal what it
+    is about, such as the patterns that a function searches for, `uses` returns a count for each of these subjects.
 
     Attributes:
         is_essential: Whether the user cannot accept a pass without it.
@@ -53,14 +54,25 @@ def select_features(features: Iterable[Feature], uses: Mapping[str, int]) -> lis
     """Return the features that a verdict accounts for, given the sum of `count_uses`. Each name occurs once."""
     selected: dict[str, Feature] = {}
     for each in features:
-        if not isinstance(each, RuleFeature) or uses.get(key_of(each)) == 0:
+        if not isinstance(each, RuleFeature):
             selected.setdefault(each.name, each)
+            continue
+        for key, count in sorted(uses.items()):
+            if not count and (key == each.reason or key.startswith(f"{each.reason}: ")):
+                selected.setdefault(each.name, replace(each, reason=key))
     return list(selected.values())
 
 
 def count_uses(features: Iterable[Feature], evidence: Evidence) -> dict[str, int]:
     """Return how often each feature worked in a run. A feature is absent if the run does not show this."""
-    return {key_of(each): int(count) for each in features if (count := each.uses(evidence)) is not None}
+    counts: dict[str, int] = {}
+    for each in features:
+        uses = each.uses(evidence)
+        if isinstance(uses, Mapping):
+            counts |= {f"{key_of(each)}: {subject}": count for subject, count in uses.items()}
+        elif uses is not None:
+            counts[key_of(each)] = int(uses)
+    return counts
 
 
 def count_successes(history: History) -> dict[str, int]:

@@ -242,10 +242,11 @@ class Reproduction:
             original: The generated plan. The failing plan may be an extended version of it.
         """
         plan, needs_heal = failure.plan, depends_on_heal(self.prop, failure.run.evidence)
+        needs_final_reads = needs_heal and failure.at_ns >= plan.phases.final_ns and not failure.is_about_property
         preconditions = Preconditions(
             sizes=frozenset({plan.nodes}) if self.prop.nodes else allowed_sizes(self.group.system.sizes, plan),
             recovery_ns=recovery_ns(original) if needs_heal else (0, 0),
-            reads_all=needs_heal and failure.at_ns >= plan.phases.final_ns and reads_all(plan),
+            reads_all=needs_final_reads and reads_all(plan),
             keeps_majority=keeps_majority(plan),
             pinned_phases=find_pinned_phases(plan) if self.group.system.clients_pinned else frozenset(),
             crash_limits=kept_crash_limits(failure.run, self.group.system),

@@ -18,7 +18,7 @@ from ..commands.placeholders import with_here
 from ..commands.server import Server
 from ..programs.go.build import build_ordinary
 from ..programs.go.package import GoPackage
-from ..services.definition import Service, cluster_of
+from ..services.definition import Service, cluster_of, refuse_properties
 
 
 def load_described(source: str) -> tuple[Service, ClusterDescription]:
@@ -27,6 +27,7 @@ def load_described(source: str) -> tuple[Service, ClusterDescription]:
     cluster = cluster_of(service) if isinstance(service, Service) else None
     if cluster is None:
         raise UsageError(f"{source} has no command line; describe it with Service.from_command (docs/services.md)")
+    refuse_properties(service, f"{source}: a test of real servers")
     for option in ("targets", "never_crash", "infrastructure", "workload"):
         if getattr(service, option):
             raise UsageError(f"{source}: only the simulator supports `{option}`; remove it to test real servers")

@@ -8,7 +8,7 @@ import shutil
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
@@ -23,9 +23,11 @@ from ..programs.child import on_one_processor
 from ..randomness import SeededRng
 from ..temporary_space import require_temporary_space
 from .damage import DAMAGED
-from .definition import Service, cluster_of
+from .definition import Service, UserProperty, cluster_of
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
+from .observed import PrintedLine
+from .observer import Observer
 from .prepared_folders import PreparedFolders
 from .processes import ForkServer
 from .programs import Programs
@@ -68,6 +70,7 @@ class ServiceHost:
         programs: The programs that those commands run.
         packages: The installed top-level packages that the warm-up imported.
         rot_files: The service's `rot_files`.
+        properties: The functions of its `always` and `eventually`.
         reports_all_errors: Always true: each exception of the user's code arrives as a `ReportedError`.
     """
 
@@ -81,6 +84,7 @@ class ServiceHost:
     programs: Programs = field(default_factory=Programs)
     packages: set[str] = field(default_factory=set)
     rot_files: Collection[str] = ("*",)
+    properties: Sequence[UserProperty] = ()
     reports_all_errors: ClassVar[bool] = True
 
     def node(self, context: Context) -> ServiceNode:
@@ -89,6 +93,9 @@ class ServiceHost:
 
     def admin(self, context: Context) -> Admin:
         return Admin(context, current_run)
+
+    def observer(self, context: Context) -> Observer:
+        return Observer(context, current_run, self.properties)
 
     def client(self, context: Context) -> ServiceClient:
         client = SuiteClient if self.is_strict else ServiceClient
@@ -147,12 +154,17 @@ class ServiceHost:
         return self, python.hash_seed, python.extended_sharing, python.polled_warm_up
 
     def _new_run(self, server: ForkServer, plan: Plan, root: Path, prepared: PreparedFolders | None) -> ServiceRun:
+        # A probe has no recovery phase, so the functions need not hold at its end.
+        is_observed = self.properties and plan.phases.quiet_ns > plan.phases.heal_ns
+        output = list[PrintedLine]() if is_observed else None
         service = self.described
         if service is None or (cluster := cluster_of(service)) is None:
-            return ServiceRun(self.reference, server, plan, root)
+            return ServiceRun(self.reference, server, plan, root, output=output)
         layout = Layout(cluster, service.addresses, plan.node_ids)
         records = self.programs.describe_nodes(service, cluster, layout)
-        return CommandRun(self.reference, server, plan, root, prepared, cluster=cluster, layout=layout, records=records)
+        return CommandRun(
+            self.reference, server, plan, root, prepared, output, cluster=cluster, layout=layout, records=records
+        )
 
     @contextmanager
     def _server(self, python: Interpreter) -> Iterator[ForkServer]:

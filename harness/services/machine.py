@@ -13,11 +13,16 @@ OUTPUT_SUFFIX: Final = ".output"
 ADMIN: Final = "admin"
 """The machine that forms a cluster which commands start."""
 
+OBSERVER: Final = "observer"
+"""The machine that calls `always` and `eventually`."""
+
 
 def address_of(name: str) -> str:
     """Return the IPv4 address of a node such as `n1`, or of a client such as `c0`."""
     if name == ADMIN:
         return "10.0.2.1"
+    if name == OBSERVER:
+        return "10.0.2.2"
     return f"10.0.0.{name[1:]}" if name.startswith("n") else f"10.0.1.{int(name[1:]) + 1}"
 
 

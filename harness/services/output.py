@@ -1,4 +1,4 @@
-"""Copies what a machine has printed into a full trace, line by line, and quotes it from there."""
+"""Records what a machine has printed, line by line, and quotes it from a full trace."""
 
 from __future__ import annotations
 
@@ -10,8 +10,10 @@ from typing import Final
 
 from ...histories.text import ERROR_WORDS
 from ...histories.trace import OUTPUT, Trace
+from ...impl.node import SECOND
 from ..simulator.kernel import Kernel
 from .machine import OUTPUT_SUFFIX
+from .observed import PrintedLine
 from .runtime.errors import scrub
 
 LINE_MAX: Final = 1_000
@@ -44,10 +46,14 @@ def quote_first_process(trace: Trace, node: str) -> list[str]:
 
 
 class OutputRecorder:
-    """Records the output of one process, whose machine has `folder`."""
+    """Records the output of one process, whose machine has `folder`.
 
-    def __init__(self, kernel: Kernel, folder: Path) -> None:
+    A full trace gets it within limits. `observed` gets all of it, because a verdict may depend on any line.
+    """
+
+    def __init__(self, kernel: Kernel, folder: Path, observed: list[PrintedLine] | None = None) -> None:
         self._kernel, self._folder = kernel, folder
+        self._observed = observed
         self._path = folder.parent.with_suffix(OUTPUT_SUFFIX)
         self._path.touch()
         self._unfinished, self._lines = b"", 0
@@ -55,13 +61,14 @@ class OutputRecorder:
     def collect(self, *, is_last: bool = False) -> None:
         """Record the new lines at the current time, and empty the file. The process must not be running."""
         if size := self._path.stat().st_size:
+            is_limited = self._observed is None
             with self._path.open("rb") as file:
-                data = self._unfinished + file.read(READ_BYTES_MAX)
+                data = self._unfinished + file.read(READ_BYTES_MAX if is_limited else size)
             os.truncate(self._path, 0)
-            if size > READ_BYTES_MAX:
+            if is_limited and size > READ_BYTES_MAX:
                 data += f"\n({size - READ_BYTES_MAX:,} bytes of output were not recorded)\n".encode()
             *lines, rest = data.split(b"\n")
-            self._unfinished = rest[: 8 * LINE_MAX]
+            self._unfinished = rest[: 8 * LINE_MAX] if is_limited else rest
             for line in lines:
                 self._record(line)
         if is_last and self._unfinished:
@@ -71,9 +78,16 @@ class OutputRecorder:
     def _record(self, line: bytes) -> None:
         self._lines += 1
         name = self._folder.name
+        if self._observed is not None:
+            self._observed.append(PrintedLine(self._kernel.now / SECOND, name, self._decode(line)))
+        if not self._kernel.full:
+            return
         if self._lines <= LINES_MAX:
-            text = COLOR.sub("", line.decode(errors="backslashreplace")).rstrip()
-            text = scrub(text).replace(str(self._folder), f"/{name}")
+            text = self._decode(line)
             self._kernel.transport(name, OUTPUT, text[:LINE_MAX] + "…" * (len(text) > LINE_MAX))
         elif self._lines == LINES_MAX + 1:
             self._kernel.transport(name, OUTPUT, f"(output after {LINES_MAX:,} lines was not recorded)")
+
+    def _decode(self, line: bytes) -> str:
+        text = COLOR.sub("", line.decode(errors="backslashreplace")).rstrip()
+        return scrub(text).replace(str(self._folder), f"/{self._folder.name}")

@@ -18,7 +18,7 @@ from ...checkers.runs.unread import call_of
 from ...checkers.verdict import Refuted
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
-from ...histories.trace import EARLY_DEADLINE, Note
+from ...histories.trace import EARLY_DEADLINE, PROPERTY, Note
 from ...histories.values import identity
 from ...impl.node import SECOND
 from ...specs.workloads.cell_calls import READS
@@ -199,6 +199,11 @@ class Failure:
     def plan(self) -> Plan:
         return self.run.plan
 
+    @property
+    def is_about_property(self) -> bool:
+        """Whether a service's `always` or `eventually` has revealed it, so that no call needs to."""
+        return any(note.facts[0] == self.site for note in self.run.evidence.trace.of_kind(PROPERTY) if self.site)
+
     @cached_property
     def calls(self) -> list[Call]:
         """The operations of the run, in the order of their invocations."""
@@ -247,10 +252,13 @@ def anomaly_time_ns(verdict: Refuted, run: Run) -> int:
 
 
 def cited_site(verdict: Refuted) -> str:
-    """Return the type and location of the exception that a service's anomaly reports, or "" if there is none."""
+    """Return the type and location of the exception that a service's anomaly reports, or "" if there is none.
+
+    For `always` and `eventually`, it is the line at which the function failed.
+    """
     anomaly = verdict.anomaly
-    kind = "crash" if anomaly.kind == "keeps-crashing" else "raised"
-    return next((str(note.facts[0]) for note in anomaly.facts if note.kind == kind and note.facts), "")
+    kinds = {"crash"} if anomaly.kind == "keeps-crashing" else {"raised", PROPERTY}
+    return next((str(note.facts[0]) for note in anomaly.facts if note.kind in kinds and note.facts), "")
 
 
 def with_early_deadline(evidence: Evidence) -> Evidence:

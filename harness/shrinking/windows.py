@@ -86,7 +86,9 @@ def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterat
 def find_pivot(failure: Failure) -> Span | None:
     """Return the time of the last write that the counterexample reveals, or else of a read before its end, if any."""
     heal_ns = failure.plan.phases.heal_ns
-    earlier = [each for each in failure.select_calls("counterexample")[:-1] if each.planned.at_ns < heal_ns]
+    needed = failure.select_calls("counterexample")
+    causes = needed if failure.is_about_property else needed[:-1]
+    earlier = [each for each in causes if each.planned.at_ns < heal_ns]
     writes = [each for each in earlier if each.planned.action not in READS]
     candidates = writes or earlier
     return candidates[-1].span if candidates else None

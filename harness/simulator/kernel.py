@@ -90,6 +90,7 @@ class Kernel:
         self.observers: Mapping[str, Callable[[str, tuple[Any, ...]], None]] = {}
         self.why_not_ready = ""
         self.on_ready: list[Callable[[], None]] = []
+        self.before_end: Callable[[], None] | None = None  # called when the clients are done; it must stop the run
         self.acknowledged: set[int] = set()
         self.probe: Probe | None = None
         self.fired: Counter[str] = Counter()

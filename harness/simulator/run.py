@@ -58,6 +58,7 @@ class Simulation:
             network.join(ServiceIncarnation(network, address, factory))
         front = Front(network) if kernel.plan.front == "one" else None
         self._front = front
+        self._is_ending = False
         self._script_sessions: dict[int, ClientSession] = {}
         self._processes: dict[tuple[int, int], int] = {}
         operations_known = () if kernel.plan.script else kernel.plan.operations
@@ -129,7 +130,8 @@ class Simulation:
         self._stop_if_finished()
 
     def _end(self, _: None, __: None) -> None:
-        self._kernel.stop()
+        if not self._is_ending:
+            self._kernel.stop()
 
     def _stop_if_finished(self) -> None:
         """Stop the run if the final phase has begun and all clients are done, unless they still have probes to make."""
@@ -139,8 +141,11 @@ class Simulation:
             self._phase("probes", None)
             for session in self._sessions:
                 session.release_probes()
-        else:
+        elif self._kernel.before_end is None:
             self._kernel.stop()
+        elif not self._is_ending:
+            self._is_ending = True
+            self._kernel.before_end()
 
 
 @dataclass(frozen=True, kw_only=True)

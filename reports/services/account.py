@@ -15,9 +15,10 @@ from ...harness.faults import FAULTS
 from ...harness.plan import Plan
 from ...harness.services.debugging import format_time
 from ...harness.services.diagnostics import machine_of
+from ...harness.services.observer import PropertyResult
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, RESET, UNSYNCED, Trace
+from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, PROPERTY, RESET, UNSYNCED, Note, Trace
 from ...histories.values import to_json
 from ..faults import ShownFault
 from .payloads import escape_bytes
@@ -187,6 +188,8 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
             case kind, (str(change),) if kind == INTERRUPTED:
                 text = f"the crash came right after it {change}"
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+            case kind, facts if kind == PROPERTY:
+                yield position, _describe_property(note, facts)
             case "crash", (why,):
                 is_exit = why != "fault" and why not in FAULTS
                 text = f"crash: {why}" if is_exit else CRASH_TEXTS.get(str(note.fields.get("cause")), injected_crash)
@@ -195,6 +198,13 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
             case "restart", _:
                 entry = Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text="restarts", is_restart=True)
                 yield position, entry
+
+
+def _describe_property(note: Note, facts: Any) -> Entry:
+    result = PropertyResult(*facts)
+    text = f"{result.name}(run) -> {result.describe() or 'holds'}"
+    is_marked = result.outcome == "fails"
+    return Entry(time_ns=note.time, kind="operation", machine=note.node, text=text, is_marked=is_marked)
 
 
 def _traffic(trace: Trace) -> Ranked:

@@ -26,19 +26,26 @@ from ...randomness import SeededRng
 from ...simulator.run import Run
 from ...styles.calibration import Calibration, known_calibrations, measure_once
 from ...system import System
-from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, crashable_among, targets_among
+from ..definition import (
+    DEADLINE_FACTOR,
+    QUIET_SCALES,
+    RECOVERY_BOUND,
+    Service,
+    cluster_of,
+    crashable_among,
+    numbers_calls,
+    targets_among,
+)
 from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
 from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
 from ..prepared_folders import PreparedFolders
 from ..versions import versions_of
+from .clientless import ClientlessProbe
 from .polling import PolledRun
 from .preparation import prepare_folders
 from .probing import COMMAND_ADVICE, USUAL_ADVICE, Probe, ServiceTiming
 from .samples import can_repeat_freely, choose_samples
-
-RECOVERY_BOUND: Final = "recovery_bound_ns"
-"""The setting that holds the time from the heal to the recovery deadline, if the phases of the plan give too little."""
 
 PROBES_PER_RUN: Final = 3
 """The fault phase of a drawn plan has about as many events as this many probes."""
@@ -256,12 +263,14 @@ class Measurer:
         has_standard_workload = service.workload is None
         samples = choose_samples(partial(self._draw_operations, plan), model, shares_key=has_standard_workload)
         cluster = cluster_of(service)
-        return Probe(
+        new_probe = Probe if service.perform else ClientlessProbe
+        return new_probe(
             system=self.tested_system,
             host=self._host,
             plan=plan,
             samples=samples,
             renews_values=has_standard_workload and model is not None and can_repeat_freely(model, samples),
+            numbers_calls=numbers_calls(service),
             targets=targets_among(service, plan.node_ids),
             crashable=crashable_among(service, plan.node_ids),
             scale_ns=round((service.time_scale or 0) * SECOND),

@@ -280,8 +280,13 @@ def postpone_to_requests(
     return planned
 
 
-def draw_calls(actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int]) -> list[PlannedOperation]:
-    """Return the operations of a service without a model. The final phase tries each action on each node."""
+def draw_calls(
+    actions: frozenset[str], stage: Stage, rng: SeededRng, moments: Sequence[int], *, ends_at_success: bool = False
+) -> list[PlannedOperation]:
+    """Return the operations of a service without a model. The final phase tries each action on each node.
+
+    With `ends_at_success`, each of these ends at its first success, because `eventually` must wait for its effects.
+    """
 
     def draw(client: int, at_ns: int, action: str, node: str) -> PlannedOperation:
         return PlannedOperation(client, at_ns, action, rng.choice(SHARED_KEYS), rng.between(1, ARGUMENT_MAX), node)
@@ -289,7 +294,11 @@ def draw_calls(actions: frozenset[str], stage: Stage, rng: SeededRng, moments: S
     names = sorted(actions)
     starts = _draw_starts(stage, rng, moments)
     planned = [draw(client, at_ns, rng.choice(names), rng.choice(stage.nodes)) for at_ns, client in starts]
-    return planned + [draw(0, stage.final_ns, action, node) for action in names for node in _final_nodes(stage.nodes)]
+    if not ends_at_success:
+        return planned + [draw(0, stage.final_ns, *call) for call in product(names, _final_nodes(stage.nodes))]
+    for number, call in enumerate(product(names, stage.nodes), 1):
+        planned += [replace(draw(0, stage.final_ns, *call), attempt_of=number)] * FINAL_ATTEMPTS
+    return planned
 
 
 def plain_writes(workload: Workload) -> frozenset[str]:

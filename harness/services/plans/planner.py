@@ -24,16 +24,27 @@ from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...styles import CLASSIC_OUTAGES, TURNS
 from ...styles.calibration import Calibration
 from ...swarm import ROUNDS
-from ...system import Budget, Stage, System, Variant
+from ...system import Budget, NodeFactory, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import DEADLINE_FACTOR, QUIET_SCALES, Service, cluster_of, kills_clients, must_finish, targets_among
+from ..definition import (
+    DEADLINE_FACTOR,
+    QUIET_SCALES,
+    RECOVERY_BOUND,
+    Service,
+    cluster_of,
+    kills_clients,
+    must_finish,
+    numbers_calls,
+    properties_of,
+    targets_among,
+)
 from ..host import ServiceHost
-from ..machine import ADMIN
+from ..machine import ADMIN, OBSERVER
 from ..prepared_folders import PreparedFolders
 from ..programs import Programs
 from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
-from .measurement import RECOVERY_BOUND, Measurer
+from .measurement import Measurer
 from .opening import has_opening, prepare_for_opening, prepend_opening
 from .operations import (
     FIRST_PROBE_VALUE,
@@ -47,6 +58,7 @@ from .operations import (
 )
 from .probing import ServiceTiming
 from .rot import add_rot
+from .samples import with_numbered_arguments
 from .turns import Request, Turns
 
 WORKLOAD: Final = "service"
@@ -96,11 +108,11 @@ class Planner:
         self._has_final_writes = has_final_writes
         self._has_chains = question is not None and involves_causality(question.ids) and service.workload is None
         self._compares_nodes = question is not None and is_eventual(question)
+        self._has_few_final_calls = numbers_calls(service) and not service.must_recover
         self.minimum: Mapping[str, int] = getattr(service.workload, "minimum", {})
         programs = Programs()
         if cluster := cluster_of(service):
             programs.record(service, cluster)
-        has_admin = cluster and (cluster.has_startup or cluster.leader)
         self._host = host = ServiceHost(
             reference=reference,
             warm_up=self._warm_up,
@@ -111,12 +123,18 @@ class Planner:
             described=service if cluster else None,
             programs=programs,
             rot_files=service.rot_files,
+            properties=properties_of(service),
         )
+        other_machines: dict[str, NodeFactory] = {}
+        if cluster and (cluster.has_startup or cluster.leader):
+            other_machines[ADMIN] = host.admin
+        if host.properties:
+            other_machines[OBSERVER] = host.observer
         variant = Variant(
             nodes=host.node,
             client=host.client,
             host=host,
-            services={ADMIN: host.admin} if has_admin else {},
+            services=other_machines,
             workloads={WORKLOAD: self},
             settings=service.settings,
             runs=service.runs,
@@ -195,8 +213,11 @@ class Planner:
             plan = self._with_random_schedule(plan, kinds, rng, timing, timeout_min_ns)
         phases = plan.phases
         operations = list(plan.operations)
-        if service.model is None or (service.must_recover and "acquire" not in self._actions):  # a lock has one holder
+        must_all_recover = service.must_recover and "acquire" not in self._actions  # a lock has one holder
+        if must_all_recover or (service.model is None and not self._has_few_final_calls):
             operations = _with_all_clients(operations, phases.final_ns)
+        if numbers_calls(service):
+            operations = with_numbered_arguments(operations)
         if self._model is not None and service.workload is None:
             targets = targets_among(service, plan.node_ids)
             operations += draw_write_probes(
@@ -222,6 +243,8 @@ class Planner:
         service = self._service
         if plan.style != ROUNDS:
             plan = add_rot(service, plan)
+        if service.perform is None:  # the operations have only served to time the faults
+            return replace(plan, operations=())
         opening = self._opening_of(plan)
         if opening and self._model is not None:
             workload = workload_for(self._model, self._actions)
@@ -334,7 +357,7 @@ class Planner:
         if service.workload is not None:
             operations = list(service.workload.operations(stage, rng))
         elif model is None:
-            operations = draw_calls(self._actions, stage, rng, moments)
+            operations = draw_calls(self._actions, stage, rng, moments, ends_at_success=self._has_few_final_calls)
         else:
             operations = draw_operations(
                 model,

@@ -38,7 +38,7 @@ from ..host import ServiceHost
 from ..output import quote_first_process
 from ..transport import splits_writes
 from .polling import PolledRun, ending_at, run_until
-from .samples import with_unique_values
+from .samples import with_numbered_arguments, with_unique_values
 from .start_failures import find_down, find_isolated_down, find_unready, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
@@ -95,6 +95,7 @@ class Probe:
         plan: A plan without operations or faults.
         samples: A few operations of each action.
         renews_values: Whether a repeated sample gets new values, which makes the polls a valid workload.
+        numbers_calls: Whether each call needs a number of its own as its argument.
         targets: The nodes that clients contact.
         crashable: The nodes that may be restarted.
         scale_ns: The time scale that the user gave, or 0.
@@ -109,6 +110,7 @@ class Probe:
     plan: Plan
     samples: Sequence[PlannedOperation]
     renews_values: bool
+    numbers_calls: bool
     targets: Sequence[str]
     crashable: Sequence[str]
     scale_ns: int
@@ -150,11 +152,8 @@ class Probe:
 
         With `is_patient`, the time of the start is rounded up to one of `STARTUP_WAITS_NS`.
         """
+        self._require_working()
         run = self.startup
-        if error := first_programming_error(run.errors):
-            raise _plan_error(error.explain("in a run without faults"), run)
-        if not self._works(run.evidence):
-            raise _plan_error(self._explain(run), run)
         succeeded = _succeeded(run.evidence)
         by_action = [[each for each in succeeded if each.action == sample.action] for sample in self.samples]
         latency_ns = max(
@@ -168,6 +167,13 @@ class Probe:
             rounded_ns = min(rounded_ns, STARTUP_MARGIN * polled_ns)
         startup_ns += rounded_ns - polled_ns
         return ServiceTiming(startup_ns, latency_ns, self.scale_ns or max(SECOND, startup_ns, 4 * latency_ns))
+
+    def _require_working(self) -> None:
+        run = self.startup
+        if error := first_programming_error(run.errors):
+            raise _plan_error(error.explain("in a run without faults"), run)
+        if not self._works(run.evidence):
+            raise _plan_error(self._explain(run), run)
 
     def nodes_to_restart(self) -> list[str]:
         """Return the first and the last node, and the leader if only one node accepts writes."""
@@ -284,11 +290,15 @@ class Probe:
         """Run until `is_done`, and return the run with a plan that repeats it."""
         if self.renews_values:
             polls = with_unique_values(polls)
+        elif self.numbers_calls:
+            polls = with_numbered_arguments(polls)
         plan = replace(self.plan, operations=tuple(polls), faults=faults, client_timeout_ns=timeout_ns)
         run = run_until(ending_at(plan, polls[-1].at_ns), self.system, is_done)
         return dataclasses.replace(run, plan=ending_at(plan, run.ended_ns))
 
     def _run(self, operations: Sequence[PlannedOperation], timeout_ns: int, **options: Any) -> Run:
+        if self.numbers_calls:
+            operations = with_numbered_arguments(operations)
         last_ns = max(each.at_ns for each in operations)
         phases = Phases(last_ns, last_ns, last_ns, last_ns + (len(operations) + 1) * timeout_ns)
         plan = replace(self.plan, operations=tuple(operations), phases=phases, client_timeout_ns=timeout_ns)

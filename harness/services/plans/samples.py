@@ -68,6 +68,11 @@ def with_unique_values(operations: Sequence[PlannedOperation]) -> list[PlannedOp
     return [replace(each, argument=_new_argument(each.action, each.argument, numbers)) for each in operations]
 
 
+def with_numbered_arguments(operations: Sequence[PlannedOperation]) -> list[PlannedOperation]:
+    """Return the operations with the arguments 1, 2, 3 and so on."""
+    return [replace(each, argument=number) for number, each in enumerate(operations, 1)]
+
+
 def _new_argument(action: str, argument: Any, numbers: Iterator[int]) -> Any:
     if action == "txn":
         return tuple((kind, key, value if kind == "r" else next(numbers)) for kind, key, value in argument)

@@ -8,16 +8,16 @@ import inspect
 import json
 import sys
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from operator import attrgetter
 from pathlib import Path
 from typing import Any, NoReturn
 
 from ...commands.addresses import parse_addresses
-from ...commands.server import REFUSED
-from ..definition import OptionChecks, cluster_of, is_async
-from ..machine import ADMIN, Machine, ServiceCall
+from ...commands.server import REFUSED, Server
+from ..definition import OptionChecks, UserProperty, cluster_of, is_async, properties_of
+from ..machine import ADMIN, OBSERVER, Machine, ServiceCall
 from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
 from .link import LINK
@@ -29,22 +29,32 @@ def run_role(reference: str) -> NoReturn:
     """Import the service at `origin:NAME`, and run this machine's part of it."""
     machine = Machine(name=LINK.name, nodes=LINK.nodes, folder=Path(LINK.folder), settings=LINK.settings)
     client = _Client(machine)
+    observe = _prepare_observer() if machine.name == OBSERVER else None
     OptionChecks.are_enabled = False
     try:
         service = _load(reference)
+        servers: Mapping[str, Server] = {}
         if cluster := cluster_of(service):
             from .commands import with_functions  # noqa: PLC0415  # other services must not pay for it
 
-            service = with_functions(service, cluster, machine, lambda: client.process)
+            service, servers = with_functions(service, cluster, machine, lambda: client.process)
             client.never_definite = (TimeoutError,)
             client.definite_if_unsent = REFUSED
         elif addresses := getattr(service, "addresses", None):
             declare(parse_addresses(addresses, machine.nodes))
         if machine.name in {*machine.nodes, ADMIN}:
             _run_node(service, machine)
+        if observe:
+            observe(properties_of(service), servers)
         client.run(service)
     except BaseException as error:  # noqa: BLE001  # it would end a real process too
         crash(error, "in its main thread")
+
+
+def _prepare_observer() -> Callable[[Sequence[UserProperty], Mapping[str, Server]], NoReturn]:
+    from .observer import PropertyCaller  # noqa: PLC0415  # other machines must not pay for it
+
+    return PropertyCaller().run
 
 
 def _load(reference: str) -> Any:

@@ -173,7 +173,7 @@ class Output(File):
     def _record(self, data: bytes) -> None:
         self._latest.append(data)
         self.on_write(data)
-        if LINK.is_traced:
+        if LINK.records_output:
             originals.write(1, data)  # `os.write` would count it again
 
 

@@ -1,0 +1,125 @@
+"""The verdict on the functions in a service's `always` and `eventually`, and the evidence that a pass needs."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import Counter
+from functools import partial
+from itertools import count
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
+from ...harness.campaigns.features import RuleFeature
+from ...harness.campaigns.run_group import RunGroup
+from ...harness.plan import Link
+from ...harness.services.debugging import format_time
+from ...harness.services.definition import Service, properties_of
+from ...harness.services.observer import ASSERTED, MATCHED, PropertyResult, read_results
+from ...harness.services.plans.start_failures import find_unready
+from ...harness.simulator.run import Run
+from ...histories.errors import UsageError
+from ...histories.event import Kind
+from ...histories.evidence import Evidence
+from ...histories.text import escape
+from ...histories.trace import Note
+from .damage import excuse_if_damaged
+from .recovery import RECOVERY_ADVICE, recovery_deadline
+
+
+def _count_by_subject(kind: str, evidence: Evidence) -> Counter[str]:
+    counts = Counter[str]()
+    for note in evidence.diagnostics:
+        if note.kind == kind:
+            subject, is_met = note.facts
+            counts[f"`{subject}`"] += bool(is_met)
+    return counts
+
+
+EVIDENCE_RULES: Final = (
+    RuleFeature(
+        name="patterns",
+        uses=partial(_count_by_subject, MATCHED),
+        reason="no node printed a line that matches this pattern",
+        remedy="correct it, or search `run.output` for a line that must never appear",
+        is_essential=False,
+    ),
+    RuleFeature(
+        name="unreached-assertions",
+        uses=partial(_count_by_subject, ASSERTED),
+        reason="no run reached an assertion of this function",
+        remedy="check the conditions and loops around them",
+        is_essential=False,
+    ),
+)
+
+
+def check_properties(service: Service, evidence: Evidence, fields: dict[str, Any]) -> Verdict | None:
+    """Return the verdict if a function failed or has no result, or None if all hold. `fields` are the verdict's."""
+    properties = properties_of(service)
+    if not properties:
+        return None
+    results = read_results(evidence)
+    deadline = recovery_deadline(evidence)
+    if deadline is None or not results:
+        return Undecided(f"the run ended before {properties[0].name} was called", **fields)
+    if why_unready := find_unready(evidence)[1]:
+        return Undecided(f"the cluster never became ready: {why_unready}", **fields)
+    for note, result in results:
+        if result.outcome == "fails":
+            return _judge_failure(service, evidence, note, result, deadline.since_ns, fields)
+    for _, result in results:
+        if result.outcome == "error":
+            reason = f"{result.name} had no result by the recovery deadline: {result.describe()}"
+            return excuse_if_damaged(Undecided(reason, **fields), evidence)
+    return None
+
+
+def _judge_failure(
+    service: Service, evidence: Evidence, note: Note, result: PropertyResult, heal_ns: int, fields: dict[str, Any]
+) -> Verdict:
+    operations = evidence.history.operations
+    # Otherwise a function that needs some work to be done would shrink to a run that asks for none.
+    if service.perform and not any(each.outcome is not Kind.FAIL for each in operations):
+        return Undecided(f"{result.name} failed, but no call can have had an effect", **fields)
+    if result.option == "always":
+        explanation = [f"{result.name} failed for the finished run:", f"  {result.describe()}"]
+    else:
+        explanation = [
+            f"The faults ended at {format_time(heal_ns)}, but {result.name} still failed at {format_time(note.time)}:",
+            f"  {result.describe()}",
+            f"{RECOVERY_ADVICE}.",
+        ]
+    cited = tuple(each for each in operations if each.invocation == result.cited)
+    anomaly = Anomaly(f"{result.option}-violated", tuple(explanation), operations=cited, facts=(note,))
+    verdict = Refuted(anomaly, **{**fields, "checker": result.option, "method": "", "evidence": {}})
+    return verdict if result.option == "always" else excuse_if_damaged(verdict, evidence)
+
+
+def with_new_numbers(verdict: Verdict, evidence: Evidence) -> Verdict:
+    """Return the verdict with new arguments for the calls that it asks to repeat, or their effects would seem doubled."""
+    if not isinstance(verdict, Undecided) or not verdict.retries:
+        return verdict
+    used = (each.argument for each in evidence.history.operations if isinstance(each.argument, int))
+    numbers = count(1 + max(used, default=0))
+    retries = tuple(replace(each, argument=next(numbers)) for each in verdict.retries)
+    return dataclasses.replace(verdict, retries=retries)
+
+
+def require_working_queries(group: RunGroup, run: Run) -> None:
+    """Raise `UsageError` if a function ended with an error in this run, and does so without faults too.
+
+    The class of a library's exception does not tell a wrong query from a server that is down.
+    """
+    if run.plan.python is None or not _find_errors(run):
+        return
+    calm = group.run(replace(run.plan, faults=(), links={"*": Link()}, clocks={}))
+    has_node_failed = any(each.is_failure for each in calm.errors) or any(calm.evidence.trace.of_kind("crash"))
+    if (errors := _find_errors(calm)) and not has_node_failed:
+        problem = f"the `{errors[0].option}` function {errors[0].name} has no result even without faults"
+        raise UsageError(f"{escape(errors[0].describe())}\n{problem}; correct it, or make it assert what it expects")
+
+
+def _find_errors(run: Run) -> list[PropertyResult]:
+    return [result for _, result in read_results(run.evidence) if result.outcome == "error"]

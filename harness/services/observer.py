@@ -1,0 +1,192 @@
+"""The machine that calls a service's `always` and `eventually`, once the clients have finished.
+
+It is new, so no fault has broken its connections, and its queries are not part of the history. Each function is called
+again until it holds or the deadline has passed, except that a failed `always` is final. A run that passes thus ends soon.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import deque
+from collections.abc import Callable, Sequence
+from typing import Any, Final, Literal, NamedTuple
+
+from msgspec.structs import replace
+
+from ...histories.event import Kind, Operation
+from ...histories.evidence import Evidence
+from ...histories.node_error import NodeError
+from ...histories.trace import PROPERTY, Note
+from ...histories.values import thaw
+from ...impl.node import SECOND, Context
+from ...specs.objects.cell import present
+from ..simulator.node_errors import ReportedError
+from .channel import Entry
+from .definition import DEADLINE_FACTOR, QUIET_SCALES, RECOVERY_BOUND, UserProperty
+from .diagnostics import machine_of
+from .nodes import ServiceNode, ServiceRun
+from .observed import RecordedCall
+
+CALL: Final = "property-call"
+TIMEOUT: Final = "property-timeout"
+
+MATCHED: Final = "matched"
+"""A diagnostic. The facts are a pattern that a function searched for, without its numbers, and whether it was found."""
+
+ASSERTED: Final = "asserted"
+"""A diagnostic. The facts are the name of a function with assertions, and whether it evaluated any."""
+
+
+class PropertyResult(NamedTuple):
+    """The result of the last call of a function. It is the facts of a `PROPERTY` note.
+
+    Attributes:
+        location: The line at which it failed or raised, or "".
+        option: "always" or "eventually".
+        outcome: "error" if it raised something other than an assertion, or did not return.
+        cited: The invocation index of the call that a failed assertion is about, or None if that is unknown.
+    """
+
+    location: str
+    option: str
+    name: str
+    outcome: Literal["holds", "fails", "error"]
+    message: str = ""
+    cited: int | None = None
+
+    def describe(self) -> str:
+        """Return its location and message."""
+        return ": ".join(filter(None, (self.location, self.message)))
+
+
+def read_results(evidence: Evidence) -> list[tuple[Note, PropertyResult]]:
+    """Return the note and the result for each function that was called in a run."""
+    notes: Sequence[Any] = list(evidence.trace.of_kind(PROPERTY))
+    return [(note, PropertyResult(*note.facts)) for note in notes]
+
+
+class Observer(ServiceNode):
+    """Calls the functions one after another, and then ends the run. Its process starts with the first call."""
+
+    def __init__(
+        self, context: Context, current_run: Callable[[], ServiceRun], properties: Sequence[UserProperty]
+    ) -> None:
+        super().__init__(context, current_run)
+        self._remaining = deque(enumerate(properties))
+        self._operations: Sequence[Operation] = ()
+        self._sent_lines = 0
+        self._scale_ns = self._bound_ns = self._deadline_ns = 0
+        self.effects.update(
+            property_returned=self._on_returned,
+            property_raised=self._on_raised,
+            matched=lambda *facts: self.diagnose(MATCHED, *facts),
+            asserted=lambda is_evaluated: self.diagnose(ASSERTED, self._function.name, is_evaluated),
+        )
+
+    @property
+    def _function(self) -> UserProperty:
+        return self._remaining[0][1]
+
+    def on_start(self, out: Any, /) -> None:
+        self.out = out
+        if self._current_run().output is not None:
+            out.kernel.before_end = self._begin
+
+    def _begin(self) -> None:
+        kernel = self.out.kernel
+        phases = kernel.plan.phases
+        period_ns = phases.quiet_ns - phases.heal_ns
+        self._scale_ns = period_ns // QUIET_SCALES
+        self._bound_ns = max(DEADLINE_FACTOR * period_ns, kernel.settings.get(RECOVERY_BOUND, 0))
+        self._operations = kernel.history.build().operations
+        # The work that the last call has caused needs as much time as any other.
+        idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
+        self._deadline_ns = idle_ns + self._bound_ns
+        self.out.set_timer(CALL, max(0, idle_ns + self._scale_ns - kernel.now))
+
+    def on_timer(self, name: str, out: Any, /) -> None:
+        if name == CALL:
+            self._call()
+        elif name == TIMEOUT:
+            self.kill()
+            self._conclude("error", "", f"it did not return within {self._bound_ns / SECOND:.3g} s")
+        else:
+            super().on_timer(name, out)
+
+    def _call(self) -> None:
+        self.out.set_timer(TIMEOUT, self._bound_ns)
+        if self.process is None:
+            self._sent_lines = 0
+            super().on_start(self.out)
+        calls = json.dumps([_record(each) for each in self._operations])
+        self.deliver(("observe", self._remaining[0][0], calls, self.out.kernel.plan.phases.heal_ns / SECOND))
+
+    def deliver(self, *events: Entry) -> None:
+        """Send the new output too, so that a function can wait for a line."""
+        output = self._current_run().output or []
+        lines = [tuple(each) for each in output[self._sent_lines :]]
+        self._sent_lines = len(output)
+        super().deliver(("printed", lines), *events)
+
+    def _on_returned(self, location: str, message: str, position: int | None) -> None:
+        """Handle a call that held, or else failed at `location`. `position` is that of the call that it cites."""
+        if not location:
+            self._conclude("holds")
+        elif self._function.option == "always" or not self._call_again():
+            cited = None if position is None else self._operations[position].invocation
+            self._conclude("fails", location, message, cited)
+
+    def _on_raised(self, kind: str, message: str, location: str) -> None:
+        if self._call_again():
+            return
+        function = self._function
+        error = NodeError(self.name, kind, message, location, f"in the `{function.option}` function {function.name}")
+        if error.is_mistake or self._is_isolated:  # without a query, no server can be to blame
+            record = replace(error, is_programming_error=True)
+            self.out.kernel.record_exception(self.name, ReportedError(record), None)
+        self._conclude("error", location, f"{kind}: {message}".removesuffix(": "))
+
+    def _call_again(self) -> bool:
+        """Schedule another call of the function, or return False if the deadline has passed."""
+        left_ns = self._deadline_ns - self.out.kernel.now
+        if left_ns <= 0:
+            return False
+        # With equal pauses, every call could meet the same phase of some periodic work.
+        pause_ns = self._scale_ns // 2 + self.context.rng.below(self._scale_ns)
+        self.out.cancel_timer(TIMEOUT)
+        self.out.set_timer(CALL, min(pause_ns, left_ns))
+        return True
+
+    def _conclude(
+        self,
+        outcome: Literal["holds", "fails", "error"],
+        location: str = "",
+        message: str = "",
+        cited: int | None = None,
+    ) -> None:
+        _, function = self._remaining.popleft()
+        result = PropertyResult(location, function.option, function.name, outcome, message, cited)
+        self.out.kernel.note(self.name, PROPERTY, tuple(result))
+        self.out.cancel_timer(TIMEOUT)
+        if self._remaining and outcome != "fails":
+            self.out.set_timer(CALL, 0)
+        else:
+            self.out.kernel.stop()
+
+    def _end_connections(self) -> None:
+        self.transport.close_all()
+
+
+def _record(operation: Operation) -> RecordedCall:
+    outcome: Any = (operation.outcome or Kind.INFO).value
+    return RecordedCall(
+        action=operation.action,
+        key=thaw(operation.key),
+        argument=thaw(operation.argument),
+        outcome=outcome,
+        result=thaw(present(operation.result)),
+        start=(operation.invoked_ns or 0) / SECOND,
+        end=(operation.completed_ns or 0) / SECOND,
+        client=machine_of(operation),
+        node=operation.node or "",
+    )

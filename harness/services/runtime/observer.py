@@ -1,0 +1,118 @@
+"""The main thread of the machine that calls `always` and `eventually`; see `services.observer`."""
+
+from __future__ import annotations
+
+import ast
+import asyncio
+import inspect
+import json
+import linecache
+import sys
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import cache
+from traceback import walk_tb
+from types import CodeType, FrameType
+from typing import Any, NoReturn
+
+from ...commands.server import Server
+from ..definition import UserProperty
+from ..observed import ObservedRun, PrintedLine, RecordedCall
+from .errors import describe, locate
+from .link import LINK
+from .scheduler import wait
+
+
+class PropertyCaller:
+    """Calls a function whenever the simulator asks. It must exist before any event can arrive."""
+
+    def __init__(self) -> None:
+        self._requests: deque[tuple[int, str, float]] = deque()
+        self._output: list[PrintedLine] = []
+        self._runner = asyncio.Runner()
+        LINK.handlers["observe"] = lambda *request: self._requests.append(request)
+        LINK.handlers["printed"] = lambda lines: self._output.extend(map(PrintedLine._make, lines))
+
+    def run(self, properties: Sequence[UserProperty], servers: Mapping[str, Server]) -> NoReturn:
+        LINK.declared_assertions = (AssertionError,)  # `eventually` may fail at first
+        while True:
+            wait(lambda: self._requests)
+            number, calls, faults_ended = self._requests.popleft()
+            recorded = [RecordedCall(*each) for each in json.loads(calls)]
+            run = ObservedRun(list(recorded), self._output, faults_ended, servers)
+            result = self._call(properties[number], run, recorded)
+            for pattern, is_matched in run._patterns.items():
+                LINK.emit("matched", pattern, is_matched)
+            LINK.emit(*result)
+
+    def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
+        """Call a function, and return the effect that reports its result."""
+        code = getattr(user.function, "__code__", None)
+        try:
+            with _counting_assertions(code):
+                result = user.function(run)
+                if inspect.isawaitable(result):
+                    result = self._runner.get_loop().run_until_complete(result)
+            if isinstance(result, Iterator):
+                LINK.end("refused", f"{user.name} returned an iterator, which is always true; wrap it in all()")
+            if result is None or result:
+                return "property_returned", "", "", None
+        except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
+            if isinstance(error, AssertionError):
+                return "property_returned", *_explain(error, calls)
+            return "property_raised", *describe(error)
+        location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
+        return "property_returned", location, f"it returned {result!r:.60}", None
+
+
+@cache
+def _parse_assertions(file: str) -> list[ast.Assert]:
+    tree = ast.parse("".join(linecache.getlines(file)))
+    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert)]
+
+
+def _find_statement(code: CodeType, line: int | None) -> ast.Assert | None:
+    """Return the `assert` statement that has this line, or None."""
+    for statement in _parse_assertions(code.co_filename):
+        if statement.lineno <= (line or 0) <= (statement.end_lineno or 0):
+            return statement
+    return None
+
+
+@contextmanager
+def _counting_assertions(code: CodeType | None) -> Iterator[None]:
+    """Report whether a function with `assert` statements reaches any in the block. A wrong filter may skip them all."""
+    lines = {line for _, _, line in code.co_lines() if _find_statement(code, line)} if code else set()
+    if not lines or LINK.debug_event:  # the debugger needs the trace function
+        yield
+        return
+    reached: set[int | None] = set()
+
+    def trace(frame: FrameType, _: str, __: object) -> Callable[..., Any] | None:
+        if frame.f_code is not code:
+            return None
+        reached.add(frame.f_lineno)
+        return trace
+
+    sys.settrace(trace)
+    try:
+        yield
+    finally:
+        sys.settrace(None)
+        LINK.emit("asserted", not reached.isdisjoint(lines))
+
+
+def _explain(error: AssertionError, calls: Sequence[RecordedCall]) -> tuple[str, str, int | None]:
+    """Return the location and message of a failed assertion, and the position of a call that it names, if any.
+
+    That call only tells the shrinker and the account where to start.
+    """
+    _, message, location = describe(error)
+    frame, line = list(walk_tb(error.__traceback__))[-1]
+    statement = _find_statement(frame.f_code, line)
+    if statement is None:
+        return location, message, None
+    values = [frame.f_locals.get(each.id) for each in ast.walk(statement) if isinstance(each, ast.Name)]
+    positions = (position for value in values for position, call in enumerate(calls) if call is value)
+    return location, message or ast.unparse(statement), next(positions, None)
