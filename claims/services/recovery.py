@@ -246,7 +246,7 @@ def find_crash_loop(evidence: Evidence) -> Anomaly | None:
     return None
 
 
-def find_silent(final: Sequence[Operation], diagnostics: Sequence[Note] = ()) -> list[Operation]:
+def find_silent(final: Sequence[Operation], diagnostics: Sequence[Note]) -> list[Operation]:
     """Return the final operations of a node that answered none of them, not even with an error."""
     for node in sorted({str(each.node) for each in final}):
         sent = [each for each in final if each.node == node]

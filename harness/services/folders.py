@@ -33,7 +33,7 @@ from ..randomness import SeededRng
 from .contents import Contents
 from .damage import Damage
 from .tears import fills_hole, tear, tear_at_any_byte, tear_pages
-from .tree import HOME, TEMPORARY, Tree, scan
+from .tree import HOME, TEMPORARY, Tree, replace_folder, scan
 
 MEMORY_FOLDER: Final = "/dev/shm"  # noqa: S108  # only the parent of a private folder
 MEMORY_FREE_MIN_BYTES: Final = 1 << 30
@@ -171,7 +171,7 @@ class Folder:
         first_paths: dict[int, str] = {}
         for path, (mode, inode, target) in scan(str(self._root)).items():
             time_ns = min(os.lstat(path).st_mtime_ns, now_ns)  # the real kernel may have set it
-            saved_target = _replace_folder(target, {str(self._root.parent): SAVED_ROOT, str(here): SAVED_HERE})
+            saved_target = replace_folder(target, [(str(self._root.parent), SAVED_ROOT), (str(here), SAVED_HERE)])
             name = SavedName(os.path.relpath(path, self._root), mode, time_ns, saved_target)
             if stat.S_ISREG(mode):
                 is_tracked = self.sees_all_syncs or inode in self._files
@@ -192,7 +192,7 @@ class Folder:
         }
         folders = {SAVED_ROOT: str(self._root.parent), SAVED_HERE: str(here)}
         self._names = {
-            path: (name.mode, files.get(name.first_path), _replace_folder(name.target, folders))
+            path: (name.mode, files.get(name.first_path), replace_folder(name.target, folders.items()))
             for path, name in paths.items()
         }
         shutil.rmtree(self._root)
@@ -411,14 +411,6 @@ class Folder:
     def _has_unknown_file(self, names: _Names) -> bool:
         known_types = {stat.S_IFDIR, stat.S_IFSOCK} if self.sees_all_syncs else {stat.S_IFDIR}
         return not all(file or target or stat.S_IFMT(mode) in known_types for mode, file, target in names.values())
-
-
-def _replace_folder(path: str, replacements: dict[str, str]) -> str:
-    """Return the path with the replacement for the first of these folders that contains it."""
-    for folder, replacement in replacements.items():
-        if f"{path}/".startswith(f"{folder}/"):
-            return replacement + path.removeprefix(folder)
-    return path
 
 
 def _paths_of(file: _File, names: _Names) -> list[str]:

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import struct
-from functools import cache
-from mmap import ACCESS_READ, mmap
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +11,7 @@ from ..programs.go.servers import ServerBuild
 from ..programs.go.virtual_time import ENVIRONMENT
 from .fixed_layout import EXECUTABLE
 from .processes import ForkServer
+from .program_files import find_symbols
 from .runtime.link import Boot
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
@@ -21,20 +19,6 @@ RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": 
 """A command cannot change these. The runtime collects garbage only between steps, unless the heap reaches the limit."""
 
 CLOCK_SYMBOLS: Final = (b"runtime.faketime", b"runtime.upheld")
-SHT_SYMTAB: Final = 2
-
-
-@cache
-def _find_clock_addresses(executable: Path) -> tuple[int, ...]:
-    """Return the addresses of `CLOCK_SYMBOLS` in a server's build, a 64-bit ELF file with fixed addresses."""
-    with executable.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as elf:
-        table, entry_bytes, entries = struct.unpack_from("=40xQ10xHH", elf)
-        sections = [struct.unpack_from("=4xI16xQQI", elf, table + index * entry_bytes) for index in range(entries)]
-        _, start, size, names_index = next(each for each in sections if each[0] == SHT_SYMTAB)
-        _, names_start, names_size, _ = sections[names_index]
-        names = elf[names_start : names_start + names_size]
-        address_by_name_offset = dict(struct.iter_unpack("=I4xQ8x", elf[start : start + size]))
-    return tuple(address_by_name_offset[names.index(b"\0%b\0" % name) + 1] for name in CLOCK_SYMBOLS)
 
 
 def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
@@ -62,5 +46,5 @@ class GoMachineProcess(ServerProcess):
         boot.server_runtime = "go"
         boot.go_modules = build.modules
         boot.go_system_calls = build.system_calls
-        boot.go_clock_addresses = _find_clock_addresses(build.executable)
+        boot.go_clock_addresses = find_symbols(build.executable, CLOCK_SYMBOLS)
         super().__init__(server, boot, build.executable, CommandLine(environment, command.words))

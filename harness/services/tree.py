@@ -1,7 +1,8 @@
-"""Lists the names in a machine's folders, for both the machine and the simulator."""
+"""Lists the names in a machine's folders and translates their paths, for both the machine and the simulator."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from os import readlink, scandir
 from typing import Final, TypeAlias
 
@@ -22,3 +23,11 @@ def scan(root: str) -> Tree:
         if entry.is_dir(follow_symlinks=False):
             tree.update(scan(entry.path))
     return tree
+
+
+def replace_folder(path: str, replacements: Iterable[tuple[str, str]]) -> str:
+    """Return the path with the replacement for the first of these folders that contains it."""
+    for folder, replacement in replacements:
+        if f"{path}/".startswith(f"{folder}/"):
+            return replacement + path.removeprefix(folder)
+    return path

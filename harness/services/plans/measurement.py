@@ -99,13 +99,13 @@ class Measurer:
         self._check: CheckProbe | None = None
         self._checked_key = ""
 
-    def interpreter(self, plan: Plan | None = None) -> Interpreter:
+    def interpreter(self, plan: Plan) -> Interpreter:
         """Return the interpreter of new plans, with the digest of this plan's folders.
 
         Call `timing` first, which finds the packages.
         """
         versions = versions_of(frozenset(self._host.packages))
-        if plan and (prepared := self.prepared_for(self._with_environment(plan, self._python))):
+        if prepared := self.prepared_for(self._with_environment(plan, self._python)):
             versions[PREPARED_FOLDERS] = prepared.digest
         return replace(self._python, versions=versions)
 

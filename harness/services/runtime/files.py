@@ -30,7 +30,7 @@ from .link import LINK
 from .patching import patch
 from .paths import STREAMS, check_change, check_read, is_own, path_of, resolve
 from .scheduler import SCHEDULER, wait
-from .syncs import JOURNAL, fsync, syncs_only_data
+from .syncs import JOURNAL, RWF_DSYNC, RWF_SYNC, fsync, syncs_only_data, to_open_flags
 from .write_limits import WRITE_LIMITS
 
 RANDOM_DEVICES: Final = frozenset({"/dev/random", "/dev/urandom"})
@@ -161,10 +161,10 @@ def _write_from_buffer(descriptor: int, data: Any) -> int:
 
 def _pwritev(write: Callable[..., int], descriptor: int, buffers: Any, offset: int, flags: int = 0) -> int:
     JOURNAL.note_position(descriptor, offset)
-    sync_flags = flags & (getattr(os, "RWF_SYNC", 0) | getattr(os, "RWF_DSYNC", 0))
+    sync_flags = flags & (RWF_SYNC | RWF_DSYNC)
     written = _write(write, descriptor, buffers, offset, flags ^ sync_flags, sync_follows=bool(sync_flags))
     if sync_flags:
-        fsync(descriptor, is_data_only=not sync_flags & getattr(os, "RWF_SYNC", 0))
+        fsync(descriptor, is_data_only=syncs_only_data(to_open_flags(sync_flags)))
     return written
 
 

@@ -38,6 +38,11 @@ def is_shared_memory(path: str) -> bool:
     return bool(LINK.executable_command) and f"{path}/".startswith(f"{shared_memory_root()}/")
 
 
+def is_private(path: str) -> bool:
+    """Return whether a real path belongs to this machine alone, on its disk or in its memory."""
+    return is_own(path) or is_shared_memory(path)
+
+
 def path_of(descriptor: int) -> str:
     """Return the real path of an open file, or "" if it has none."""
     try:
@@ -85,7 +90,7 @@ def check_read(call: str, path: str) -> None:
 def check_change(call: str, path: str) -> None:
     """Refuse unless this machine may change what is at a real path."""
     check_read(call, path)
-    if is_own(path) or is_shared_memory(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
+    if is_private(path) or not path or path in STREAMS or "__pycache__" in path.split("/"):
         return
     if not (sys.pycache_prefix and f"{path}/".startswith(f"{resolve(sys.pycache_prefix)}/")):
         refuse(

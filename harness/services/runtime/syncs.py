@@ -29,6 +29,9 @@ from .patching import patch
 from .paths import is_own, own_root, path_of
 from .scheduler import SCHEDULER, wait
 
+RWF_DSYNC: Final = 2
+RWF_SYNC: Final = 4
+
 C_SYNCS: Final = frozenset({"fsync", "fdatasync", "msync", "sync", "syncfs"})
 EXCLUSIVE_SYNC: Final = "all threads of a node waited for a sync of SQLite, or of a buffered file with O_SYNC"
 
@@ -185,6 +188,11 @@ def _can_overwrite(inode: int) -> bool:
             ):
                 return True
     return False
+
+
+def to_open_flags(write_flags: int) -> int:
+    """Return the flag of `open` that makes each write sync like one with `RWF_SYNC`, or else with `RWF_DSYNC`."""
+    return os.O_SYNC if write_flags & RWF_SYNC else os.O_DSYNC
 
 
 def syncs_only_data(flags: int) -> bool:

@@ -48,7 +48,7 @@ def run_slow_restart(group, **settings):
         system=group.system.name,
         nodes=2,
         settings={"n2_restart_s": 15, **settings},
-        python=group.measurer.interpreter(),
+        python=group.measurer.interpreter(Plan(system=group.system.name)),
         operations=(
             PlannedOperation(0, 100 * MS, "put", "x", 1, "n2"),
             PlannedOperation(0, 4 * SECOND, "get", "x", None, "n2"),

@@ -102,7 +102,7 @@ def test_a_refusal_ends_the_recovery_probe_but_keeps_the_deadline():
         system=group.system.name,
         nodes=2,
         settings={"n2_restart_s": 15},
-        python=group.measurer.interpreter(),
+        python=group.measurer.interpreter(Plan(system=group.system.name)),
         operations=(
             PlannedOperation(0, 100 * MS, "put", "x", 1, "n2"),
             PlannedOperation(0, 4 * SECOND, "get", "x", None, "n2"),
@@ -125,7 +125,7 @@ def test_shrinking_keeps_the_exception(name, kind):
     plan = Plan(
         system=group.system.name,
         nodes=1,
-        python=group.measurer.interpreter(),
+        python=group.measurer.interpreter(Plan(system=group.system.name)),
         operations=(write,),
         faults=(Fault(fault="crash", nodes=("n1",), at_ns=500 * MS),),
         phases=Phases(SECOND, 2 * SECOND, 8 * SECOND, 9 * SECOND),

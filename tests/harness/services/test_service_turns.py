@@ -336,6 +336,18 @@ def test_all_nodes_crash_right_after_a_write_if_no_other_fault_is_allowed(draw, 
         assert TIMING.latency_ns < crash.at_ns - drop_retries(plan)[-1].at_ns < 5 * TIMING.latency_ns
 
 
+@pytest.mark.parametrize("faults", ["power-loss", "power-loss,disk-slow"])
+def test_some_power_losses_follow_a_write_at_once(draw, faults):
+    plans = draw(style=CLASSIC, seeds=range(4, 200, 11), nodes=1, faults=faults, actions="get,put")
+    plain = [plan for plan in plans if len(plan.faults) == 1]
+    assert plain
+    for plan in plain:
+        (crash,) = plan.faults
+        last = [each for each in drop_retries(plan) if each.at_ns < crash.at_ns][-1]
+        assert (crash.fault, crash.cause, last.action) == ("crash", "power-loss", "put")
+        assert TIMING.latency_ns < crash.at_ns - last.at_ns < 5 * TIMING.latency_ns
+
+
 def test_a_write_is_read_during_its_stalled_sync_before_the_power_fails(draw):
     plans = draw(style=CLASSIC, nodes=1, faults="power-loss,disk-slow", actions="get,put")
     stalled = [plan for plan in plans if plan.faults[0].fault == "disk-slow"]

@@ -198,7 +198,7 @@ def test_replicas_that_never_meet_are_refuted_with_that_fact():
 )
 def test_a_refused_request_is_an_answer_but_a_refused_connection_is_not(error, is_silent):
     read = SimpleNamespace(node="n1", outcome=Kind.INFO, error=error)
-    assert bool(find_silent([read])) == is_silent
+    assert bool(find_silent([read], ())) == is_silent
 
 
 @pytest.mark.parametrize("action", ["get", "put", "delete", "cas"])
@@ -280,7 +280,7 @@ def test_an_undecided_check_of_the_probes_is_no_pass(name, checks, monkeypatch):
 )
 def test_a_grpc_node_that_answers_nothing_is_silent(error, is_silent):
     read = SimpleNamespace(node="n2", outcome=Kind.INFO, error=f"AioRpcError at store.py:1: {error}")
-    assert bool(find_silent([read])) == is_silent
+    assert bool(find_silent([read], ())) == is_silent
 
 
 def test_writes_may_fail_until_the_deadline():

@@ -13,9 +13,10 @@ from typing import Final, NamedTuple
 
 from ..network.descriptors import os_error
 from ..network.pipes import EventCounter
+from ..syncs import RWF_DSYNC, RWF_SYNC
 from .descriptors import Pollable, lookup
 from .dispatch import EXECUTABLE, perform, system_call
-from .files import RWF_DSYNC, RWF_HIPRI, RWF_SYNC, lookup_file
+from .files import RWF_HIPRI, lookup_file
 from .memory_maps import map_memory
 from .process import PROCESS, Blocked
 from .waits import read_deadline, wait_until

@@ -17,7 +17,7 @@ from ..files import CHANGE_FLAGS, RANDOM_DEVICES, file_status_at
 from ..network.descriptors import allocate, os_error
 from ..network.file_calls import SENDFILE_MAX_BYTES
 from ..paths import STREAMS, is_own, is_shared_memory, path_of, real_open
-from ..syncs import JOURNAL, begin_fsync, syncs_only_data
+from ..syncs import JOURNAL, RWF_DSYNC, RWF_SYNC, begin_fsync, syncs_only_data, to_open_flags
 from .descriptors import OpenFile, Pollable, add, lookup, open_output
 from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
 from .paths import DEVICES, OWN_DESCRIPTORS, named_descriptor, read_name, real_link_to, require_own, resolve_name
@@ -29,8 +29,6 @@ from .waits import follow_with
 
 FALLOC_FL_KEEP_SIZE: Final = 1
 RWF_HIPRI: Final = 1
-RWF_DSYNC: Final = 2
-RWF_SYNC: Final = 4
 
 
 class DiskFile(OpenFile):
@@ -47,7 +45,7 @@ class DiskFile(OpenFile):
 
     def with_sync(self, flags: int) -> DiskFile:
         """Return a view of this file whose writes sync as the flag `RWF_SYNC` or `RWF_DSYNC` asks."""
-        return DiskFile(self.descriptor, self.flags | (os.O_SYNC if flags & RWF_SYNC else os.O_DSYNC))
+        return DiskFile(self.descriptor, self.flags | to_open_flags(flags))
 
     def read(self, size: int, offset: int | None = None) -> bytes:
         return os.read(self.descriptor, size) if offset is None else os.pread(self.descriptor, size, offset)

@@ -11,7 +11,7 @@ from typing import Final
 
 from ..network.descriptors import os_error
 from ..originals import fstat
-from ..paths import is_own, is_shared_memory, path_of
+from ..paths import is_private, path_of
 from .dispatch import system_call
 from .files import lookup_file
 from .paths import require_own
@@ -92,7 +92,7 @@ def _write_conflict(address: int, lock: Lock | None) -> None:
 def _flock(number: int, operation: int) -> None:
     descriptor = lookup_file(number).descriptor
     path = path_of(descriptor)
-    if not operation & fcntl.LOCK_EX and not is_own(path) and not is_shared_memory(path):
+    if not operation & fcntl.LOCK_EX and not is_private(path):
         return  # no machine can hold a lock that conflicts with it
     require_own("locking", path)
     if operation & fcntl.LOCK_NB:

@@ -14,7 +14,7 @@ from typing import Final
 from .. import originals
 from ..link import LINK
 from ..network.descriptors import os_error
-from ..paths import is_own, is_shared_memory, path_of
+from ..paths import is_own, is_private, path_of
 from ..syncs import JOURNAL, begin_fsync
 from .dispatch import EXECUTABLE, check_flags, system_call
 from .files import lookup_file, whole_pages
@@ -137,7 +137,7 @@ def map_descriptor(address: int, size: int, protection: int, flags: int, descrip
 @cache
 def report_code(path: str) -> None:
     """Tell the simulator the real path of a program, script or library that runs, unless the server wrote it."""
-    if path and not is_own(path) and not is_shared_memory(path):
+    if path and not is_private(path):
         LINK.emit("loaded", path)
 
 

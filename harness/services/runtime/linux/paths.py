@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from ...fixed_layout import HERE
-from ...tree import HOME, TEMPORARY
+from ...tree import HOME, TEMPORARY, replace_folder
 from ..errors import refuse
 from ..link import LINK
 from ..network.descriptors import os_error
@@ -72,9 +72,8 @@ def is_mount(path: str) -> bool:
 def to_real(path: str) -> str:
     if path.startswith(SHARED_MEMORY) and to_virtual(path) != path:  # the real folders are usually in the real one
         return path
-    for virtual, real in _mounts.items():
-        if f"{path}/".startswith(f"{virtual}/"):
-            return real + path.removeprefix(virtual)
+    if (real := replace_folder(path, _mounts.items())) != path:
+        return real
     # Many programs ignore TMPDIR. For them, /tmp is the node's own, except for what the server needs of the real one.
     if PROCESS.is_executable and (match := SHARED_TEMPORARY.match(path)):
         folder, name = match.groups()
@@ -84,10 +83,7 @@ def to_real(path: str) -> str:
 
 
 def to_virtual(path: str) -> str:
-    for virtual, real in _mounts.items():
-        if f"{path}/".startswith(f"{real}/"):
-            return virtual + path.removeprefix(real)
-    return path
+    return replace_folder(path, zip(_mounts.values(), _mounts, strict=True))
 
 
 def read_name(address: int) -> str:

@@ -14,7 +14,7 @@ from .. import originals
 from ..file_status import BLOCK_BYTES, number_inode
 from ..link import LINK
 from ..network.descriptors import os_error
-from ..paths import is_own, is_shared_memory, path_of
+from ..paths import is_own, is_private, is_shared_memory, path_of
 from .descriptors import TABLE, lookup
 from .dispatch import EXECUTABLE, GO, check_flags, system_call
 from .files import DescriptorFolder, DiskFile, lookup_file
@@ -76,7 +76,7 @@ def _simulate(status: os.stat_result, path: str) -> _Status:
         size = BLOCK_BYTES
     elif stat.S_ISLNK(mode):
         size = len(os.fsencode(to_virtual(os.readlink(path))))
-    links = status.st_nlink if stat.S_ISREG(mode) and (is_own(path) or is_shared_memory(path)) else 1
+    links = status.st_nlink if stat.S_ISREG(mode) and is_private(path) else 1
     time = divmod(status.st_mtime_ns if is_own(path) else OUTSIDE_TIME_NS, 10**9)
     sectors = -(-size // BLOCK_BYTES) * 8
     return _Status(_inode_of(status, path), mode, links, size, sectors, time)
