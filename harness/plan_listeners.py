@@ -19,6 +19,7 @@ class Progress(NamedTuple):
     runs: int = 0
     now_ns: int = 0
     end_ns: int = 0
+    obstacle: str = ""  # see `report_obstacle`
 
 
 @dataclass
@@ -26,6 +27,7 @@ class _Current:
     runs: int = 0
     plan: Plan | None = None
     read_now_ns: Callable[[], int] | None = None
+    obstacle: str = ""
 
 
 _LISTENERS: Final[list[Callable[[Plan], None]]] = []
@@ -63,16 +65,22 @@ def reporting_progress(plan: Plan, read_now_ns: Callable[[], int]) -> Iterator[N
         _CURRENT.read_now_ns = None
 
 
+def report_obstacle(text: str) -> None:
+    """Record why a service does not work yet, or "" once it does. The user sees it if the command stops first."""
+    _CURRENT.obstacle = text
+
+
 def read_progress() -> Progress:
     """Return the progress of this process. Any thread may call this."""
     plan = _CURRENT.plan
     read_now_ns = _CURRENT.read_now_ns
     if plan is None:
-        return Progress(_CURRENT.runs)
-    return Progress(_CURRENT.runs, read_now_ns() if read_now_ns else 0, plan.phases.end_ns)
+        return Progress(_CURRENT.runs, obstacle=_CURRENT.obstacle)
+    return Progress(_CURRENT.runs, read_now_ns() if read_now_ns else 0, plan.phases.end_ns, _CURRENT.obstacle)
 
 
 def reset_progress() -> None:
     """Count the runs from zero."""
     _CURRENT.runs = 0
+    _CURRENT.obstacle = ""
     _CURRENT.plan = None

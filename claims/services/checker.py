@@ -32,6 +32,7 @@ from ...harness.services.diagnostics import (
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
 from ...harness.services.plans.planner import can_draw_final_writes
+from ...harness.services.transport import splits_writes
 from ...harness.simulator.node_errors import first_programming_error
 from ...histories.coverage import UNCHECKED_RESULT, CoverageEntry
 from ...histories.event import Kind, Operation
@@ -62,6 +63,7 @@ from .recovery import (
     wait_for_convergence,
 )
 from .responders import check_by_replica
+from .splits import SPLIT_ADVICE
 
 FAILED_WRITES_MIN: Final = 3
 
@@ -179,6 +181,8 @@ class ServiceChecker:
         waiting = "".join(f"; {each}" for each in describe_waiting(unserved[-1], evidence, is_brief=True))
         would_refute = not self.service.must_recover and (groups or self._can_require_writes())
         advice = f"{RECOVERY_ADVICE}. {REQUIRE_ADVICE}" if would_refute else RECOVERY_ADVICE
+        if self.service.split_writes and splits_writes(evidence.history.header.seed or 0):
+            advice += f". {SPLIT_ADVICE}"
         reason = f"after all faults had ended, {problem}{waiting}. {advice}"
         return Undecided(reason, until_ns=later_deadline_ns(evidence), **fields)
 

@@ -17,6 +17,7 @@ SPLIT_HINT: Final = (
     "This run passes if no TCP write arrives in two parts. Check that the code reads until a message is complete; "
     "if it does, only the timing matters. To look for other bugs first, set `split_writes=False`."
 )
+SPLIT_ADVICE: Final = "This run split TCP writes; if a server cannot read a message in parts, set `split_writes=False`"
 
 
 def hints_for(service: Service) -> ProposeHints | None:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any, Final, NamedTuple
 
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
+from ...histories.node_error import NodeError
 from ...histories.session_names import client_of_session
 from ...histories.trace import Note
 from ..programs.go.deadlocks import select_suspects
@@ -49,6 +50,9 @@ REIMPORTED: Final = "reimported"
 
 ISOLATED_EXIT: Final = "isolated-exit"
 """A process ended by itself before it had used the network, so no other machine can have caused that."""
+
+MISSING_CALL: Final = "missing-call"
+"""The fact is a system call that failed with ENOSYS, as on a kernel without it."""
 
 UNREADY: Final = "unready"
 """The facts are the node for which the cluster is waiting, or "", and the reason. Both are "" once it is ready."""
@@ -124,6 +128,17 @@ def describe_unreachable(evidence: Evidence) -> str:
     reached = {address for _, address, is_reached in attempts if is_reached}
     missed = sorted({str(address) for _, address, _ in attempts if address not in reached})
     return f"Nothing listens at {', '.join(missed[:LINES_MAX])}. {ISOLATION_ADVICE}" if missed else ""
+
+
+def describe_errors(errors: Iterable[NodeError]) -> list[str]:
+    """Return a sentence for each of the first errors."""
+    return [f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in errors][:3]
+
+
+def describe_missing_call(evidence: Evidence, nodes: Sequence[str]) -> list[str]:
+    """Return a sentence about the last missing system call of the first of these nodes, if it made one."""
+    notes = [note for note in evidence.diagnostics if note.kind == MISSING_CALL and note.node in nodes[:1]]
+    return [f"{note.node} called {note.facts[0]}, which the simulated kernel lacks (ENOSYS)" for note in notes[-1:]]
 
 
 def describe_reimported(evidence: Evidence) -> str:

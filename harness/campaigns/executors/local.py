@@ -11,6 +11,7 @@ from math import inf
 from typing import Final
 
 from ....usercode.sources import record_imports, sources_on_disk
+from ...plan_listeners import Progress
 from ...temporary_space import require_temporary_space
 from .. import hash_seeds
 from .backlog import Backlog
@@ -111,6 +112,9 @@ class Local:
         self._backlog.discard(key)
         while key is None and self._workers:
             self._remove(self._workers[0])
+
+    def read_progress(self) -> list[Progress]:
+        return [worker.monitor.read_progress() for worker in self._workers if worker.monitor and worker.seeds]
 
     def _choose_timeout(self, worker: Worker) -> float:
         if not worker.has_started:

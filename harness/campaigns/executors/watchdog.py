@@ -30,10 +30,10 @@ from ...plan_listeners import Progress, read_progress
 
 REQUEST: Final = 8
 PLAN_SIZE: Final = slice(12, 16)
-PROGRESS: Final = slice(16, 40)
-PROGRESS_FORMAT: Final = Struct("3d")
-"""The fields of `Progress` as floats, since the times of a plan have no upper bound."""
-PLAN_START: Final = 40
+PROGRESS: Final = slice(16, 2040)
+PROGRESS_FORMAT: Final = Struct("3d2000s")
+"""The fields of `Progress`. The numbers are floats, since the times of a plan have no upper bound."""
+PLAN_START: Final = 2040
 MAPPED_BYTES: Final = 4 << 20
 """The offset of the stacks. A plan that does not fit before it is not recorded."""
 
@@ -83,7 +83,8 @@ class Watchdog(_SharedFile):
         os.write(self._descriptor, (STACK_HEADER + frames).encode("ascii", "backslashreplace"))
 
     def _record_progress(self) -> None:
-        self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*read_progress())
+        *numbers, obstacle = read_progress()
+        self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*numbers, str(obstacle).encode(errors="replace"))
 
     def _watch(self) -> None:
         while True:
@@ -108,7 +109,8 @@ class WorkerMonitor(_SharedFile):
 
     def read_progress(self) -> Progress:
         """Return how far the current seed has got."""
-        return Progress(*map(int, PROGRESS_FORMAT.unpack(self._memory[PROGRESS])))
+        runs, now_ns, end_ns, obstacle = PROGRESS_FORMAT.unpack(self._memory[PROGRESS])
+        return Progress(int(runs), int(now_ns), int(end_ns), obstacle.rstrip(b"\0").decode(errors="ignore"))
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, as `path:line`, or "" if there is none."""

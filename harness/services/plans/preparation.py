@@ -15,7 +15,6 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ....histories.errors import UsageError
-from ....histories.text import escape
 from ....impl.node import SECOND, Context
 from ...campaigns.source import find_loaded_code
 from ...plan import Phases, Plan
@@ -24,6 +23,7 @@ from ...simulator.kernel import Kernel
 from ...simulator.run import Run, Simulator
 from ...system import System
 from ..definition import Service
+from ..diagnostics import describe_errors, describe_missing_call
 from ..folders import SavedName
 from ..host import ServiceHost, current_run
 from ..machine import ADMIN
@@ -33,7 +33,7 @@ from ..processes import MachineProcess
 from ..runtime.link import Boot
 from ..startup import POLL_NS, Admin, CommandNode, CommandRun
 from .probing import ALL_DOWN_WAIT_NS, STARTUP_MARGIN, SUSPECT_EXITS
-from .start_failures import find_down, find_unready
+from .start_failures import find_down, find_unready, format_failure
 
 READY_WAIT_NS: Final = 60 * SECOND
 """The time for the start, `setup` and `ready`. The service's `time_scale` adds to it."""
@@ -167,8 +167,8 @@ class _PreparingNode(CommandNode):
 class _PreparingAdmin(_PreparingNode, Admin):
     """An admin that ends the run if `setup` fails."""
 
-    def _on_setup_failed(self, problem: str) -> None:
-        super()._on_setup_failed(problem)
+    def _on_setup_failed(self, problem: str, node: str) -> None:
+        super()._on_setup_failed(problem, node)
         self.out.kernel.stop()
 
 
@@ -184,10 +184,9 @@ def _require_portable(folders: dict[str, list[SavedName]], root: bytes) -> None:
         for name in names:
             if root in name.data:
                 path = os.path.relpath(name.path, node)
-                raise UsageError(
-                    f"cannot prepare the cluster: {escape(path)} on {node} contains the absolute path of a node's "
-                    "folder, which differs in each run; use a relative path there, or remove `prepare_once`"
-                )
+                problem = f"cannot prepare the cluster: {path} on {node} contains the absolute path of a node's folder"
+                advice = "That path differs in each run, so use a relative one, or remove `prepare_once`"
+                raise UsageError(format_failure([problem], (), advice))
 
 
 def _explain(run: Run) -> str:
@@ -203,10 +202,7 @@ def _explain(run: Run) -> str:
     elif down:
         reason = f"{down[0]} keeps crashing, and {reason}"
     lines = [f"cannot prepare the cluster: {reason} ({run.ended_ns / SECOND:.1f} s after the start)"]
-    lines += [
-        f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in (errors or run.errors)[:3]
-    ]
+    lines += [*describe_errors(errors or run.errors), *describe_missing_call(evidence, down)]
     suspects = [*(error.node for error in errors), *down, unready, run.plan.node_ids[0]]
-    lines += quote_first_process(evidence.trace, next(filter(None, suspects)))
-    lines.append("Check the command, `setup` and `ready`. If the cluster needs longer to start, set `time_scale`")
-    return "\n".join(map(escape, lines))
+    advice = "Check the command, `setup` and `ready`. If the cluster needs longer to start, set `time_scale`"
+    return format_failure(lines, quote_first_process(evidence.trace, next(filter(None, suspects))), advice)

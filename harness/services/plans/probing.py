@@ -18,7 +18,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from statistics import median_high
-from textwrap import fill
 from typing import Any, Final, NamedTuple, Self
 
 from msgspec.structs import replace
@@ -26,20 +25,21 @@ from msgspec.structs import replace
 from ....histories.errors import PlanError
 from ....histories.event import Kind, Operation
 from ....histories.evidence import Evidence
-from ....histories.text import escape, join_all
+from ....histories.text import join_all
 from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
+from ...plan_listeners import report_obstacle
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
-from ..diagnostics import describe_unreachable, describe_waiting, is_unanswered
+from ..diagnostics import describe_errors, describe_missing_call, describe_unreachable, describe_waiting, is_unanswered
 from ..host import ServiceHost
 from ..output import quote_first_process
 from ..transport import splits_writes
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_unique_values
-from .start_failures import find_down, find_isolated_down, find_unready, latest_time_ns
+from .start_failures import find_down, find_isolated_down, find_unready, format_failure, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -61,9 +61,6 @@ TIMEOUT_NS: Final = 2 * SECOND
 DOWNTIME_NS: Final = 100 * MS
 CALM_SCALES: Final = 8
 """The length of the run that looks for misdialed peers, in time scales. It is about that of the longest usual run."""
-
-MESSAGE_WIDTH: Final = 72
-"""With the name of the command before it, the first line fits in 80 columns."""
 
 CRASH_ADVICE: Final = "Check its command, settings and files. If it must be restarted for longer, set `time_scale`"
 USUAL_ADVICE: Final = "Check `start`, `perform` and `actions`. If the service needs longer to start, set `time_scale`"
@@ -155,6 +152,7 @@ class Probe:
             raise _plan_error(error.explain("in a run without faults"), run)
         if not self._works(run.evidence):
             raise _plan_error(self._explain(run), run)
+        report_obstacle("")
         succeeded = _succeeded(run.evidence)
         by_action = [[each for each in succeeded if each.action == sample.action] for sample in self.samples]
         latency_ns = max(
@@ -238,6 +236,9 @@ class Probe:
         if first_programming_error(error for _, error in evidence.raised):
             return True
         if not self._works(evidence):
+            if not find_unready(evidence)[1]:  # otherwise the admin has reported that
+                seen = [*self._describe_failed(evidence), *describe_errors(each for _, each in evidence.raised[-1:])]
+                report_obstacle(". ".join(["the service did not work yet", *seen]))
             return self._stays_down(evidence, latest_time_ns(evidence))
         # Every node gets every sample, which shows who accepts writes, and whether the others return them.
         write = next(each for each in _succeeded(evidence) if each.action == self.samples[0].action)
@@ -315,13 +316,21 @@ class Probe:
         traced = traced or run_plan(run.plan, self.system, trace="full", watch=is_restart)
         return quote_first_process(traced.evidence.trace, node)
 
+    def _describe_failed(self, evidence: Evidence) -> list[str]:
+        """Return sentences about the operations of the actions that have never succeeded."""
+        actions = self._failing_actions(evidence)
+        failed = [each for each in evidence.history.operations if each.action in actions]
+        if not failed:
+            return []
+        ((error, _),) = Counter(str(each.error) for each in failed).most_common(1)
+        return [f"The most common error: {error}", *describe_waiting(failed[-1], evidence)]
+
     def _explain(self, run: Run) -> str:
         evidence = run.evidence
         actions = self._failing_actions(evidence)
         isolated = find_isolated_down(evidence)
         down = isolated or find_down(evidence)
         unready, why_unready = find_unready(evidence)
-        failed = [each for each in evidence.history.operations if each.action in actions]
         advice = self.advice
         if actions and len(find_down(evidence)) == self.plan.nodes:
             problem = f"{join_all(actions)} never succeeded"
@@ -336,10 +345,9 @@ class Probe:
         lines = [f"{problem} without faults, even {waited_s:g} s after the start"]
         if why_unready and not down:
             lines.append(f"The reason: {why_unready}")
-        elif failed and not why_unready:
-            ((error, _),) = Counter(str(each.error) for each in failed).most_common(1)
-            lines += [f"The most common error: {error}", *describe_waiting(failed[-1], evidence)]
-        lines += [f"{each.node} raised {each.site}: {each.message}".removesuffix(": ") for each in run.errors[:3]]
+        elif not why_unready:
+            lines += self._describe_failed(evidence)
+        lines += [*describe_errors(run.errors), *describe_missing_call(evidence, down)]
 
         unsplit = None if isolated else self._repeat_without_splits(run.plan)
         if unsplit and self._works(unsplit.evidence):
@@ -352,11 +360,7 @@ class Probe:
         output = []
         if blamed or self.quotes_output:
             output = self._quote_output(run, blamed[0] if blamed else self.targets[0], unsplit)
-        return "\n".join([*map(_wrap, lines), *map(escape, output), _wrap(advice)])
-
-
-def _wrap(sentence: str) -> str:
-    return fill(escape(sentence), MESSAGE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
+        return format_failure(lines, output, advice)
 
 
 def _find_suspect(evidence: Evidence) -> str:

@@ -1,16 +1,22 @@
-"""Finds the nodes that have not started, in a run without faults."""
+"""Finds the nodes that have not started in a run without faults, and formats the error about them."""
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
+from textwrap import TextWrapper
 from typing import Final
 
 from ....histories.evidence import Evidence
+from ....histories.text import escape
 from ....impl.node import SECOND
 from ..diagnostics import ISOLATED_EXIT, UNREADY
 
 SETTLING_MAX_NS: Final = SECOND
 """A restarted node that has run for longer than this is up, however long its previous process ran."""
+
+MESSAGE_WIDTH: Final = 72
+"""With the name of the command before it, the first line fits in 80 columns."""
 
 
 def latest_time_ns(evidence: Evidence) -> int:
@@ -50,3 +56,10 @@ def find_unready(evidence: Evidence) -> tuple[str, str]:
     notes = [note for note in evidence.diagnostics if note.kind == UNREADY]
     node, reason = notes[-1].facts if notes else ("", "")
     return str(node), str(reason)
+
+
+def format_failure(sentences: Sequence[str], output: Sequence[str], advice: str) -> str:
+    """Return an error for a narrow terminal. The lines of a node's output stay as they are."""
+    wrapper = TextWrapper(MESSAGE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
+    *lines, last = (wrapper.fill(escape(each)) for each in (*sentences, advice))
+    return "\n".join([*lines, *map(escape, output), last])

@@ -20,18 +20,21 @@ LEADER_INTERVAL_S: Final = 0.5
 
 
 class SimulatedServers(list[Server]):
-    """What `setup` receives in place of a `ServerCluster`."""
+    """What `setup` receives in place of a `ServerCluster`. `unready` has the reason and the node for which it waits."""
 
     def __init__(self, servers: Iterable[Server], ready: Callable[[Server], object] | None, calls: UserCalls) -> None:
         super().__init__(servers)
         self.servers, self._ready, self._calls = list(self), ready, calls
+        self.unready: tuple[str, str] | None = None
 
     def wait(self, *, ready: bool = True) -> None:
         """Wait until each server has passed the readiness check. Their ports are already open."""
         for server in self.servers:
             while ready and (problem := self._why_not_ready(server)):
-                LINK.emit("not_ready", f"for {server.name}, `ready` {problem}", server.name)
+                self.unready = f"for {server.name}, `ready` {problem}", server.name
+                LINK.emit("not_ready", *self.unready)
                 time.sleep(READY_INTERVAL_S)
+            self.unready = None
 
     def _why_not_ready(self, server: Server) -> str:
         try:
@@ -51,7 +54,11 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
         try:
             calls.call_within(cluster.setup, running, timeout_s=SETUP_TIMEOUT_S)
         except Exception as error:  # noqa: BLE001  # the clients report it
-            LINK.emit("setup_failed", f"`setup` {_describe_raised(error)}")
+            problem, node = f"`setup` {_describe_raised(error)}", ""
+            if running.unready and isinstance(error, TimeoutError):
+                reason, node = running.unready
+                problem = f"`setup` was still in `servers.wait()` after {SETUP_TIMEOUT_S:g} s; {reason}"
+            LINK.emit("setup_failed", problem, node)
             return
     running.wait()
     LINK.emit("ready")

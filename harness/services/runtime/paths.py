@@ -15,6 +15,8 @@ from .link import LINK
 STREAMS: Final = frozenset(
     {"/dev/null", "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2", "/proc/self/fd/1", "/proc/self/fd/2"}
 )
+SYSTEM_SOCKETS: Final = (b"/nscd/", b"/run/systemd/", b"/sss/", b"/nslcd/", b"/winbindd/", b"/dev/log")
+"""Parts of the paths of daemons that libc tries for user names and logging. They appear not to be running."""
 real_open: Final = os.open
 F_GETPATH: Final = 50
 O_PATH: Final = getattr(os, "O_PATH", os.O_NONBLOCK)
@@ -41,6 +43,11 @@ def is_shared_memory(path: str) -> bool:
 def is_private(path: str) -> bool:
     """Return whether a real path belongs to this machine alone, on its disk or in its memory."""
     return is_own(path) or is_shared_memory(path)
+
+
+def is_system_socket(name: str | bytes) -> bool:
+    """Return whether libc tries this socket by itself, so that the attempt is not worth reporting."""
+    return not is_own(os.fsdecode(name)) and any(part in os.fsencode(name) for part in SYSTEM_SOCKETS)
 
 
 def path_of(descriptor: int) -> str:

@@ -22,6 +22,7 @@ from typing import Any, Final, NamedTuple
 
 from .fatal import refuse_from_any_thread
 from .link import LINK
+from .paths import is_system_socket
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
 from .scheduler import SCHEDULER
 
@@ -63,8 +64,6 @@ ADVICE: Final = {
 }
 """The calls that can be trapped."""
 
-SYSTEM_SOCKETS: Final = (b"/nscd/", b"/run/systemd/", b"/sss/", b"/nslcd/", b"/winbindd/", b"/dev/log")
-"""Parts of the paths of daemons that libc tries for user names and logging. They appear not to be running."""
 
 # From the kernel's headers.
 LOAD, JUMP_IF_EQUAL, JUMP_IF_AT_LEAST, AND, RETURN = 0x20, 0x15, 0x35, 0x54, 0x06
@@ -176,7 +175,7 @@ class _Filters:
         if name == "connect":
             address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
             path = ctypes.string_at(address + 2) if address else b""
-            if any(each in path for each in SYSTEM_SOCKETS):
+            if is_system_socket(path):
                 ctypes.c_long.from_address(context + self._architecture.result_offset).value = -errno.ENOENT
                 return
         refuse_from_any_thread(f"the system call {name}() from C code", ADVICE[name])

@@ -5,7 +5,9 @@ from zlib import crc32
 
 import pytest
 
-from upheld import History, Plan
+from upheld import Fault, History, Plan
+from upheld.histories.event import Kind
+from upheld.histories.history import HistoryBuilder
 from upheld.histories.trace import FRAMING, PROTOBUF, Note, Trace
 from upheld.histories.values import Map
 from upheld.reports.services.account import Entry, build_account
@@ -58,6 +60,16 @@ def test_retransmissions_are_folded():
         "n1>n2 #2 connect to port 2",
         "n2>n1 #2 connection refused",
     ]
+
+
+def test_a_one_way_partition_is_marked():
+    sides = ("n1",), ("n2",)
+    faults = tuple(Fault(fault="partition", sides=sides, at_ns=at_ns, one_way=not at_ns) for at_ns in (0, 1))
+    history = HistoryBuilder()
+    for fault in faults:
+        history.add("nemesis", Kind.INFO, "partition", value=sides, time=fault.at_ns)
+    account = build_account(Plan(system="x", faults=faults), history.build(), Trace([]), ())
+    assert [each.text for each in account] == ["fault: partition n1 | n2 (one way)", "fault: partition n1 | n2"]
 
 
 def test_heartbeats_do_not_displace_rare_messages():

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -113,13 +114,19 @@ def test_a_wiped_node_has_an_empty_folder():
         ("BROKEN", ["n1 keeps crashing", "n1 printed:\n    the disk is on fire"]),
         ("BAD_SETUP", ["`setup` raised IndexError", "n1 printed:\n    listening"]),
         ("NEVER_READY", ["for n1, `ready` returned false", "n1 printed:\n    listening"]),
+        (
+            "WAITING_SETUP",
+            ["`servers.wait()` after 30 s; for n2, `ready` returned false", "n2 printed:\n    listening"],
+        ),
         ("WITH_PATH", ["config on n1 contains the absolute path"]),
     ],
 )
 def test_a_failed_preparation_is_explained(name, phrases, upheld):
     done = upheld("run", f"{FILE}:{name}", "--runs", 1)
     assert done.status == 2
-    assert [phrase for phrase in ["cannot prepare the cluster", *phrases] if phrase not in done.err] == []
+    assert max(map(len, done.err[done.err.index("upheld: ") :].splitlines())) <= 80
+    unwrapped = re.sub(r"\n  (?! )", " ", done.err)
+    assert [phrase for phrase in ["cannot prepare the cluster", *phrases] if phrase not in unwrapped] == []
 
 
 @pytest.mark.slow

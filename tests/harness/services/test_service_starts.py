@@ -1,8 +1,11 @@
 """The error for a node that never starts while the others run, and the slow starts that are no error."""
 
+from pathlib import Path
+
 import pytest
 
 from upheld import SimulatedCluster, UsageError
+from upheld.harness.services import stub
 from upheld.harness.simulator.run import Simulator
 from upheld.impl.node import SECOND
 
@@ -122,3 +125,42 @@ def test_the_actions_that_never_succeed_are_listed(start):
 def test_a_node_may_exit_for_a_while(start, runs, prelude):
     assert start(prelude, f"{WITH_READY}, time_scale=1") is None
     assert any(note.time > 5 * SECOND for note in runs[-1].evidence.trace.of_kind("crash"))
+
+
+def test_a_setup_that_waits_in_vain_names_the_node(start):
+    message = error_of(start, "", "setup=lambda servers: servers.wait(), ready=lambda server: server.name == 'n1'")
+    assert "`setup` was still in `servers.wait()` after 30 s; for n2, `ready` returned false" in message
+    assert "n2 printed: starting n2" in message
+
+
+@pytest.mark.parametrize(
+    ("path", "is_blamed"), [("admin.sock", False), ("/var/run/nscd/socket", False), ("/no-such-folder/db.sock", True)]
+)
+def test_only_the_socket_of_an_outside_server_is_blamed(start, path, is_blamed):
+    message = error_of(start, f"socket.socket(socket.AF_UNIX).connect_ex({path!r}); sys.exit(1)", "")
+    assert ("Nothing listens at" in message) == is_blamed
+
+
+@pytest.mark.skipif(not (stub.is_supported() and stub.STUB.exists()), reason="needs the stub")
+def test_a_missing_system_call_is_named(start):
+    prelude = "import ctypes; sys.exit(ctypes.CDLL(None).inotify_init1(0))"
+    with pytest.raises(UsageError, match="n1 called inotify_init1, which the simulated kernel lacks"):
+        start(prelude, "as_executable=True")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("engine", "options", "phrase"),
+    [
+        ("inline", "", "The most common error: ConnectionRefusedError"),
+        ("local", WITH_READY, "not ready yet: nothing listens on the {port} of n1"),
+        ("local", "prepare_once=True", "not ready yet: nothing listens on the {port} of n1"),
+    ],
+)
+def test_the_time_limit_shows_what_the_probe_has_seen(upheld, engine, options, phrase):
+    # The server takes much real time for each virtual second.
+    Path("server.py").write_text(SERVER.format(prelude="while True: time.sleep(0.01); sum(range(10**6))"))
+    Path(f"busy_{len(options)}.py").write_text(DESCRIPTION.format(options=options))
+    done = upheld("run", f"busy_{len(options)}.py", "--engine", engine, "--jobs", 1, "--time-limit", "6s")
+    assert done.status == 3
+    assert phrase in " ".join(done.err.split())

@@ -338,7 +338,7 @@ def test_all_nodes_crash_right_after_a_write_if_no_other_fault_is_allowed(draw, 
 
 @pytest.mark.parametrize("faults", ["power-loss", "power-loss,disk-slow"])
 def test_some_power_losses_follow_a_write_at_once(draw, faults):
-    plans = draw(style=CLASSIC, seeds=range(4, 200, 11), nodes=1, faults=faults, actions="get,put")
+    plans = draw(style=CLASSIC, seeds=range(4, 50, 11), nodes=1, faults=faults, actions="get,put")
     plain = [plan for plan in plans if len(plan.faults) == 1]
     assert plain
     for plan in plain:

@@ -1,5 +1,6 @@
 """Failed assertions, invariants, hangs and failed recoveries of a service."""
 
+import dataclasses
 import json
 from pathlib import Path
 from types import SimpleNamespace
@@ -286,6 +287,14 @@ def test_a_grpc_node_that_answers_nothing_is_silent(error, is_silent):
 def test_writes_may_fail_until_the_deadline():
     assert "a final write succeeded on no node" in run_calmly("REPAIRS_SLOWLY")[1].reason
     assert isinstance(decide("REPAIRS_SLOWLY", "calm", 0), Upheld)
+
+
+def test_an_undecided_run_with_split_writes_names_the_setting():
+    evidence, verdict = run_calmly("REPAIRS_SLOWLY")
+    assert "set `split_writes=False`" in verdict.reason
+    checker = load(f"{FILE}:REPAIRS_SLOWLY").claims[0].by.checker
+    without_splits = dataclasses.replace(checker, service=dataclasses.replace(checker.service, split_writes=False))
+    assert "split_writes" not in without_splits(evidence).reason
 
 
 def test_a_client_that_finds_a_queue_empty_has_recovered():

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Sequence
-from errno import EINVAL
+from errno import EINVAL, ENOSYS
 from functools import cache
 from typing import Final, NoReturn, TypeVar
 
 from ..errors import refuse
+from ..link import LINK
 from ..network.descriptors import os_error
 from .process import PROCESS, Resume, Runtime
 from .table import SIGNATURES
@@ -63,6 +64,8 @@ def perform(name: str, arguments: Sequence[int], resume: Resume | None = None) -
         handler, count = handlers[name]
         return handler(*arguments[:count]) or 0
     except OSError as error:
+        if error.errno == ENOSYS and name not in {"rseq", "clone3", "faccessat2"}:  # libc does without these
+            LINK.emit("missing_call", name)
         return -(error.errno or EINVAL)
     except (ValueError, OverflowError, struct.error):  # an argument is out of range
         return -EINVAL

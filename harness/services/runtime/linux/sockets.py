@@ -29,8 +29,7 @@ from ..network.descriptors import allocate, os_error
 from ..network.endpoints import Endpoint
 from ..network.names import PROTOCOLS
 from ..network.sockets import Socket
-from ..paths import is_own
-from ..seccomp import SYSTEM_SOCKETS
+from ..paths import is_system_socket
 from ..syncs import JOURNAL
 from .descriptors import CREATION_FLAGS, Pollable, add, lookup
 from .dispatch import check_flags, system_call
@@ -182,14 +181,9 @@ def _connect(number: int, address: int, size: int) -> None:
     if family == AF_UNSPEC and file.socket.type == SOCK_DGRAM:
         file.endpoint.remote = None
         return
-    if family == AF_UNIX and _is_system_socket(read_address(address, size)):
+    if family == AF_UNIX and is_system_socket(read_address(address, size)):
         raise os_error(ENOENT)
     file.attempt(POLLOUT, 0, file.socket.connect, read_address(address, size))
-
-
-def _is_system_socket(name: str | bytes) -> bool:
-    """Return whether libc tries this socket by itself, so that the attempt is not worth reporting."""
-    return not is_own(os.fsdecode(name)) and any(part in os.fsencode(name) for part in SYSTEM_SOCKETS)
 
 
 @system_call("shutdown")

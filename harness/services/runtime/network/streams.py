@@ -14,6 +14,7 @@ from typing import Any, Final, Literal
 from ...machine import address_of
 from ..errors import scrub
 from ..link import LINK
+from ..paths import is_own, is_system_socket
 from .declared import find_declared
 from .descriptors import ALL_EVENTS, POLLRDHUP, os_error
 from .endpoints import Address, Endpoint
@@ -160,7 +161,7 @@ class Stream(Endpoint):
 
     def _report_attempt(self, target: Address, *, is_reached: bool) -> None:
         """Report a connection that goes to no other machine. It may be meant for a real server."""
-        if find_declared(*target):
+        if find_declared(*target) or (self.is_unix and (is_own(target[1]) or is_system_socket(target[0]))):
             return
         LINK.emit("attempted", scrub(target[1] if self.is_unix else f"{target[0]}:{target[1]}"), is_reached)
 
