@@ -1,5 +1,6 @@
 """Failed assertions, invariants, hangs and failed recoveries of a service."""
 
+import dataclasses
 import json
 from pathlib import Path
 from types import SimpleNamespace
@@ -198,7 +199,7 @@ def test_replicas_that_never_meet_are_refuted_with_that_fact():
 )
 def test_a_refused_request_is_an_answer_but_a_refused_connection_is_not(error, is_silent):
     read = SimpleNamespace(node="n1", outcome=Kind.INFO, error=error)
-    assert bool(find_silent([read])) == is_silent
+    assert bool(find_silent([read], ())) == is_silent
 
 
 @pytest.mark.parametrize("action", ["get", "put", "delete", "cas"])
@@ -280,12 +281,20 @@ def test_an_undecided_check_of_the_probes_is_no_pass(name, checks, monkeypatch):
 )
 def test_a_grpc_node_that_answers_nothing_is_silent(error, is_silent):
     read = SimpleNamespace(node="n2", outcome=Kind.INFO, error=f"AioRpcError at store.py:1: {error}")
-    assert bool(find_silent([read])) == is_silent
+    assert bool(find_silent([read], ())) == is_silent
 
 
 def test_writes_may_fail_until_the_deadline():
     assert "a final write succeeded on no node" in run_calmly("REPAIRS_SLOWLY")[1].reason
     assert isinstance(decide("REPAIRS_SLOWLY", "calm", 0), Upheld)
+
+
+def test_an_undecided_run_with_split_writes_names_the_setting():
+    evidence, verdict = run_calmly("REPAIRS_SLOWLY")
+    assert "set `split_writes=False`" in verdict.reason
+    checker = load(f"{FILE}:REPAIRS_SLOWLY").claims[0].by.checker
+    without_splits = dataclasses.replace(checker, service=dataclasses.replace(checker.service, split_writes=False))
+    assert "split_writes" not in without_splits(evidence).reason
 
 
 def test_a_client_that_finds_a_queue_empty_has_recovered():
