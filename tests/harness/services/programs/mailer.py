@@ -1,0 +1,164 @@
+"""A server that accepts a letter and posts it a little later, and properties of it.
+
+`python mailer.py PORT` keeps the letters in memory, and with `spool` in files. With `twice` it posts each again after a
+restart. `python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
+"""
+
+import asyncio
+import json
+import socket
+import sys
+import time
+from functools import partial
+from pathlib import Path
+
+from upheld import Service
+
+TASKS = set()
+VALUES = {}
+
+
+async def post(number):
+    await asyncio.sleep(0.3)
+    print("posted", number)  # noqa: T201
+    if "twice" not in sys.argv:
+        Path(f"{number}.letter").unlink(missing_ok=True)
+
+
+async def serve(reader, writer):
+    if line := await reader.readline():
+        action, key, value = json.loads(line)
+        if action == "put":
+            VALUES[key] = value
+        if action in {"call", "put"}:
+            if "spool" in sys.argv:
+                Path(f"{value}.letter").touch()
+            TASKS.add(asyncio.create_task(post(value)))
+        result = len(list(Path().glob("*.letter"))) if action == "count" else VALUES.get(key)
+        writer.write(json.dumps(result).encode() + b"\n")
+    writer.close()
+
+
+async def main():
+    TASKS.update(asyncio.create_task(post(each.stem)) for each in sorted(Path().glob("*.letter")))
+    await (await asyncio.start_server(serve, "0.0.0.0", int(sys.argv[1]))).serve_forever()
+
+
+def tick():
+    is_stuck = "once" in sys.argv and Path("started").exists()
+    Path("started").touch()
+    while True:
+        time.sleep(0.25)
+        if not is_stuck:
+            print("tick")  # noqa: T201
+
+
+def send(server, *request):
+    with socket.create_connection((server.host, server.port)) as connection:
+        connection.sendall(json.dumps(request).encode() + b"\n")
+        return json.loads(connection.makefile().readline())
+
+
+def ask(call, server):
+    return send(server, call.action, call.key, call.argument)
+
+
+def is_posted(run):
+    for call in run.calls:
+        if call.ok and call.action != "get":
+            assert run.printed(f"posted {call.argument}"), f"letter {call.argument} is lost"  # lost
+
+
+def is_posted_once(run):
+    for call in run.calls:
+        assert len(run.printed(f"posted {call.argument}")) <= 1
+
+
+def has_empty_spool(run):
+    return send(run.servers["n1"], "count", None, None) == 0
+
+
+async def posts_a_new_letter(run):
+    assert not run.printed("posted 1000")
+    send(run.servers["n1"], "call", None, 1000)
+    await asyncio.sleep(0.5)
+    assert run.printed("posted 1000")
+
+
+def has_numbered_calls(run):
+    assert len({call.argument for call in run.calls}) == len(run.calls)
+    assert all(call.start <= call.end and call.node == "n1" for call in run.calls)
+    assert run.calls[-1].ok
+    assert run.calls[-1].start > run.faults_ended
+
+
+def has_a_typo_in_its_pattern(run):
+    for call in run.calls:
+        assert len(run.printed(f"psoted {call.argument}")) <= 1
+    return run.printed(r"posted \d+")
+
+
+def skips_every_call(run):
+    for call in run.calls:
+        if call.action == "send":
+            assert call.ok
+
+
+def has_an_undefined_name(run):
+    return letters  # noqa: F821
+
+
+def raises_without_a_query(run):
+    raise ValueError("no such letter")
+
+
+def queries_a_wrong_port(run):
+    socket.create_connection(("n1", 9))
+
+
+def never_returns(run):
+    time.sleep(10**6)
+
+
+def queries_only_after_faults(run):
+    """Stands for a query to a server that a fault has left down."""
+    if not all(call.ok for call in run.calls):
+        socket.create_connection(("n1", 9))
+
+
+def ticks_again(run):
+    assert any(line.time > run.faults_ended for line in run.printed("tick")), "the ticks have stopped"
+
+
+def describe(arguments="spool", client=ask, **options):
+    options = {"nodes": 1, "faults": "crash", "time_scale": 1, **options}
+    return Service.from_command(f"python mailer.py {{port}} {arguments}", client, **options)
+
+
+VOLATILE = describe("", eventually=is_posted)
+EXECUTABLE = describe(as_executable=True, eventually=is_posted)
+TWICE = describe("spool twice", eventually=is_posted, always=is_posted_once)
+SPOOLED = describe(eventually=[is_posted, has_empty_spool], always=[is_posted_once, has_numbered_calls])
+WAITS = describe(always=posts_a_new_letter)
+FULL_SPOOL = describe("spool twice", eventually=partial(has_empty_spool))
+STORE = describe(model="kv", actions="get,put", faults="delay", eventually=is_posted)
+FORGETFUL_STORE = describe(model="kv", actions="get,put", eventually=is_posted)
+UNMODELED_STORE = describe(actions="get,put", faults="delay", eventually=is_posted)
+TYPO = describe(always=has_a_typo_in_its_pattern)
+SKIPS = describe(always=skips_every_call)
+UNDEFINED = describe(always=has_an_undefined_name)
+RAISES = describe(eventually=raises_without_a_query)
+WRONG_PORT = describe(eventually=queries_a_wrong_port)
+HANGS = describe(always=never_returns)
+ITERATES = describe(always=lambda run: (call.ok for call in run.calls))
+DOWN = describe(always=queries_only_after_faults)
+TICKS = describe("tick", None, eventually=ticks_again)
+STOPS_TICKING = describe("tick once", None, eventually=ticks_again)
+SILENT = describe("", None, always=lambda run: all("error" not in line.text for line in run.output))
+BROKEN = Service.from_command("python mailer.py no-port", nodes=1, eventually=ticks_again)
+STARTED = Service(lambda _: tick(), nodes=1, faults="crash", eventually=ticks_again)
+
+if __name__ == "__main__":
+    if "tick" in sys.argv:
+        tick()
+    asyncio.run(main())

@@ -1,0 +1,169 @@
+"""The functions in a service's `always` and `eventually`, and services without clients."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from upheld import History, Service, SimulatedCluster, Undecided, UsageError, parse
+from upheld.claims.services.properties import with_new_numbers
+from upheld.harness.campaigns.features import RuleFeature, count_uses, select_features
+from upheld.harness.plan import read_plan
+from upheld.histories.evidence import Evidence
+from upheld.services import ObservedRun, PrintedLine
+
+pytestmark = pytest.mark.linux("runs simulated services")
+
+FILE = Path(__file__).resolve().parent / "programs" / "mailer.py"
+LOST_LINE = 1 + FILE.read_text().partition("# lost")[0].count("\n")
+
+
+@pytest.fixture
+def run(upheld):
+    return lambda name, *options: upheld("run", f"{FILE}:{name}", "--executor", "inline", "--runs", "3", *options)
+
+
+def words(text):
+    return " ".join(text.split())
+
+
+def observe(*lines):
+    return ObservedRun([], [PrintedLine(0, "n1", each) for each in lines], 0, {})
+
+
+@pytest.mark.parametrize(
+    ("pattern", "line", "is_found"),
+    [
+        ("job 1", "did job 1.", True),
+        ("job 1", "job 12", False),
+        ("job 1", "nojob 1", False),
+        ("job 1|job 2", "job 12", False),
+        ("job=", "job=1", True),
+        (r"\[1\]", "job[1]done", True),
+        (r"^job \d+$", "job 12", True),
+    ],
+)
+def test_a_pattern_does_not_match_part_of_a_word(pattern, line, is_found):
+    assert bool(observe(line).printed(pattern)) == is_found
+
+
+def test_patterns_that_differ_in_numbers_count_as_one():
+    run = observe("sent 1", "done 9f-ab")
+    for pattern in ("sent 1", "sent 22", "done 9f-ab", r"done ab\-7c", r"snet \d{1,3}"):
+        run.printed(pattern)
+    assert run._patterns == {"sent N": True, "done N": True, r"snet \d{1,3}": False}
+
+
+def test_each_subject_of_a_rule_must_be_met():
+    rule = RuleFeature(name="n", uses=lambda _: {"a": 1, "b": 0}, reason="unmet", remedy="", is_essential=False)
+    uses = count_uses([rule], Evidence(History.of_events([])))
+    assert [each.reason for each in select_features([rule], uses)] == ["unmet: b"]
+    assert not select_features([rule], {**uses, "unmet: b": 1})
+
+
+def test_a_repeated_call_gets_a_new_number():
+    history = parse("0 invoke call 7\n0 info call")
+    verdict = with_new_numbers(Undecided("", retries=tuple(history.operations) * 2), Evidence(history))
+    assert [each.argument for each in verdict.retries] == [8, 9]
+
+
+@pytest.mark.parametrize(
+    ("options", "model", "actions"),
+    [
+        ({}, None, ("call",)),
+        ({"actions": "send"}, None, ("send",)),
+        ({"model": "counter"}, "counter", ()),
+        ({"consistency": "causal"}, "kv", ()),
+    ],
+)
+def test_defaults(options, model, actions):
+    service = Service(print, lambda _, __: None, always=bool, **options)
+    assert (service.model, service.actions) == (model, actions)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"always": lambda: None}, "`always` must be a function of"),
+        ({"eventually": [bool, "name"]}, "`eventually` must be a function of"),
+        ({"always": False}, "`always` must be a function of"),
+        ({}, "give a client function"),
+        ({"always": bool, "model": "kv"}, "`model` must be omitted"),
+        ({"always": bool, "must_recover": True}, "`must_recover` must be omitted"),
+    ],
+)
+def test_invalid_options_are_rejected(options, message):
+    with pytest.raises(UsageError, match=message):
+        Service(print, **options)
+
+
+@pytest.mark.parametrize("command", [["live"], ["conform", "linearizable-store"]])
+def test_other_commands_refuse_the_functions(upheld, command):
+    result = upheld(*command, f"{FILE}:STORE")
+    assert (result.status, "cannot check `eventually`" in words(result.err)) == (2, True)
+
+
+def test_a_script_refuses_the_functions():
+    with pytest.raises(UsageError, match="a script cannot check `eventually`"):
+        SimulatedCluster(f"{FILE}:STORE")
+
+
+@pytest.mark.slow
+def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
+    [failure] = json.loads(run("VOLATILE", "--json").out)["failures"]
+    plan = read_plan(Path(failure["plan"]))
+    assert (failure["anomaly"], len(plan.operations), len(plan.faults)) == ("eventually-violated", 1, 1)
+    replayed = upheld("replay", "latest")
+    assert replayed.status == 1
+    assert f"mailer.py:{LOST_LINE}: letter {plan.operations[0].argument} is lost" in replayed.out
+    assert "observer is_posted(run) ->" in upheld("show", "latest").out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "status", "text"),
+    [
+        ("SPOOLED", 0, "upheld"),
+        ("WAITS", 0, "upheld"),
+        ("STORE", 0, "upheld"),
+        ("UNMODELED_STORE", 0, "no model checked the results"),
+        ("TICKS", 0, "upheld"),
+        ("STARTED", 0, "upheld"),
+        ("TWICE", 1, "assert len(run.printed(f'posted {call.argument}')) <= 1"),
+        ("FULL_SPOOL", 1, "has_empty_spool: it returned False"),
+        ("FORGETFUL_STORE", 1, "it returned null"),
+        ("STOPS_TICKING", 1, "the ticks have stopped"),
+        ("UNDEFINED", 2, "observer raised NameError"),
+        ("RAISES", 2, "observer raised ValueError: no such letter"),
+        ("WRONG_PORT", 2, "has no result even without faults"),
+        ("HANGS", 2, "it did not return within 10 s"),
+        ("ITERATES", 2, "returned an iterator"),
+        ("BROKEN", 2, "ValueError"),
+        ("TYPO", 3, "matches this pattern: `psoted N`"),
+        ("SKIPS", 3, "no run reached an assertion of this function: `skips_every_call`"),
+        ("SILENT", 3, "matches this pattern: `.*`"),
+        ("DOWN", 3, "had no result by the recovery deadline"),
+    ],
+)
+def test_verdicts(run, name, status, text):
+    result = run(name)
+    assert result.status == status, result.out + result.err
+    assert text in words(result.out + result.err)
+    assert "Traceback" not in result.err
+
+
+@pytest.mark.slow
+def test_a_pattern_that_never_matches_can_be_accepted(run):
+    result = run("TYPO", "--accept", "patterns")
+    assert (result.status, "no effect" in result.out + result.err) == (0, False)
+
+
+@pytest.mark.long
+def test_the_output_of_an_executable_is_observed(run):
+    assert run("EXECUTABLE").status == 0
+
+
+@pytest.mark.slow
+def test_from_pytest(check_service):
+    with pytest.raises(AssertionError, match="is lost"):
+        check_service(f"{FILE}:VOLATILE", runs=3)
