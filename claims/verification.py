@@ -18,7 +18,7 @@ from ..harness.campaigns.results_file import ResultsFile, open_results_file
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.runner import Runner, running
-from ..harness.faults import FAULTS, kinds_of
+from ..harness.faults import ALL_FAULTS, kinds_of
 from ..harness.faults.after_restart import AFTER_RESTART
 from ..harness.faults.generator import STOPPING
 from ..harness.modules import names_built_in, names_service
@@ -183,7 +183,7 @@ def _note_unknown_accepts(runner: Runner, campaigns: Sequence[Campaign]) -> None
         if names_service(campaign.group.origin):
             untried = untried_calls(campaign.group, (), campaign.totals.successes)
             gaps += gaps_of("action", *(each.name for each in untried if each.kind == "action"))
-    for note in describe_unmatched(runner.options.accept, found, (*gaps, *gaps_of("fault", *FAULTS))):
+    for note in describe_unmatched(runner.options.accept, found, (*gaps, *gaps_of("fault", *ALL_FAULTS))):
         runner.control.notify(note)
 
 

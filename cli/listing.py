@@ -258,12 +258,12 @@ def _consistency(_modules: list[str]) -> Rows:
 
 
 def _faults(_modules: list[str]) -> Rows:
-    from ..harness.faults import FAULTS
+    from ..harness.faults import ALL_FAULTS
     from ..harness.faults.partitions import SHAPES
 
-    kinds = [{"fault": kind.name, "does": kind.does, "ends when": kind.inverse} for kind in FAULTS.values()]
+    kinds = [{"fault": kind.name, "does": kind.does, "ends when": kind.inverse} for kind in ALL_FAULTS.values()]
     shapes = [{"fault": f"partition: {shape.name}", "does": shape.does, "ends when": ""} for shape in SHAPES]
-    split = 1 + list(FAULTS).index("partition")
+    split = 1 + list(ALL_FAULTS).index("partition")
     return [*kinds[:split], *shapes, *kinds[split:]]
 
 

@@ -136,7 +136,7 @@ class Fault(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """A fault to inject.
 
     Attributes:
-        fault: The kind of fault. `harness.faults.FAULTS` lists the kinds and the fields that each one uses.
+        fault: The kind of fault. `harness.faults.ALL_FAULTS` lists the kinds and the fields that each one uses.
         at_ns: The start time, or None if `on` triggers the fault.
         on: The event that triggers the fault.
         after_ns: The time from that event to the start. With 0, the fault starts in the middle of the handler.

@@ -17,11 +17,12 @@ from msgspec.structs import replace
 
 from ..histories.errors import UsageError, no_such
 from ..impl.node import MS, SECOND
-from .faults import kinds_of, without_passive
+from .faults import drawn_kinds, kinds_of, without_passive
 from .faults.after_restart import with_delivery_after_restart
 from .faults.crash_causes import with_crash_causes
 from .faults.drawing import draw_faults
 from .faults.generator import STOPPING, Bounds, FaultGenerator
+from .faults.nodes import RESTART
 from .faults.service_partitions import SERVICE_PARTITION
 from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
@@ -142,7 +143,7 @@ def generate_plan(
     kinds = kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget)
     generator = FaultGenerator(
         SeededRng(stream(seed, "swarm", "faults")),
-        without_passive(kinds),
+        without_passive(drawn_kinds(kinds)),
         _bounds(system.budget, implementation, size, beyond_budget=beyond_budget),
         names=node_names,
         clients=tuple(f"c{number}" for number in range(stage.clients)),
@@ -193,7 +194,7 @@ def with_other_faults(
     kinds = kinds_within(system.budget, variant, plan.profile, beyond_budget=beyond_budget)
     generator = FaultGenerator(
         SeededRng(stream(plan.seed, "swarm", "faults")),
-        without_passive(kinds),
+        without_passive(kind for kind in kinds if kind != RESTART),  # its grace period would change the times
         _bounds(system.budget, variant, plan.nodes, beyond_budget=beyond_budget),
         names=plan.node_ids,
         clients=tuple(f"c{number}" for number in sorted({operation.client for operation in plan.operations})),

@@ -148,6 +148,7 @@ class Variant:
             method `on_timeout(out)` is called when an operation times out.
         restart_delays_ns: The times after which a node restarts from its first, second, ... exception, as under a
             supervisor. The last one repeats. Without any, the node stays down until the heal.
+        limits_outages: Whether a node that is slow to shut down keeps faults from stopping other nodes.
         fault_kinds: Returns the fault kinds of a profile, for a variant that has its own names for faults.
         never_crash: The nodes that plan styles must not crash.
         short_recovery_ns: The length of the recovery phase in short runs, or 0 for the usual length. Set it only if
@@ -180,6 +181,7 @@ class Variant:
     keeps_clients: bool = False
     draws_by_time: bool = False
     restart_delays_ns: tuple[int, ...] = ()
+    limits_outages: bool = False
     fault_kinds: Callable[[str], tuple[str, ...]] | None = None
     never_crash: tuple[str, ...] = ()
     short_recovery_ns: int = 0

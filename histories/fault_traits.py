@@ -68,7 +68,8 @@ TRAITS: Final[Mapping[str, FaultTraits]] = {
     "forsake": FaultTraits(messages="delivered", node="down"),
     # Only real servers record the remaining kinds.
     "reset": FaultTraits(messages="lost", node="running"),
-    # Other tools record these names without an end, which must not excuse the node from then on.
+    # Other tools record these names without an end, which must not excuse the node from then on. The `restart` of a
+    # service also lets the node run until it exits.
     "power-loss": FaultTraits(messages="delivered", node="unknown"),
     "truncate": FaultTraits(messages="delivered", node="unknown"),
     "bit-flip": FaultTraits(messages="delivered", node="unknown"),

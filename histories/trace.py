@@ -13,6 +13,9 @@ from .values import Map, Value, to_json
 CRASH_CAUSES: Final = {"kill": "killed process", "halt": "dead machine", "power-loss": "power loss"}
 """The words for the field `cause`, which the note and the nemesis event of a service's crash have."""
 
+SIGTERM: Final = "sigterm"
+"""The note that the node of a service gets the signal of the fault `restart`."""
+
 LIFECYCLE: Final = ("start", "crash", "restart")
 """The note kinds recorded for every node in every run. `start` and `restart` begin an incarnation; `crash` ends it."""
 
@@ -252,7 +255,7 @@ class Note(msgspec.Struct, frozen=True):
     def describe(self) -> str:
         """Format the kind and the facts, without the node."""
         if self.kind == "crash" and not self.is_own and len(self.facts) == 1:
-            return format_crash(str(self.facts[0])) + format_cause(self.fields)
+            return format_shutdown(self.fields) or format_crash(str(self.facts[0])) + format_cause(self.fields)
         if self.kind == "state" and not self.is_own and len(self.facts) == 2 and not self.fields:
             return format_state(*self.facts)
         facts = self.describe_facts()
@@ -271,6 +274,14 @@ def format_cause(fields: Map) -> str:
     """Return a suffix that names the cause among the fields of a crash, or "" if they have none."""
     words = CRASH_CAUSES.get(str(fields.get("cause")))
     return f" ({words})" if words else ""
+
+
+def format_shutdown(fields: Map) -> str:
+    """Return how a process ended after SIGTERM, given the fields of its crash note, or "" for any other crash."""
+    after_ns = fields.get("after_sigterm_ns")
+    if not isinstance(after_ns, int):
+        return ""
+    return f"is killed, {round(after_ns / 1e9, 1):g} s after SIGTERM" if fields.get("is_killed") else "exits"
 
 
 def format_state(digest: Value, fields: Value) -> str:

@@ -10,6 +10,7 @@ import msgspec
 
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
+from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.definition import DEFAULT_FAULTS, Service
@@ -129,8 +130,11 @@ def _budget(service: Service, default: Budget) -> Budget:
     """Return the suite's budget, with the service's faults if it has chosen any."""
     has_chosen = set(service.faults) != set(DEFAULT_FAULTS)
     kinds = frozenset(fault_kinds(service, ",".join(service.faults) or "calm")) if has_chosen else default.faults
-    if has_chosen and ROT in kinds:  # the claims of a suite would refute a node that stops on damage
-        raise UsageError(f"a suite cannot inject {ROT} into a service; remove it from `faults`, or use `upheld run`")
+    # The claims of a suite would refute a node that stops on damage, or that is still shutting down after the heal.
+    for kind in (ROT, RESTART):
+        if has_chosen and kind in kinds:
+            advice = "remove it from `faults`, or use `upheld run`"
+            raise UsageError(f"a suite cannot inject {kind} into a service; {advice}")
     return replace(
         default, faults=kinds - {"delivery-after-restart"}, torn="torn" in kinds, crashed_max=service.crashed_max
     )

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from ...harness.campaigns.run_group import EXTENSIONS_MAX
 from ...harness.campaigns.store import Store
+from ...harness.faults.nodes import RESTART
 from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.services.host import sharing_servers
 from ...harness.services.nodes import SCRIPT_CLIENTS_MAX
@@ -38,7 +39,7 @@ from .ending import ending_of
 from .faults import InjectedFault, build_fault
 from .retries import plan_retries
 from .saving import save_and_describe, save_script
-from .services import planner_of, start_service, targets_of, without_final_writes
+from .services import planner_of, restart_defaults, start_service, targets_of, without_final_writes
 from .tracking import is_tracking, track
 from .updates import writes_of
 
@@ -230,14 +231,23 @@ class SimulatedCluster:
     def inject(self, kind: str, *nodes: str | Collection[str], **fields: Any) -> InjectedFault:
         """Begin a fault of any kind, as in `inject("loss", "n1", rate=0.5)`. It lasts until `heal`.
 
+        The fault "restart" of a service needs no `heal`: each node gets SIGTERM, and starts again once it has exited.
+
         Args:
             kind: A kind from `upheld list faults`.
             nodes: The affected nodes, or the sides of a partition. Default: all nodes.
             fields: The fields of `Fault` that this kind uses, with `amount` in seconds in place of `amount_ns`.
         """
         groups = [self._names([each]) for each in nodes]
+        if kind == RESTART:
+            fields = {**restart_defaults(self.system, self._driver.plan), **fields}
         fault = build_fault(kind, groups, fields, self.nodes, self._variant)
-        return InjectedFault(self._step().begin_fault(fault), fault)
+        if kind == RESTART and groups:
+            self._require("send SIGTERM to", groups, self.running)
+        number = self._step().begin_fault(fault)
+        if kind == RESTART:
+            self._step().end_fault(number)
+        return InjectedFault(number, fault)
 
     def heal(self, *faults: InjectedFault) -> None:
         """End these faults, or else all but crashes and pauses, which `restart` and `resume` end."""
@@ -439,6 +449,8 @@ class SimulatedCluster:
         driver = self._step()
         for number in list(driver.active):
             driver.end_fault(number)
+        if any(each.shutdown for each in driver.machines.values()):
+            driver.advance(NEVER_NS, lambda: not any(each.shutdown for each in driver.machines.values()))
         self.restart()
         driver.begin_phase("heal")
         driver.advance(driver.now + ending_of(driver.plan, self.system).heal_ns)

@@ -11,7 +11,8 @@ from typing import Any, NamedTuple, get_args
 
 import msgspec
 
-from ...harness.faults import FAULTS
+from ...harness.faults import ALL_FAULTS, FAULTS, ONLY_FOR_SERVICES
+from ...harness.faults.nodes import RESTART
 from ...harness.guards import modules_of
 from ...harness.plan import Fault
 from ...harness.services.plans.faults import POWER_LOSS, SUPPORTED
@@ -45,13 +46,15 @@ def build_fault(
     is_service = variant.host is not None
     if is_service and kind == POWER_LOSS:
         raise UsageError(f'a power loss is a crash; write crash("n1", cause="{POWER_LOSS}")')
-    if not isinstance(kind, str) or kind not in FAULTS:
-        raise no_such("fault", str(kind), FAULTS)
+    if kind == RESTART and not (is_service and variant.fault_kinds):
+        raise UsageError(f"{ONLY_FOR_SERVICES}; use crash() and restart()")
+    if not isinstance(kind, str) or kind not in ALL_FAULTS:
+        raise no_such("fault", str(kind), ALL_FAULTS if is_service else FAULTS)
     if is_service and variant.fault_kinds and kind not in SUPPORTED:
         variant.fault_kinds(kind)  # it raises an error that names the alternatives
     if kind == "service-partition" and not variant.services:
         raise UsageError(f"the fault {kind} needs a system with `services`; use a partition to separate nodes")
-    reads = FAULTS[kind].reads
+    reads = ALL_FAULTS[kind].reads
     accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides", "cause"}]
     if is_service and "cause" in reads:
         accepted.append("cause")
@@ -78,7 +81,7 @@ def build_fault(
         fault = msgspec.convert(fields, Fault)
     except msgspec.ValidationError as error:
         raise UsageError(f"the fault {kind} has an invalid field: {str(error).replace('$.', '')}") from None
-    if problem := FAULTS[kind].problem(fault) or _find_missing_field(fault, given):
+    if problem := ALL_FAULTS[kind].problem(fault) or _find_missing_field(fault, given):
         raise UsageError(f"the fault {kind} {problem.replace('`amount_ns`', '`amount` in seconds')}")
     if not all(groups):
         raise UsageError(f"the fault {kind} has an empty list of nodes; the nodes are {', '.join(nodes)}")
@@ -90,9 +93,9 @@ def build_fault(
 
 def _find_missing_field(fault: Fault, given: Mapping[str, Any]) -> str:
     """Return the problem of a fault that is valid in a plan, but has no effect with the default of a field."""
-    if "rate" in FAULTS[fault.fault].reads and "rate" not in given:
+    if "rate" in ALL_FAULTS[fault.fault].reads and "rate" not in given:
         return "needs a `rate`, such as rate=1 for always"
-    if fault.fault in {"delay", "reordering"} and not fault.amount_ns:
+    if fault.fault in {"delay", "reordering", RESTART} and not fault.amount_ns:
         return "needs an `amount_ns`"
     return ""
 

@@ -24,6 +24,7 @@ from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...histories.session_names import client_of_session
 from ...histories.trace import LIFECYCLE
+from ...impl.node import SECOND
 from ..services.recovery import find_crash_loop
 
 RESTARTS: Final = "nodes-restart"
@@ -46,6 +47,12 @@ def targets_of(system: System) -> list[str]:
     """Return the `targets` of a service, or [] if clients may contact every node."""
     planner = planner_of(system)
     return list(planner.service.targets) if planner else []
+
+
+def restart_defaults(system: System, plan: Plan) -> dict[str, float]:
+    """Return the fields that the fault `restart` has in a campaign, or {} if the system is not a service."""
+    planner = planner_of(system)
+    return {"amount": planner.grace_ns(plan) / SECOND} if planner else {}
 
 
 def without_final_writes(evidence: Evidence, system: System) -> Evidence:

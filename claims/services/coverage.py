@@ -9,6 +9,7 @@ from typing import Final
 from ...checkers.inference.named_checkers import SET_CHECKERS
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
+from ...harness.faults.nodes import RESTART
 from ...harness.services.definition import DEFAULT_FAULTS
 from ...harness.services.plans.faults import POWER_LOSS, RESET, has_power_loss, has_resets
 from ...histories.coverage import CoverageEntry
@@ -31,6 +32,7 @@ def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
     """Yield an entry for the main kinds of fault that the runs leave out, if there are any."""
     untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds and kind != RESET]
     untried += [] if has_resets(group.profile) else [RESET]
+    untried += [] if RESTART in group.kinds else [RESTART]
     untried += [] if has_power_loss(group.profile) else [POWER_LOSS]
     untried += [] if "torn" in group.kinds else ["torn"]
     untried += ["clocks"] if set(group.kinds).isdisjoint(PROFILES["clocks"]) else []

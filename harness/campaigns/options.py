@@ -15,7 +15,7 @@ from ...histories.errors import UsageError
 from ...histories.text import as_names
 from ...usercode.stopping import RunControl
 from ..fault_names import split_faults
-from ..faults import FAULTS
+from ..faults import ALL_FAULTS
 from ..plan import Fences
 from .executors import Executor, Inline
 from .store import Store
@@ -142,11 +142,11 @@ class Options:
                 raise UsageError(f"{name!r} is not the id of a failure; copy one from the output, or write {example!r}")
         object.__setattr__(self, "accept", as_names(self.accept))
         if self.faults is not None:
-            object.__setattr__(self, "faults", ",".join(split_faults(self.faults, FAULTS)))
+            object.__setattr__(self, "faults", ",".join(split_faults(self.faults, ALL_FAULTS)))
 
     def accepts(self, gap: str) -> bool:
         """Return whether the user accepts a gap: `KIND:NAME`, a kind of fault, or the name of a gap of the runs."""
         kind, colon, name = gap.partition(":")
         if not colon:
-            kind, name = "fault" if gap in FAULTS else "run", gap
+            kind, name = "fault" if gap in ALL_FAULTS else "run", gap
         return self.accepts_undecided or is_accepted(kind, name, self.accept)

@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from ...histories.errors import no_such
+from ...histories.errors import UsageError, no_such
 from ...histories.fault_traits import traits_of
 from ..fault_names import split_faults
 from . import after_restart, clocks, disks, links, membership, nodes, partitions, service_partitions
 from .kind import FaultKind
 
-__all__ = ["FAULTS", "PROFILES", "FaultKind", "kinds_of", "without_passive"]
+__all__ = ["ALL_FAULTS", "FAULTS", "PROFILES", "FaultKind", "drawn_kinds", "kinds_of", "without_passive"]
 
 FAULTS: Final[Mapping[str, FaultKind]] = {
     kind.name: kind
@@ -30,7 +30,12 @@ FAULTS: Final[Mapping[str, FaultKind]] = {
         *clocks.KINDS,
     )
 }
-"""Every kind of fault, by name."""
+"""The kinds of fault that apply to any simulated node, by name."""
+
+ALL_FAULTS: Final[Mapping[str, FaultKind]] = {**FAULTS, nodes.RESTART: nodes.RESTART_KIND}
+"""Every kind that a plan may contain. Only a service has `restart`, and no profile includes it."""
+
+ONLY_FOR_SERVICES: Final = "the fault restart sends SIGTERM, so it needs a `Service` outside a suite, or `upheld live`"
 
 
 def _names(*groups: tuple[FaultKind, ...]) -> tuple[str, ...]:
@@ -56,6 +61,11 @@ def without_passive(kinds: Iterable[str]) -> tuple[str, ...]:
     return tuple(kind for kind in kinds if not traits_of(kind).is_passive)
 
 
+def drawn_kinds(kinds: Iterable[str]) -> tuple[str, ...]:
+    """Return the kinds to draw. Restarts are drawn as crashes, which `services.plans.restarts` then converts."""
+    return tuple(dict.fromkeys("crash" if kind == nodes.RESTART else kind for kind in kinds))
+
+
 def kinds_of(profile: str) -> tuple[str, ...]:
     """Return the fault kinds of a profile, or of a list such as "crash,partition", in the order of `FAULTS`.
 
@@ -66,6 +76,8 @@ def kinds_of(profile: str) -> tuple[str, ...]:
         return PROFILES[profile]
     names = split_faults(profile, FAULTS) or (profile,)
     for name in names:
+        if name == nodes.RESTART:
+            raise UsageError(f"{ONLY_FOR_SERVICES}; use crash")
         if name not in FAULTS:
             raise no_such("fault or profile", name, (*PROFILES, *FAULTS))
     return tuple(name for name in FAULTS if name in names)

@@ -35,7 +35,7 @@ NOTES: Final[Mapping[str, int]] = {
 A fault never starts if the system does not record its note.
 """
 
-STOPPING: Final = frozenset({"crash", "crash-loop", "fsync-error", "disk-full", "read-error"})
+STOPPING: Final = frozenset({"crash", "crash-loop", "restart", "fsync-error", "disk-full", "read-error"})
 """The fault kinds that can keep a node down while they are active."""
 
 

@@ -12,6 +12,9 @@ from .generator import FaultGenerator, sort_nodes
 from .kind import FaultKind, needs_amount
 
 CRASHES: Final = ("crash", "crash-loop")
+RESTART: Final = "restart"
+TAKING_DOWN: Final = (*CRASHES, RESTART)
+"""The kinds to which `never_crash` and `crashed_max` apply."""
 
 
 def _draw_crash(generator: FaultGenerator) -> list[Fault]:
@@ -118,4 +121,12 @@ KINDS: Final = (
         draw=_draw_slow_node,
         problem=needs_amount,
     ),
+)
+
+RESTART_KIND: Final = FaultKind(
+    name=RESTART,
+    does="the nodes of a service get SIGTERM, and are killed unless they exit within `amount_ns`",
+    inverse="the nodes start again, each once it has exited",
+    reads=("nodes", "amount_ns"),
+    draw=lambda _: [],  # see `drawn_kinds`
 )

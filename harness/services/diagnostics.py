@@ -44,6 +44,9 @@ ASSERTION_VANISHED: Final = "assertion-vanished"
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
 
+GRACE: Final = "grace"
+"""The time that the plan has added to its recovery phase for the fault `restart`."""
+
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 

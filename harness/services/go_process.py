@@ -21,12 +21,13 @@ RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": 
 """A command cannot change these. The runtime collects garbage only between steps, unless the heap reaches the limit."""
 
 CLOCK_SYMBOLS: Final = (b"runtime.faketime", b"runtime.upheld")
+SIGNAL_SYMBOLS: Final = (b"runtime.sig", b"runtime.allgs", b"os/signal.loop")
 SHT_SYMTAB: Final = 2
 
 
 @cache
-def _find_clock_addresses(executable: Path) -> tuple[int, ...]:
-    """Return the addresses of `CLOCK_SYMBOLS` in a server's build, a 64-bit ELF file with fixed addresses."""
+def _find_addresses(executable: Path, symbols: tuple[bytes, ...]) -> tuple[int, ...]:
+    """Return the address of each symbol, or 0, in a server's build, a 64-bit ELF file with fixed addresses."""
     with executable.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as elf:
         table, entry_bytes, entries = struct.unpack_from("=40xQ10xHH", elf)
         sections = [struct.unpack_from("=4xI16xQQI", elf, table + index * entry_bytes) for index in range(entries)]
@@ -34,7 +35,8 @@ def _find_clock_addresses(executable: Path) -> tuple[int, ...]:
         _, names_start, names_size, _ = sections[names_index]
         names = elf[names_start : names_start + names_size]
         address_by_name_offset = dict(struct.iter_unpack("=I4xQ8x", elf[start : start + size]))
-    return tuple(address_by_name_offset[names.index(b"\0%b\0" % name) + 1] for name in CLOCK_SYMBOLS)
+    offsets = [names.find(b"\0%b\0" % name) for name in symbols]
+    return tuple(0 if offset < 0 else address_by_name_offset[offset + 1] for offset in offsets)
 
 
 def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
@@ -62,5 +64,6 @@ class GoMachineProcess(ServerProcess):
         boot.server_runtime = "go"
         boot.go_modules = build.modules
         boot.go_system_calls = build.system_calls
-        boot.go_clock_addresses = _find_clock_addresses(build.executable)
+        boot.go_clock_addresses = _find_addresses(build.executable, CLOCK_SYMBOLS)
+        boot.go_signal_addresses = _find_addresses(build.executable, SIGNAL_SYMBOLS)
         super().__init__(server, boot, build.executable, CommandLine(environment, command.words))

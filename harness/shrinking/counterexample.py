@@ -43,7 +43,7 @@ def keep_counterexample_and_trigger(failure: Failure) -> Proposals:
     begin_ns = needed[0].span.start_ns
     faults = list_faults_until(failure)
     is_leader_unknown = any(each.is_outage and each.span.start_ns < begin_ns for each in faults)
-    crashes = [each for each in faults if each.timed.fault == "crash" and each.span.start_ns >= begin_ns]
+    crashes = [each for each in faults if each.is_crash and each.span.start_ns >= begin_ns]
     for crash in crashes[:SUSPECTS_MAX]:
         for fault in _list_triggered(crash, needed):
             candidate = close_gaps(failure, needed, [crash._replace(armed=fault)])
@@ -109,7 +109,7 @@ def keep_one_trigger(failure: Failure) -> Proposals:
     """Keep all operations, and one of the last triggered crashes. That is for a failure without a counterexample."""
     if failure.counterexample or len(failure.plan.faults) <= 1:
         return
-    crashes = [each.armed for each in list_faults_until(failure) if each.timed.fault == "crash"]
+    crashes = [each.armed for each in list_faults_until(failure) if each.is_crash]
     triggered = [each for each in crashes if each.on is not None and not _is_background(each.on)]
     for fault in reversed(triggered[-SUSPECTS_MAX:]):
         if (yield with_faults(failure.plan, [fault])):

@@ -22,7 +22,7 @@ from ...histories.trace import EARLY_DEADLINE, Note
 from ...histories.values import identity
 from ...impl.node import SECOND
 from ...specs.workloads.cell_calls import READS
-from ..faults.nodes import CRASHES
+from ..faults.nodes import TAKING_DOWN
 from ..plan import Plan, PlannedOperation
 from ..simulator.run import Run
 from ..system import System
@@ -114,7 +114,7 @@ def kept_crash_limits(run: Run, system: System) -> frozenset[str]:
     """
     plan, timeline, kept = run.plan, Timeline(run.evidence), set()
     protected = system.variant(plan.variant).never_crash
-    if protected and not any(each.kind in CRASHES and each.target in protected for each in timeline.faults):
+    if protected and not any(each.kind in TAKING_DOWN and each.target in protected for each in timeline.faults):
         kept.add("never_crash")
     if system.budget.crashed_max == "minority":
         crashable = [node for node in plan.node_ids if node not in protected]

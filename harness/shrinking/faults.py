@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from ...checkers.minimal import ddmin
 from ...histories.event import Event
 from ...histories.trace import LIFECYCLE, Note
-from ..faults import FAULTS
+from ..faults import ALL_FAULTS
 from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, descend_greedily
@@ -76,12 +76,12 @@ def _simplification_candidates(plan: Plan, at: int) -> Iterator[Plan]:
 
 
 def _is_valid(fault: Fault) -> bool:
-    return fault.fault not in FAULTS or not FAULTS[fault.fault].problem(fault)
+    return fault.fault not in ALL_FAULTS or not ALL_FAULTS[fault.fault].problem(fault)
 
 
 def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, Any]]:
     defaults = Fault(fault="")
-    kind = FAULTS.get(fault.fault)
+    kind = ALL_FAULTS.get(fault.fault)
     if kind is not None:
         unused = set(Fault.__struct_fields__) - {*COMMON_FIELDS, *kind.reads}
         yield {name: getattr(defaults, name) for name in sorted(unused)}
@@ -105,7 +105,7 @@ def _narrow_targets(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str, 
     if len(fault.nodes) > 1:
         yield from ({"nodes": (node,)} for node in fault.nodes)
         yield from ({"nodes": tuple(other for other in fault.nodes if other != node)} for node in fault.nodes)
-    if not fault.nodes and fault.on is None and "nodes" in getattr(FAULTS.get(fault.fault), "reads", ()):
+    if not fault.nodes and fault.on is None and "nodes" in getattr(ALL_FAULTS.get(fault.fault), "reads", ()):
         yield from ({"nodes": (node,)} for node in nodes)
     if fault.cut:
         yield from ({"cut": (), "sides": ((node,),)} for node in nodes)
@@ -187,7 +187,7 @@ def convert_to_timed_faults(failure: Failure) -> Proposals:
 
 def list_started_faults(failure: Failure) -> dict[int, Fault]:
     """Return the faults that started, by their index in the plan, each with a start time in place of its trigger."""
-    events = (event for event in failure.run.evidence.history.of("nemesis") if event.action in FAULTS)
+    events = (event for event in failure.run.evidence.history.of("nemesis") if event.action in ALL_FAULTS)
     started = {}
     for at, event in zip(failure.run.began_ns, events, strict=False):  # both are in the order of the starts
         fault = failure.plan.faults[at]

@@ -15,7 +15,7 @@ from ..plan import Fault, Occurrence
 from .failure import Failure, Span
 from .faults import list_started_faults
 
-OUTAGES: Final = frozenset({"partition", "crash", "crash-loop", "pause"})
+OUTAGES: Final = frozenset({"partition", "crash", "crash-loop", "restart", "pause"})
 """The faults whose length matters. Others, such as loss, only accompany what happens meanwhile."""
 
 
@@ -34,6 +34,11 @@ class StartedFault(NamedTuple):
     def span(self) -> Span:
         start_ns = self.timed.at_ns or 0
         return Span(start_ns, start_ns + (self.timed.undo_after_ns or 0))
+
+    @property
+    def is_crash(self) -> bool:
+        """Whether it ends the processes of its nodes once, with or without SIGTERM."""
+        return self.timed.fault in {"crash", "restart"}
 
     @property
     def is_outage(self) -> bool:

@@ -72,9 +72,7 @@ def _choose_windows(failure: Failure, outages: Sequence[StartedFault]) -> Iterat
         first = _join([pivot, *(during or [each for each in spans if each.start_ns == next_ns])])
 
     # A crash of all nodes can destroy what was written long before, and needs no rotations.
-    blackouts = [
-        each.span for each in outages if each.timed.fault == "crash" and len(each.timed.nodes) == failure.plan.nodes
-    ]
+    blackouts = [each.span for each in outages if each.is_crash and len(each.timed.nodes) == failure.plan.nodes]
     yield from [each for each in blackouts if pivot is None or each.start_ns >= pivot.start_ns][:1]
     yield first
     yield Span(first.start_ns, failure.at_ns)

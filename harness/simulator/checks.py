@@ -9,8 +9,9 @@ from typing import Final
 from ...histories.errors import MalformedHistory, UsageError, no_such
 from ...histories.trace import CRASH_CAUSES
 from ...histories.values import freeze
-from ..faults import FAULTS
+from ..faults import ALL_FAULTS, FAULTS, ONLY_FOR_SERVICES
 from ..faults.membership import needs_operator
+from ..faults.nodes import RESTART
 from ..plan import LEADER, Fault, Plan
 from ..system import Budget, System
 from .routes import CLIENT_ADDRESS
@@ -74,8 +75,9 @@ def check_definition(system: System, name: str) -> None:
         minimum = getattr(definition, "minimum", {})
         if not (isinstance(minimum, Mapping) and all(isinstance(count, int) for count in minimum.values())):
             raise UsageError(f"the workload {workload} of {system.name}: `minimum` must be like {{'get': 2}}")
-    if unknown := sorted(set(budget.faults) - set(FAULTS)):
-        raise UsageError(f"the budget of {system.name}: {no_such('fault', unknown[0], FAULTS)}")
+    known = ALL_FAULTS if variant.host and variant.fault_kinds else FAULTS
+    if unknown := sorted(set(budget.faults) - set(known)):
+        raise UsageError(f"the budget of {system.name}: {no_such('fault', unknown[0], known)}")
 
 
 def check_generated(plan: Plan) -> None:
@@ -145,7 +147,7 @@ def _check_membership(plan: Plan, system: System) -> None:
 
 
 def _check_cause(plan: Plan, fault: Fault) -> None:
-    if "cause" not in FAULTS[fault.fault].reads or not plan.disk_revision:
+    if "cause" not in ALL_FAULTS[fault.fault].reads or not plan.disk_revision:
         raise UsageError(
             f"this {fault.fault} cannot have a `cause`; only the crash of a service can, in a plan with "
             f"`disk_revision` 1 or 2: {fault}"
@@ -154,9 +156,16 @@ def _check_cause(plan: Plan, fault: Fault) -> None:
         raise no_such("cause", fault.cause, CRASH_CAUSES)
 
 
+def _check_restart(plan: Plan, fault: Fault) -> None:
+    if not plan.disk_revision:
+        raise UsageError(f"{ONLY_FOR_SERVICES}. The plan of a service must have `disk_revision` 1 or 2: {fault}")
+    if not fault.amount_ns:
+        raise UsageError(f"a restart needs an `amount_ns` above 0, the time from SIGTERM to the kill: {fault}")
+
+
 def _check_fault(plan: Plan, fault: Fault) -> None:
-    if fault.fault not in FAULTS:
-        raise no_such("fault", fault.fault, FAULTS)
+    if fault.fault not in ALL_FAULTS:
+        raise no_such("fault", fault.fault, ALL_FAULTS)
     if (fault.at_ns is None) == (fault.on is None):
         raise UsageError(f"a {fault.fault} needs exactly one of `at_ns` and `on`: {fault}")
     if min(fault.at_ns or 0, fault.after_ns, fault.armed_ns, fault.undo_after_ns or 0) < 0 or (
@@ -174,17 +183,19 @@ def _check_fault(plan: Plan, fault: Fault) -> None:
         raise UsageError(f"a {fault.fault} with `after_ns` needs an event in `on`: {fault}")
     if fault.armed_ns and fault.on is None:
         raise UsageError(f"a {fault.fault} with `armed_ns` needs an event in `on`: {fault}")
-    if fault.messages and "messages" not in FAULTS[fault.fault].reads:
+    if fault.messages and "messages" not in ALL_FAULTS[fault.fault].reads:
         raise UsageError(f"a {fault.fault} cannot select `messages`; only a partition can: {fault}")
     if fault.mode in {"replay", "stale"} and fault.fault != "duplication":
         raise UsageError(f"a {fault.fault} cannot have the mode {fault.mode}; only a duplication can: {fault}")
     if fault.oldest and (fault.oldest < 0 or fault.mode != "replay"):
         raise UsageError(f"`oldest` must be positive, and needs a duplication with the mode replay: {fault}")
-    problem = FAULTS[fault.fault].problem(fault)
+    problem = ALL_FAULTS[fault.fault].problem(fault)
     if problem:
         raise UsageError(f"a {fault.fault} {problem}: {fault}")
-    if fault.joins and "joins" not in FAULTS[fault.fault].reads:
+    if fault.joins and "joins" not in ALL_FAULTS[fault.fault].reads:
         raise UsageError(f"a {fault.fault} cannot have `joins`: {fault}")
+    if fault.fault == RESTART:
+        _check_restart(plan, fault)
     if fault.cause:
         _check_cause(plan, fault)
     if fault.count < 0:

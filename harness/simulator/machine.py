@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import partial
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
-from ...histories.trace import NO_FIELDS
+from ...histories.trace import NO_FIELDS, SIGTERM
 from ...histories.values import Map
 from ...impl.node import Context
+from ..faults.nodes import RESTART
 from ..plan import ClockSkew, CrashCause, Disk
 from ..randomness import SeededRng, stream
 from .clock import NodeClock
@@ -24,6 +26,26 @@ DiskChange: TypeAlias = Callable[[DiskView], DiskView]
 Hook: TypeAlias = Callable[[], object]
 Undo: TypeAlias = Callable[[], object]
 """A function that undoes a fault."""
+
+TERMINATE: Final = "terminate"
+"""The timer that makes the node of a service send SIGTERM to its process, and the event by which it does so."""
+
+
+@dataclass
+class Shutdown:
+    """The state of a node from the start of the fault `restart` until its process ends.
+
+    Attributes:
+        grace_ns: The time that it gets to exit.
+        signaled_ns: When it got SIGTERM, or None if it has not yet.
+        kill_ns: When it is killed, or None while its grace period is not running.
+        is_undone: Whether the fault has ended, so that the node restarts as soon as it exits.
+    """
+
+    grace_ns: int
+    signaled_ns: int | None = None
+    kill_ns: int | None = None
+    is_undone: bool = False
 
 
 class Machine(Endpoint):
@@ -42,6 +64,7 @@ class Machine(Endpoint):
         is_removed: Whether the node has been permanently removed.
         down_by: The kind of fault that keeps the node down until it ends, or "".
         crash_cause: The cause of the latest crash.
+        shutdown: The shutdown in progress, or None.
         operating_system: What runs on when the node's process is killed, until the whole machine crashes; or None.
     """
 
@@ -66,6 +89,7 @@ class Machine(Endpoint):
         self.is_removed = False
         self.down_by = ""
         self.crash_cause: CrashCause = ""
+        self.shutdown: Shutdown | None = None
         self.operating_system: Incarnation | None = None
         self._network, self._counters, self._host = network, counters, kernel.variant.host
         self._changes: list[DiskChange] = []
@@ -117,7 +141,7 @@ class Machine(Endpoint):
         self._apply_slowdown()
         kernel.at(kernel.now, self.incarnation.start, None, None)
 
-    def crash(self, reason: str = "fault", cause: CrashCause = "") -> bool:
+    def crash(self, reason: str = "fault", cause: CrashCause = "", fields: Map | None = None) -> bool:
         """Discard the node's memory and unsynced writes. Return False if it was already down.
 
         The machine of a killed process is still up, so it can crash.
@@ -127,6 +151,7 @@ class Machine(Endpoint):
             return False
         self.incarnation.end()
         self.crash_cause = cause
+        self.shutdown = None
         if self.operating_system and cause != "kill":
             self.operating_system.end()
             self.operating_system = None
@@ -136,7 +161,8 @@ class Machine(Endpoint):
             self.disk.crash()
         elif self.disk.tear(self._torn_rng):
             self.kernel.fire("torn")
-        fields = Map({"cause": cause}) if cause and reason == "fault" else NO_FIELDS
+        if fields is None:
+            fields = Map({"cause": cause}) if cause and reason == "fault" else NO_FIELDS
         self.kernel.note(self.name, "crash", (reason,), fields)
         if self.kernel.probe:
             self.kernel.probe.ended(self.incarnation, reason, self.disk)
@@ -180,13 +206,67 @@ class Machine(Endpoint):
         kernel, delays_ns = self.kernel, self.kernel.variant.restart_delays_ns
         reason = kernel.record_exception(self.name, error, kernel.variant.nodes)
         is_process = kernel.plan.machine_revision and kernel.variant.host
-        if self.crash(reason, "kill" if is_process else "") and delays_ns:
+        if self.shutdown:
+            self._end_shutdown(self.shutdown, reason)
+        elif self.crash(reason, "kill" if is_process else "") and delays_ns:
             delay_ns = delays_ns[min(self._failures, len(delays_ns) - 1)]
             kernel.at(kernel.now + delay_ns, self._supervise, self.incarnation)
             self._failures += 1
 
     def _supervise(self, failed: NodeIncarnation, _: None) -> None:
         if self.incarnation is failed:
+            self.restart()
+
+    # --- the fault `restart`
+
+    def terminate(self, grace_ns: int) -> Undo:
+        """Ask the node to exit, unless it is down or shutting down. It restarts once it has, and this is undone."""
+        incarnation = self.incarnation
+        if not incarnation.alive or self.shutdown:
+            return lambda: None
+        shutdown = self.shutdown = Shutdown(grace_ns)
+        incarnation.set_timer(TERMINATE, 0)  # like any input, it waits for the end of a handler or of a pause
+
+        def undo() -> None:
+            shutdown.is_undone = True
+            if self.incarnation is incarnation:
+                self.recover(RESTART)
+
+        return undo
+
+    def on_sigterm(self) -> None:
+        """Record that the node gets the signal now. The host calls this."""
+        if self.shutdown:
+            self.shutdown.signaled_ns = self.kernel.now
+            self._begin_grace()
+            self.kernel.fire(RESTART)
+            self.kernel.note(self.name, SIGTERM, ())
+
+    @property
+    def has_sigterm(self) -> bool:
+        """Whether the running process has received SIGTERM from a fault."""
+        return self.shutdown is not None and self.shutdown.signaled_ns is not None
+
+    def exit(self, *, is_killed: bool = False) -> None:
+        """End a process that has received SIGTERM. That is part of the fault, and no exception."""
+        shutdown = self.shutdown
+        assert shutdown is not None
+        after_ns = self.kernel.now - (shutdown.signaled_ns or 0)
+        self._end_shutdown(shutdown, "fault", Map({"after_sigterm_ns": after_ns, "is_killed": is_killed}))
+
+    def _begin_grace(self) -> None:
+        if self.shutdown and self.has_sigterm and not self._pauses:
+            self.shutdown.kill_ns = self.kernel.now + self.shutdown.grace_ns
+            self.kernel.at(self.shutdown.kill_ns, self._end_grace, self.shutdown)
+
+    def _end_grace(self, shutdown: Shutdown, _: None) -> None:
+        if self.shutdown is shutdown and shutdown.kill_ns == self.kernel.now and not self._pauses:
+            self.exit(is_killed=True)
+
+    def _end_shutdown(self, shutdown: Shutdown, reason: str, fields: Map | None = None) -> None:
+        self.crash(reason, "kill", fields)
+        self.down_by = RESTART
+        if shutdown.is_undone:
             self.restart()
 
     # --- faults
@@ -203,6 +283,7 @@ class Machine(Endpoint):
         self._pauses -= 1
         if self._host:
             self._host.pause(self.name, is_paused=self._pauses > 0)
+        self._begin_grace()  # a node that was paused during its shutdown gets the whole period again
         self.incarnation.release("pause")
 
     def tear(self) -> Undo:

@@ -10,7 +10,8 @@ import msgspec
 from ...histories.event import NOTHING, Kind
 from ...histories.fault_traits import traits_of
 from ...histories.values import Map, Value
-from ..faults import FAULTS
+from ..faults import ALL_FAULTS
+from ..faults.nodes import TAKING_DOWN
 from ..plan import LEADER, Fault
 from .cluster import Action, Cluster
 from .machine import Undo
@@ -77,7 +78,7 @@ class Nemesis:
             self._kernel.on_ready.append(partial(self._begin_late, number, fault, self._kernel.now))
             return
         resolved = self._resolve_targets(fault)
-        if resolved is None:
+        if resolved is None or self._may_exceed_limit(resolved):
             return
         self.began_ns[number] = self._kernel.now
         self._record(resolved.fault, fault_targets(resolved), messages=resolved.messages, cause=resolved.cause)
@@ -87,6 +88,13 @@ class Nemesis:
         self._undo[number] = resolved, self._actions[resolved.fault](self._cluster, resolved)
         if resolved.undo_after_ns is not None:
             self.schedule_end(self._kernel.now + resolved.undo_after_ns, number)
+
+    def _may_exceed_limit(self, fault: Fault) -> bool:
+        """Return whether the fault stops a node while another shuts down for longer than the plan has reserved."""
+        if fault.fault not in TAKING_DOWN or not self._kernel.variant.limits_outages or self._kernel.plan.script:
+            return False
+        overdue = {name for name, each in self._cluster.machines.items() if each.shutdown and each.shutdown.is_undone}
+        return bool(overdue) and not overdue.issuperset(fault.nodes)
 
     def _begin_late(self, number: int, fault: Fault, due_ns: int) -> None:
         """Start what is left of a fault. It keeps its end, so that no more faults overlap than the plan allows."""
@@ -104,7 +112,7 @@ class Nemesis:
         fault, undo = entry
         if not traits_of(fault.fault).is_passive:
             self._kernel.active_faults -= 1
-        if FAULTS[fault.fault].inverse and not fault.joins:
+        if ALL_FAULTS[fault.fault].inverse and not fault.joins:
             self._record(f"undo-{fault.fault}", fault_targets(fault), messages=fault.messages)
         undo()
 
@@ -131,7 +139,7 @@ class Nemesis:
         """Resolve "leader", and treat empty `nodes` as all nodes. Return None if none of the targets exists."""
         present = self._cluster.present
         nodes: tuple[str, ...] = ()
-        if "nodes" in FAULTS[fault.fault].reads:
+        if "nodes" in ALL_FAULTS[fault.fault].reads:
             nodes = (
                 tuple(name for name in self._resolve_names(fault.nodes) if name in present) if fault.nodes else present
             )

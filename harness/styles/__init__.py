@@ -42,6 +42,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, Final, Protocol, runtime_checkable
 
+from ..faults import drawn_kinds
 from ..faults.crash_causes import with_crash_causes
 from ..faults.service_partitions import SERVICE_PARTITION
 from ..plan import Plan
@@ -165,7 +166,7 @@ def draw_plan(
     options: dict[str, Any] = {"workload": workload, "profile": profile, "nodes": nodes, "settings": settings}
     generate = partial(generate_plan, system, variant=variant, beyond_budget=beyond_budget, **options)
     implementation = system.variant(variant, mutants)
-    kinds = kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget)
+    kinds = drawn_kinds(kinds_within(system.budget, implementation, profile, beyond_budget=beyond_budget))
     planner = implementation.workloads.get(workload)
     turn_taker = planner if isinstance(planner, TurnTakingWorkload) else None
     if style is None and turn_taker:

@@ -17,7 +17,7 @@ from ...harness.services.debugging import format_time
 from ...harness.services.diagnostics import machine_of
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, RESET, UNSYNCED, Trace
+from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, RESET, SIGTERM, UNSYNCED, Trace, format_shutdown
 from ...histories.values import to_json
 from ..faults import ShownFault
 from .payloads import escape_bytes
@@ -169,7 +169,7 @@ def _operations(history: History, trace: Trace, marked: Collection[int]) -> Rank
 def _faults(history: History) -> Ranked:
     for event in history.of("nemesis"):
         action = event.action.removeprefix("undo-")
-        if action != "crash":  # the trace has each crash and restart
+        if action not in {"crash", "restart"}:  # the trace has each signal, crash and restart
             target = None if isinstance(event.value, Missing) else event.value
             name = ShownFault(action, target, event.index, selection=format_selection(event)).name
             text = f"fault: {name}" if action == event.action else f"fault ends: {name}"
@@ -187,6 +187,10 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
             case kind, (str(change),) if kind == INTERRUPTED:
                 text = f"the crash came right after it {change}"
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
+            case kind, () if kind == SIGTERM:
+                yield position, Entry(time_ns=note.time, kind="fault", machine=note.node, text="restart: gets SIGTERM")
+            case "crash", _ if text := format_shutdown(note.fields):
+                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text, is_crash=True)
             case "crash", (why,):
                 is_exit = why != "fault" and why not in FAULTS
                 text = f"crash: {why}" if is_exit else CRASH_TEXTS.get(str(note.fields.get("cause")), injected_crash)

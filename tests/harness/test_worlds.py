@@ -150,7 +150,7 @@ def test_an_invalid_manifest_is_a_usage_error(tmp_path, content):
 
 
 def test_the_simulator_supports_every_kind_of_fault():
-    assert set(load_world("simulator").faults) == set(FAULTS)
+    assert set(load_world("simulator").faults) == {*FAULTS, "restart"}
 
 
 def test_a_world_rejects_faults_that_it_does_not_support():

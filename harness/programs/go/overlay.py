@@ -188,7 +188,7 @@ SERVER_PATCHES: Final = (
     _in_servers("runtime/netpoll_epoll.go", "func netpollBreak() {", "return"),
     _in_servers("runtime/netpoll_epoll.go", "(fd uintptr, pd *pollDesc) uintptr {", "return upheldWatch(fd, pd)"),
     _in_servers("runtime/netpoll_epoll.go", "func netpollclose(fd uintptr) uintptr {", "return upheldUnwatch(fd)"),
-    # A program can install signal handlers, but they are never called.
+    # No real signal reaches the program's handlers. The machine queues SIGTERM (see services/runtime/go/signals.py).
     _in_servers("runtime/sigqueue.go", "func sigsend(s uint32) bool {", "return false"),
     _in_servers("runtime/signal_unix.go", "func sigignore(sig uint32) {", "return"),
     Patch("runtime/signal_unix.go", "signal_ignored(sig)", "!UpheldServes && signal_ignored(sig)"),

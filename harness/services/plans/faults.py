@@ -12,7 +12,7 @@ from ....impl.node import SECOND
 from ...faults import FAULTS, PROFILES
 from ...faults.drawing import draw_faults
 from ...faults.generator import Bounds, FaultGenerator
-from ...faults.nodes import CRASHES
+from ...faults.nodes import CRASHES, RESTART, TAKING_DOWN
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
 from ...styles.syncs_in_flight import draw_tears
@@ -25,6 +25,7 @@ SUPPORTED: Final = (
     *PROFILES["lossy"],
     *PROFILES["partitions"],
     *PROFILES["nodes"],
+    RESTART,
     "torn",
     "disk-slow",
     ROT,
@@ -35,6 +36,7 @@ EFFECTS: Final = {
     POWER_LOSS: "most crashes lose the changes to files that were not synced",
     "torn": "a power loss keeps a part of the unsynced changes to files, as ext4 may",
     ROT: "a file of a node that is down gets a flipped bit, is truncated, or has its tail zeroed",
+    RESTART: "a node has three time scales to exit, and at least 5 s; the time of a pause does not count",
     RESET: "in half of the runs, a TCP connection is reset if its data is held up for 0.2 s",
 }
 """What the faults do that only a service has, or that act differently on one."""
@@ -65,8 +67,8 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
             kinds.add("loss")
         else:
             kinds.update([name, "crash"] if has_power_loss(name) or name == ROT else [name])
-    if not kinds.isdisjoint(CRASHES) and not down_max(service, len(crashable_among(service, node_names(service)))):
-        kinds.difference_update(CRASHES)
+    if not kinds.isdisjoint(TAKING_DOWN) and not down_max(service, len(crashable_among(service, node_names(service)))):
+        kinds.difference_update(TAKING_DOWN)
         if not kinds or has_power_loss(profile) or ROT in kinds:
             raise UsageError(f"cannot inject {profile}: `never_crash` and `crashed_max` let no node crash")
     return tuple(kind for kind in SUPPORTED if kind in kinds)

@@ -18,7 +18,7 @@ from ....specs.model import Model, model_name
 from ....specs.workloads import Workload, workload_for
 from ....specs.workloads.omitted import omitted_actions
 from ....specs.workloads.planning import PlannedOpening, planned_opening
-from ...faults.nodes import CRASHES
+from ...faults.nodes import CRASHES, RESTART
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
 from ...styles import CLASSIC_OUTAGES, TURNS
@@ -46,6 +46,7 @@ from .operations import (
     postpone_to_requests,
 )
 from .probing import ServiceTiming
+from .restarts import add_restarts, grace_period_ns
 from .rot import add_rot
 from .turns import Request, Turns
 
@@ -126,6 +127,7 @@ class Planner:
             restart_delays_ns=RESTART_DELAYS_NS,
             fault_kinds=partial(fault_kinds, service),
             never_crash=tuple(service.never_crash),
+            limits_outages=service.crashed_max != "all",
         )
         budget = Budget(faults=frozenset(SUPPORTED), torn=True, crashed_max=service.crashed_max)
         self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
@@ -220,6 +222,8 @@ class Planner:
     def finish_styled(self, plan: Plan, /) -> Plan:
         """Add the opening, which no fault of the style may disturb, and the timeouts that depend on the deadline."""
         service = self._service
+        if RESTART in plan.profile.split(","):
+            plan = add_restarts(service, plan, self.grace_ns(plan))
         if plan.style != ROUNDS:
             plan = add_rot(service, plan)
         opening = self._opening_of(plan)
@@ -228,6 +232,12 @@ class Planner:
             targets = targets_among(service, plan.node_ids)
             plan = prepend_opening(plan, opening, workload, targets, self._timing_of(plan))
         return _with_patience(plan, service) if service.must_finish or service.must_recover else plan
+
+    def grace_ns(self, plan: Plan) -> int:
+        """Return the time from the SIGTERM of the fault `restart` to the kill."""
+        # A script has added the bound since its probes, which must not be repeated.
+        settings = {name: value for name, value in plan.settings.items() if name != RECOVERY_BOUND}
+        return grace_period_ns(self._timing_of(replace(plan, settings=settings)).scale_ns)
 
     def _timing_of(self, plan: Plan) -> ServiceTiming:
         """Return the timing for a plan, which is the same before and after it gets the settings that select faults."""

@@ -21,6 +21,7 @@ from ...campaigns.source import find_loaded_code
 from ...plan import Phases, Plan
 from ...simulator.clock import EPOCH_NS
 from ...simulator.kernel import Kernel
+from ...simulator.machine import TERMINATE
 from ...simulator.run import Run, Simulator
 from ...system import System
 from ..definition import Service
@@ -40,8 +41,6 @@ READY_WAIT_NS: Final = 60 * SECOND
 
 STOP_WAIT_NS: Final = 10 * SECOND
 """The time from SIGTERM to the kill."""
-
-TERMINATE: Final = "terminate"
 
 AGE_NS: Final = 3600 * SECOND
 """The least time from the end of the preparation to the start of a run. No fault sets a clock back that far."""
@@ -114,7 +113,7 @@ class _Preparation:
         for name, machine in run.machines.items():
             if machine.process is None:
                 continue
-            if name in run.records and run.records[name].runtime.takes_sigterm:
+            if name in run.records and run.records[name].runtime.is_prepared_gracefully:
                 machine.out.set_timer(TERMINATE, 0)
             else:
                 machine.transport.close_all()  # a server may wait for its clients before it stops
@@ -146,12 +145,6 @@ class _PreparingNode(CommandNode):
         self.out = out
         if self._preparation.kill_ns is None:
             super().on_start(out)
-
-    def on_timer(self, name: str, out: Any, /) -> None:
-        if name == TERMINATE:
-            self.deliver((TERMINATE,))
-        else:
-            super().on_timer(name, out)
 
     def _start_process(self, boot: Boot) -> MachineProcess:
         self._preparation.starts[self.name] += 1

@@ -42,7 +42,7 @@ def add_rot(service: Service, plan: Plan) -> Plan:
     at_ns = rng.between(starts_ns[len(starts_ns) // 2], heal_ns - 1)
     has_locks = any(each.action == "acquire" for each in plan.operations)  # a lease may rightly expire while idle
     if rng.happens(1, IDLE_EVERY) and not has_locks:
-        plan = _with_idle_time(plan, at_ns)
+        plan = with_idle_time(plan, at_ns, IDLE_NS)
         at_ns += IDLE_NS
     rot = Fault(fault=ROT, at_ns=at_ns, undo_after_ns=1, nodes=victims, rate=rng.rate("0.02", "1"))
     restart = Fault(fault="crash", cause="kill", at_ns=at_ns, undo_after_ns=0, nodes=victims)
@@ -50,11 +50,11 @@ def add_rot(service: Service, plan: Plan) -> Plan:
     return replace(plan, faults=tuple(faults))
 
 
-def _with_idle_time(plan: Plan, begin_ns: int) -> Plan:
+def with_idle_time(plan: Plan, begin_ns: int, idle_ns: int) -> Plan:
     """Return the plan with all that starts after `begin_ns` postponed. That must include its phases."""
 
     def postpone(at_ns: int) -> int:
-        return at_ns + IDLE_NS if at_ns > begin_ns else at_ns
+        return at_ns + idle_ns if at_ns > begin_ns else at_ns
 
     def postpone_fault(fault: Fault) -> Fault:
         return replace(fault, at_ns=fault.at_ns and postpone(fault.at_ns), armed_ns=postpone(fault.armed_ns))

@@ -29,8 +29,13 @@ def run_main(program: PythonProgram, here: Path) -> NoReturn:
             report(error, "in its main thread")
         _shut_down()
         crash(error, "in its main thread", is_serving=True)
+    end_program(Path(program.target).name)
+
+
+def end_program(location: str) -> NoReturn:
+    """End the process as the interpreter does when the main program has returned."""
     _shut_down()
-    LINK.end("crashed", "ProcessExit", "the program ended", Path(program.target).name)
+    LINK.end("crashed", "ProcessExit", "the program ended", location)
 
 
 def _execute(program: PythonProgram, here: Path) -> None:
@@ -60,6 +65,11 @@ def _shut_down() -> None:
         stop_pool()
     while threads := _running_threads():
         threads[0].join()
+    finalize()
+
+
+def finalize() -> None:
+    """Do what the interpreter does last: call the exit handlers, and flush the open files."""
     atexit._run_exitfuncs()
     for each in gc.get_objects():
         if issubclass(type(each), io.TextIOWrapper | io.BufferedWriter | io.BufferedRandom):

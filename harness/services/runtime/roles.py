@@ -22,7 +22,7 @@ from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
 from .link import LINK
 from .network.declared import declare
-from .scheduler import wait
+from .scheduler import SCHEDULER, wait
 
 
 def run_role(reference: str) -> NoReturn:
@@ -44,6 +44,10 @@ def run_role(reference: str) -> NoReturn:
             _run_node(service, machine)
         client.run(service)
     except BaseException as error:  # noqa: BLE001  # it would end a real process too
+        if LINK.has_sigterm:
+            from .main_program import finalize  # noqa: PLC0415  # other runs must not pay for it
+
+            finalize()
         crash(error, "in its main thread")
 
 
@@ -77,10 +81,15 @@ def _run_node(service: Any, machine: Machine) -> NoReturn:
         result = loop.run_until_complete(result)
     if monitor:
         monitor.begin()
-    if loop:
-        loop.run_forever()
-    while True:
-        wait(bool)
+    # After SIGTERM, the program ends with `start`. If that had returned, it ends with its loop or its last thread.
+    if not LINK.has_sigterm:
+        if loop:
+            loop.run_forever()
+        while not wait(lambda: LINK.has_sigterm and (loop or not SCHEDULER.has_other_threads)):
+            pass
+    from .main_program import end_program  # noqa: PLC0415  # other runs must not pay for it
+
+    end_program("start")
 
 
 class _Client:

@@ -1,4 +1,4 @@
-"""Signals, alarms and abrupt exits. A machine has one process, which can signal only itself.
+"""Signals, alarms and abrupt exits. A machine has one process. Only SIGTERM may come from outside.
 
 No real signal is sent, and no real handler changes. As in CPython, a handler runs in the main thread, and the call that
 it interrupts continues unless the handler raises.
@@ -157,8 +157,15 @@ def _interrupt_main(number: int = signal.SIGINT) -> None:
         _SIGNALS.send(number)
 
 
+def _on_terminate() -> None:
+    LINK.has_sigterm = True
+    # The handler of an event must not run the user's code, so a thread sends the signal.
+    SCHEDULER.spawn(partial(_SIGNALS.send, signal.SIGTERM))
+
+
 def install() -> None:
     alarm = _Alarm()
+    LINK.handlers["terminate"] = _on_terminate
     patch(
         _signal,
         signal=_SIGNALS.set_handler,

@@ -14,4 +14,4 @@ ACTIONS: Final[Mapping[str, Action]] = {
     **membership.ACTIONS,
     **disks.ACTIONS,
 }
-"""The implementation of each kind in `harness.faults.FAULTS`, by name."""
+"""The implementation of each kind in `harness.faults.ALL_FAULTS`, by name."""

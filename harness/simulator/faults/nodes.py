@@ -87,6 +87,7 @@ def _step(machine: Machine, fault: Fault) -> Undo:
 ACTIONS: Final[Mapping[str, Action]] = {
     "crash": for_each_target(_crash),
     "crash-loop": _crash_loop,
+    "restart": for_each_target(lambda machine, fault: machine.terminate(fault.amount_ns)),
     "pause": for_each_target(lambda machine, _: machine.pause()),
     "slow-node": for_each_target(lambda machine, fault: machine.slow_down(fault.amount_ns)),
     "delivery-after-restart": for_each_target(lambda machine, _: machine.deliver_after_restart()),

@@ -216,7 +216,7 @@ def test_the_first_screen_shows_errors_and_untried_faults(upheld):
     for text in (
         "exception: ConnectionRefusedError",
         "ended with ValueError at small_stores.py",
-        "power-loss, torn, clocks",
+        "restart, power-loss, torn, clocks",
     ):
         assert text in result.out
 

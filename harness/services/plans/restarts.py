@@ -1,0 +1,45 @@
+"""Turns the crashes of a finished plan into the fault `restart`, so that every style times restarts as it does crashes."""
+
+from __future__ import annotations
+
+from math import ceil
+from typing import Final
+
+from msgspec.structs import replace
+
+from ....impl.node import SECOND
+from ...faults.nodes import RESTART
+from ...plan import Fault, Plan
+from ...randomness import SeededRng, stream
+from ..definition import Service
+from .faults import fault_kinds
+from .rot import with_idle_time
+
+GRACE_SCALES: Final = 3
+GRACE_MIN_NS: Final = 5 * SECOND
+
+
+def grace_period_ns(scale_ns: int) -> int:
+    """Return the time from SIGTERM to the kill. It is in whole seconds, so shrinking has nothing to round off."""
+    return max(GRACE_MIN_NS, ceil(GRACE_SCALES * scale_ns / SECOND) * SECOND)
+
+
+def add_restarts(service: Service, plan: Plan, grace_ns: int) -> Plan:
+    """Return the plan with restarts in place of its crashes.
+
+    If its profile also asks for crashes, a third of the plans keep all of them, a third keep half, and a third keep none.
+    """
+    kinds = fault_kinds(service, plan.profile)
+    rng = SeededRng(stream(plan.seed, "service", RESTART))
+    halves = rng.between(0, 2) if "crash" in kinds else 2
+
+    def convert(fault: Fault) -> Fault:
+        if fault.fault == "crash" and rng.happens(halves, 2):
+            return replace(fault, fault=RESTART, cause="", amount_ns=grace_ns)
+        return fault
+
+    faults = tuple(map(convert, plan.faults))
+    if faults == plan.faults:
+        return plan
+    # A grace period may begin as late as the heal, and the node needs the whole time for recovery after it.
+    return with_idle_time(replace(plan, faults=faults), plan.phases.heal_ns, grace_ns)

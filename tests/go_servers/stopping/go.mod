@@ -1,0 +1,3 @@
+module stopping
+
+go 1.24
