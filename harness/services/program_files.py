@@ -47,7 +47,7 @@ def parse_shebang(header: bytes) -> list[str]:
 
 @cache
 def find_symbols(executable: Path, symbols: tuple[bytes, ...]) -> tuple[int, ...]:
-    """Return the addresses of symbols in a 64-bit ELF file for any processor. It must have them all."""
+    """Return the addresses of symbols in a 64-bit ELF file for any processor. That of a missing one is 0."""
     with executable.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as elf:
         table, entry_bytes, entries = struct.unpack_from("=40xQ10xHH", elf)
         sections = [struct.unpack_from("=4xI16xQQI", elf, table + index * entry_bytes) for index in range(entries)]
@@ -55,7 +55,8 @@ def find_symbols(executable: Path, symbols: tuple[bytes, ...]) -> tuple[int, ...
         _, names_start, names_size, _ = sections[names_index]
         names = elf[names_start : names_start + names_size]
         address_by_name_offset = dict(struct.iter_unpack("=I4xQ8x", elf[start : start + size]))
-    return tuple(address_by_name_offset[names.index(b"\0%b\0" % name) + 1] for name in symbols)
+    offsets = [names.find(b"\0%b\0" % name) for name in symbols]
+    return tuple(0 if offset < 0 else address_by_name_offset[offset + 1] for offset in offsets)
 
 
 class Segment(NamedTuple):

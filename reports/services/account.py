@@ -19,7 +19,18 @@ from ...harness.services.observer import PropertyResult
 from ...harness.simulator.nemesis import fault_targets
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.trace import FRAMING, INTERRUPTED, OUTPUT, PROPERTY, RESET, UNSYNCED, Note, Trace
+from ...histories.trace import (
+    FRAMING,
+    INTERRUPTED,
+    OUTPUT,
+    PROPERTY,
+    RESET,
+    SIGTERM,
+    UNSYNCED,
+    Note,
+    Trace,
+    format_shutdown,
+)
 from ...histories.values import to_json
 from ..faults import ShownFault
 from .payloads import escape_bytes
@@ -173,7 +184,7 @@ def _faults(plan: Plan, history: History) -> Ranked:
     one_way = [(each.fault, each.at_ns, fault_targets(each)) for each in plan.faults if each.one_way]
     for event in history.of("nemesis"):
         action = event.action.removeprefix("undo-")
-        if action != "crash":  # the trace has each crash and restart
+        if action not in {"crash", "restart"}:  # the trace has each signal, crash and restart
             target = None if isinstance(event.value, Missing) else event.value
             name = ShownFault(action, target, event.index, selection=format_selection(event)).name
             if (event.action, event.time, target) in one_way:
@@ -195,6 +206,10 @@ def _notes(trace: Trace, injected_crash: str) -> Ranked:
                 yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text)
             case kind, facts if kind == PROPERTY:
                 yield position, _describe_property(note, facts)
+            case kind, () if kind == SIGTERM:
+                yield position, Entry(time_ns=note.time, kind="fault", machine=note.node, text="restart: gets SIGTERM")
+            case "crash", _ if text := format_shutdown(note.fields):
+                yield position, Entry(time_ns=note.time, kind="lifecycle", machine=note.node, text=text, is_crash=True)
             case "crash", (why,):
                 is_exit = why != "fault" and why not in FAULTS
                 text = f"crash: {why}" if is_exit else CRASH_TEXTS.get(str(note.fields.get("cause")), injected_crash)

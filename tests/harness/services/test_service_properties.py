@@ -110,7 +110,7 @@ def test_a_script_refuses_the_functions():
 
 @pytest.mark.slow
 def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
-    [failure] = json.loads(run("VOLATILE", "--json").out)["failures"]
+    [failure] = json.loads(run("VOLATILE", "--json").out)["claims"][0]["failures"]
     plan = read_plan(Path(failure["plan"]))
     assert (failure["anomaly"], len(plan.operations), len(plan.faults)) == ("eventually-violated", 1, 1)
     replayed = upheld("replay", "latest")
@@ -165,5 +165,5 @@ def test_the_output_of_an_executable_is_observed(run):
 
 @pytest.mark.slow
 def test_from_pytest(check_service):
-    with pytest.raises(AssertionError, match="is lost"):
+    with pytest.raises((AssertionError, pytest.fail.Exception), match="is lost"):
         check_service(f"{FILE}:VOLATILE", runs=3)
