@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Final, cast
+from typing import Any, Final
 
 from ...checkers.assess import assess
 from ...checkers.assessment import Question, is_eventual
@@ -21,7 +21,6 @@ from ...harness.services.debugging import format_time
 from ...harness.services.definition import QUIET_SCALES, Service, numbers_calls, properties_of
 from ...harness.services.diagnostics import (
     ASSERTION_VANISHED,
-    GRACE,
     HEARD_PEER,
     INVARIANT_CALLED,
     OPENED_DATABASE,
@@ -268,8 +267,7 @@ def _unless_any_succeeded(operations: Sequence[Operation]) -> list[Operation]:
 def _measured_scale(evidence: Evidence) -> Iterator[CoverageEntry]:
     """Yield a caveat with the time scale. It is measured from starts, so it misses a lease or a slow failover."""
     if deadline := recovery_deadline(evidence):
-        grace_ns = sum(cast("int", each.facts[0]) for each in evidence.diagnostics if each.kind == GRACE)
-        scale_s = (deadline.period_ns - grace_ns) / QUIET_SCALES / SECOND
+        scale_s = deadline.period_ns / QUIET_SCALES / SECOND
         name = f"faults were sized for timeouts of up to {scale_s:.3g} s; if yours are longer, set `time_scale`"
         yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
 

@@ -20,12 +20,13 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import DEADLINE_FACTOR, RECOVERY_BOUND, Service, kills_clients, must_finish
+from ...harness.services.definition import RECOVERY_BOUND, Service, compute_recovery, kills_clients, must_finish
 from ...harness.services.diagnostics import (
     NO_ANSWER,
     client_state,
     count_pooled,
     describe_waiting,
+    find_grace_ns,
     is_unanswered,
     machine_of,
 )
@@ -61,10 +62,10 @@ def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     measured_ns = settings.get(RECOVERY_BOUND, 0)
     if not isinstance(measured_ns, int):
         raise UsageError(f"the setting {RECOVERY_BOUND} must be a whole number of nanoseconds, got {measured_ns!r:.60}")
-    bound_ns = max(DEADLINE_FACTOR * (quiet_ns - heal_ns), measured_ns)
+    period_ns, bound_ns = compute_recovery(quiet_ns - heal_ns, find_grace_ns(evidence.diagnostics), measured_ns)
     if any(each.kind == EARLY_DEADLINE for each in evidence.diagnostics):
         bound_ns = quiet_ns - heal_ns
-    return Deadline(checker, heal_ns, bound_ns, quiet_ns - heal_ns, timeline)
+    return Deadline(checker, heal_ns, bound_ns, period_ns, timeline)
 
 
 def later_deadline_ns(evidence: Evidence) -> int:

@@ -106,6 +106,12 @@ def client_state(operation: Operation, evidence: Evidence) -> ClientState:
     return ClientState(*facts)
 
 
+def find_grace_ns(diagnostics: Iterable[Note]) -> int:
+    """Return the fact of `GRACE`, or 0 if the plan has no restart."""
+    facts: Any = next((each.facts for each in diagnostics if each.kind == GRACE), (0,))
+    return int(facts[0])
+
+
 def is_unanswered(operation: Operation, diagnostics: Sequence[Note]) -> bool:
     """Return whether an operation failed without a reply from any node. A reply that declines it is an answer."""
     if operation.outcome is Kind.OK:

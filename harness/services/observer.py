@@ -18,12 +18,12 @@ from ...histories.evidence import Evidence
 from ...histories.node_error import NodeError
 from ...histories.trace import PROPERTY, Note
 from ...histories.values import thaw
-from ...impl.node import SECOND, Context
+from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
 from ..simulator.node_errors import ReportedError
 from .channel import Entry
-from .definition import DEADLINE_FACTOR, QUIET_SCALES, RECOVERY_BOUND, UserProperty
-from .diagnostics import machine_of
+from .definition import QUIET_SCALES, RECOVERY_BOUND, UserProperty, compute_recovery
+from .diagnostics import find_grace_ns, machine_of
 from .nodes import ServiceNode, ServiceRun
 from .observed import RecordedCall
 
@@ -95,9 +95,10 @@ class Observer(ServiceNode):
     def _begin(self) -> None:
         kernel = self.out.kernel
         phases = kernel.plan.phases
-        period_ns = phases.quiet_ns - phases.heal_ns
-        self._scale_ns = period_ns // QUIET_SCALES
-        self._bound_ns = max(DEADLINE_FACTOR * period_ns, kernel.settings.get(RECOVERY_BOUND, 0))
+        period_ns, self._bound_ns = compute_recovery(
+            phases.quiet_ns - phases.heal_ns, find_grace_ns(kernel.diagnostics), kernel.settings.get(RECOVERY_BOUND, 0)
+        )
+        self._scale_ns = max(MS, period_ns // QUIET_SCALES)
         self._operations = kernel.history.build().operations
         # The work that the last call has caused needs as much time as any other.
         idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
