@@ -22,6 +22,7 @@ from .faults.after_restart import with_delivery_after_restart
 from .faults.crash_causes import with_crash_causes
 from .faults.drawing import draw_faults
 from .faults.generator import STOPPING, Bounds, FaultGenerator
+from .faults.infrastructure import spare_infrastructure
 from .faults.service_partitions import SERVICE_PARTITION
 from .ordered_links import DISORDERING_FAULTS, with_ordered_links
 from .plan import Delay, Disk, Fault, Link, Phases, Plan, PlannedOperation
@@ -206,6 +207,7 @@ def with_other_faults(
         permanent_crashes = generator.draw_permanent_crashes()
     operations = _avoid_removed_nodes(generator.removed, plan.operations, plan.phases, pinned=system.clients_pinned)
     plan = replace(plan, faults=faults, forsaken=permanent_crashes, operations=operations)
+    plan = spare_infrastructure(plan, variant.infrastructure, variant.never_crash)
     return with_crash_causes(with_delivery_after_restart(plan, kinds))
 
 

@@ -137,7 +137,8 @@ class ClusterMachine(RuleBasedStateMachine):
         except BaseException:  # Hypothesis does not tear down a machine that it could not create
             self.cluster.close()
             raise
-        self._faults = [each for each in _list_faults(self.cluster.nodes) if each[0] in kinds]
+        infrastructure = self._service.infrastructure if self._service else ()
+        self._faults = [each for each in _list_faults(self.cluster.nodes, infrastructure) if each[0] in kinds]
         self._may_lose = "loss" in kinds
         self._route: tuple[str, str, str] | None = None
         self._values = count(1)
@@ -356,7 +357,7 @@ def _save(cluster: SimulatedCluster, error: Exception) -> None:
         error.add_note(save_failure(cluster))
 
 
-def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
+def _list_faults(nodes: list[str], infrastructure: Collection[str]) -> list[tuple[str, ...]]:
     """Return each fault as its kind and its nodes, simplest first. A partition cuts off at most half of the nodes."""
     sides = [side for size in range(1, len(nodes) // 2 + 1) for side in combinations(nodes, size)]
     partitions = [("partition", *side) for side in sides]
@@ -364,6 +365,7 @@ def _list_faults(nodes: list[str]) -> list[tuple[str, ...]]:
         partitions += [("cut", *link) for link in combinations(nodes, 2)]
     # A reboot is a crash and a restart in one step. Rebooting all nodes in turn finds lost state wherever it is kept,
     # so it is drawn as often as all single reboots.
-    reboots = [("reboot", *nodes)] * len(nodes) + [("reboot", node) for node in nodes]
+    victims = [node for node in nodes if node not in infrastructure]
+    reboots = [("reboot", *victims)] * len(victims) + [("reboot", node) for node in victims]
     reboots += [(POWER_LOSS, *each[1:]) for each in reboots]
-    return partitions + reboots + [(kind, node) for kind in ("crash", "pause") for node in nodes]
+    return partitions + reboots + [(kind, node) for kind in ("crash", "pause") for node in victims]

@@ -34,6 +34,7 @@ from ..shrinking.failure import (
     anomaly_time_ns,
     cited_site,
     find_pinned_phases,
+    find_spared,
     keeps_majority,
     kept_crash_limits,
     reads_all,
@@ -251,6 +252,7 @@ class Reproduction:
             crash_limits=kept_crash_limits(failure.run, self.group.system),
             heals_links=needs_heal and not self.overrides_outlast_heal(plan),
             has_equal_targets=self.has_equal_targets(),
+            infrastructure=find_spared(plan, self.group.system),
         )
         failure = replace(failure, preconditions=preconditions, recovery_ns=max(SECOND, recovery_ns(original)[0]))
         reproduce = replace(

@@ -22,6 +22,7 @@ from ...histories.trace import EARLY_DEADLINE, Note
 from ...histories.values import identity
 from ...impl.node import SECOND
 from ...specs.workloads.cell_calls import READS
+from ..faults.infrastructure import may_hit
 from ..faults.nodes import CRASHES
 from ..plan import Plan, PlannedOperation
 from ..simulator.run import Run
@@ -41,6 +42,7 @@ class Preconditions:
         crash_limits: The result of `kept_crash_limits` must include these. Only a run can show this.
         pinned_phases: The result of `find_pinned_phases` must include these.
         has_equal_targets: Whether the workload may send any call to any node that it contacts.
+        infrastructure: The nodes that faults may affect only through the network.
     """
 
     sizes: frozenset[int] = frozenset()
@@ -51,6 +53,7 @@ class Preconditions:
     crash_limits: frozenset[str] = frozenset()
     pinned_phases: frozenset[str] = frozenset()
     has_equal_targets: bool = False
+    infrastructure: tuple[str, ...] = ()
 
     def allows(self, plan: Plan) -> bool:
         """Return whether `plan` meets all preconditions."""
@@ -63,6 +66,7 @@ class Preconditions:
             and (not self.reads_all or reads_all(plan))
             and (not self.keeps_majority or keeps_majority(plan))
             and (not self.pinned_phases or self.pinned_phases <= find_pinned_phases(plan))
+            and not any(may_hit(fault, self.infrastructure) for fault in plan.faults)
         )
 
 
@@ -104,6 +108,12 @@ def find_move(operations: Iterable[PlannedOperation]) -> str:
         if operation.node != home:
             return f"from {home} to {operation.node}"
     return ""
+
+
+def find_spared(plan: Plan, system: System) -> tuple[str, ...]:
+    """Return the infrastructure nodes that no fault of a plan may hit. A script can hit them on purpose."""
+    nodes = system.variant(plan.variant).infrastructure
+    return tuple(node for node in nodes if not any(may_hit(fault, [node]) for fault in plan.faults))
 
 
 def kept_crash_limits(run: Run, system: System) -> frozenset[str]:

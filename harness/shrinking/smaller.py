@@ -26,6 +26,8 @@ def remove_nodes(failure: Failure) -> Proposals:
         if (yield without_nodes(plan, plan.node_ids[count:])):
             return
     for node in reversed(plan.node_ids[:-1]):
+        if node in failure.preconditions.infrastructure:  # it must keep its number
+            return
         if plan.nodes > 1 and (yield (smaller := without_nodes(plan, (node,)))):
             plan = smaller
 

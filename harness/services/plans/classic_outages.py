@@ -71,7 +71,8 @@ class ClassicOutages(Turns):
 
     def _add_sleeps(self, at_ns: int) -> int:
         step_ns = self.step_ns
-        for number, victims in enumerate(self._draw_victims()):
+        sleepers = [node for node in self._nodes if node not in self._infrastructure]
+        for number, victims in enumerate(self._draw_victims(sleepers or self._nodes)):
             others = self._begin_turn(victims)
             percent = FAILOVER_PERCENT
             if number == 0:
@@ -91,7 +92,7 @@ class ClassicOutages(Turns):
 
     def _add_unreplicated_writes(self, at_ns: int) -> int:
         step_ns = self.step_ns
-        for number, victims in enumerate(self._draw_victims()):
+        for number, victims in enumerate(self._draw_victims(self._nodes)):
             others = self._begin_turn(victims)
             if number == 0:
                 at_ns = self._add_first_write(at_ns)
@@ -194,11 +195,11 @@ class ClassicOutages(Turns):
         self._write_until_acknowledged(self._contacted, at_ns, due_ns)
         return due_ns
 
-    def _draw_victims(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        """Return two minorities that have no node in common."""
-        first, *rest = self._nodes
+    def _draw_victims(self, nodes: Sequence[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        """Return two minorities among `nodes`. They have no node in common, unless there are too few."""
+        first, *rest = nodes
         order = (first, *self._rng.shuffled(rest))
-        return order[: self._minority], order[self._minority : 2 * self._minority]
+        return order[: self._minority], order[self._minority : 2 * self._minority] or order
 
     def _draw_duration_ns(self, percent: tuple[int, int]) -> int:
         return self._scale_ns * self._rng.between(*percent) // 100

@@ -12,6 +12,7 @@ from ....impl.node import SECOND
 from ...faults import FAULTS, PROFILES
 from ...faults.drawing import draw_faults
 from ...faults.generator import Bounds, FaultGenerator
+from ...faults.infrastructure import NETWORK_KINDS
 from ...faults.nodes import CRASHES
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
@@ -65,10 +66,16 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
             kinds.add("loss")
         else:
             kinds.update([name, "crash"] if has_power_loss(name) or name == ROT else [name])
+    if kinds and len(service.infrastructure) == service.nodes:
+        needs_node = has_power_loss(profile) or ROT in kinds
+        kinds &= NETWORK_KINDS
+        if not kinds or needs_node:
+            raise UsageError(f"cannot inject {profile}: all nodes are `infrastructure`, so only their links can fail")
     if not kinds.isdisjoint(CRASHES) and not down_max(service, len(crashable_among(service, node_names(service)))):
         kinds.difference_update(CRASHES)
         if not kinds or has_power_loss(profile) or ROT in kinds:
-            raise UsageError(f"cannot inject {profile}: `never_crash` and `crashed_max` let no node crash")
+            options = "`never_crash`, `infrastructure`" if service.infrastructure else "`never_crash`"
+            raise UsageError(f"cannot inject {profile}: {options} and `crashed_max` let no node crash")
     return tuple(kind for kind in SUPPORTED if kind in kinds)
 
 

@@ -18,6 +18,7 @@ from ....specs.model import Model, model_name
 from ....specs.workloads import Workload, workload_for
 from ....specs.workloads.omitted import omitted_actions
 from ....specs.workloads.planning import PlannedOpening, planned_opening
+from ...faults.infrastructure import spare_infrastructure
 from ...faults.nodes import CRASHES
 from ...plan import Delay, Interpreter, Link, Phases, Plan, PlannedOperation
 from ...randomness import QUANTILES, SeededRng, delays, stream
@@ -125,7 +126,8 @@ class Planner:
             draws_by_time=True,
             restart_delays_ns=RESTART_DELAYS_NS,
             fault_kinds=partial(fault_kinds, service),
-            never_crash=tuple(service.never_crash),
+            never_crash=tuple(sorted({*service.never_crash, *service.infrastructure})),
+            infrastructure=tuple(service.infrastructure),
         )
         budget = Budget(faults=frozenset(SUPPORTED), torn=True, crashed_max=service.crashed_max)
         self.system = System(name=name, variants={"reference": variant}, budget=budget, sizes=(service.nodes,))
@@ -220,6 +222,7 @@ class Planner:
     def finish_styled(self, plan: Plan, /) -> Plan:
         """Add the opening, which no fault of the style may disturb, and the timeouts that depend on the deadline."""
         service = self._service
+        plan = spare_infrastructure(plan, service.infrastructure, service.never_crash)
         if plan.style != ROUNDS:
             plan = add_rot(service, plan)
         opening = self._opening_of(plan)

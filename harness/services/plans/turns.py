@@ -115,6 +115,7 @@ class Turns:
         self._kinds = kinds
         self._fault_settings = fault_settings(plan.profile, plan.seed)
         self._nodes = plan.node_ids
+        self._infrastructure = frozenset(service.infrastructure)
         self._targets = targets_among(service, plan.node_ids)
         self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3
         self._has_retries = has_retries
@@ -221,6 +222,8 @@ class Turns:
         weights = {kind: weight for kind, weight in OUTAGE_WEIGHTS.items() if kind in self._kinds}
         if set(victims).isdisjoint(self._crashable):
             weights.pop("crash", None)
+        if self._infrastructure.issuperset(victims):
+            weights.pop("pause", None)
         if len(self._nodes) == 1 and "partition" in weights:  # it can only lose its clients
             weights["partition"] = 1
         return weights
@@ -259,7 +262,8 @@ class Turns:
         elif shape == "one-way":
             partition = replace(partition, sides=tuple(rng.shuffled(partition.sides)), one_way=True)
         elif shape == "one-peer":
-            links = [link for node in victims for link in (f"{node}>{others[0]}", f"{others[0]}>{node}")]
+            peer = max(others, key=self._infrastructure.__contains__)  # a worker may talk only to its database
+            links = [link for node in victims for link in (f"{node}>{peer}", f"{peer}>{node}")]
             partition = replace(partition, sides=(), cut=tuple(links))
         self._add(partition, cut_ns, end_ns)
 
