@@ -12,7 +12,7 @@ from typing import Any
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...usercode.loading import load_object
-from ..commands.description import ClusterDescription, CommandLine
+from ..commands.description import ClusterDescription, CommandLine, write_texts
 from ..commands.go_run import UnsupportedGoRun, read_go_run
 from ..commands.placeholders import with_here
 from ..commands.server import Server
@@ -66,7 +66,7 @@ def _prepare(cluster: ClusterDescription, server: Server) -> CommandLine:
     """Write the server's files, and return a command that runs what the simulator would."""
     fill = server.fill
     server = replace(server, fill=lambda text: fill(with_here(text, cluster.here)))
-    cluster.write_files(server)
+    write_texts(server.folder, cluster.files_of(server))
     command = cluster.command_line(server)
     words, environment = cluster.resolve_paths(command.words, server), dict(command.environment)
     if command.is_go:

@@ -31,6 +31,23 @@ class PythonProgram(NamedTuple):
     is_module: bool
 
 
+class Launch(NamedTuple):
+    """All that a Python node needs to know of its description, as values that the channel can carry.
+
+    Attributes:
+        program: The fields of a `PythonProgram`.
+        files: The texts of its initial files.
+        owners: As in `Layout`.
+    """
+
+    program: tuple[str, Sequence[str], bool]
+    environment: dict[str, str]
+    python_path: list[str]
+    files: dict[str, str]
+    owners: dict[tuple[str, int], str]
+    here: str
+
+
 def read_program(command: CommandLine) -> PythonProgram:
     """Return the Python program that a command runs, or raise `UsageError` if the simulator cannot run it."""
     for name in command.environment:
@@ -63,7 +80,7 @@ class Layout(Placeholders):
     ) -> None:
         super().__init__(nodes, cluster.here)
         self.owners = parse_addresses(addresses, nodes)
-        self._root = root
+        self._cluster, self._addresses, self._root = cluster, addresses, root
         self._shares_localhost = not isinstance(cluster.port, int) or len(nodes) == 1
         self._ports: dict[tuple[str, str], int] = {}
         if cluster.port is not None:
@@ -75,6 +92,21 @@ class Layout(Placeholders):
         for node in nodes:
             for text in cluster.files.values():
                 self.fill(node, text)
+
+    def describe_launch(self, node: str, root: Path) -> Launch:
+        """Return how a Python node starts, if the machines have their folders in `root`."""
+        cluster = self._cluster
+        layout = Layout(cluster, self._addresses, list(self.servers), root)
+        command = layout.commands[node]
+        target, arguments, is_module = read_program(command)
+        return Launch(
+            program=(target, arguments, is_module),
+            environment=dict(command.environment),
+            python_path=cluster.python_path(command),
+            files=cluster.files_of(layout.servers[node]),
+            owners=layout.owners,
+            here=str(cluster.here),
+        )
 
     def host(self, node: str, /) -> str:
         return LOOPBACK if self._shares_localhost else address_of(node)

@@ -24,6 +24,8 @@ ALWAYS_SHARED: Final = frozenset({"rich"})
 GRPC_ADAPTER: Final = f"{__package__}.grpcio"
 """It is imported with `grpc`, and never by itself, because that would share `grpc` even if it cannot be shared."""
 
+READS_ARGUMENTS: Final = "reads the command's arguments"
+
 _importing: Final[list[str]] = []
 _unshared: Final[dict[str, str]] = {}
 """The reason for each package that cannot be shared."""
@@ -80,6 +82,24 @@ def _note_import(package: str) -> None:
         note_machine_dependence(f"imports {package}")
 
 
+class _Arguments(list[str]):
+    """A `sys.argv` that notes each use, except that of the program's name."""
+
+    __iter__ = machine_dependent(list.__iter__, READS_ARGUMENTS)
+    __len__ = machine_dependent(list.__len__, READS_ARGUMENTS)
+    __contains__ = machine_dependent(list.__contains__, READS_ARGUMENTS)
+    copy = machine_dependent(list.copy, READS_ARGUMENTS)
+    index = machine_dependent(list.index, READS_ARGUMENTS)
+
+    def __bool__(self) -> bool:
+        return super().__len__() > 0
+
+    def __getitem__(self, index: Any) -> Any:
+        if index != 0:
+            note_machine_dependence(READS_ARGUMENTS)
+        return super().__getitem__(index)
+
+
 def report_imports(note_changes: Callable[[], None]) -> None:
     """From now on, tell the simulator about each module that can be shared, and why others cannot.
 
@@ -119,6 +139,8 @@ def report_imports(note_changes: Callable[[], None]) -> None:
         return import_statement(name, *arguments, **keywords)
 
     def noting_variable(self: Any, key: Any) -> Any:
+        if os.fsdecode(key) in LINK.command_variables:  # even if this machine does not have it
+            note_machine_dependence(f"reads the variable {os.fsdecode(key)}")
         value = get_variable(self, key)
         if variables.get(os.fsdecode(key)) != os.fsdecode(value):
             note_machine_dependence(f"reads the variable {os.fsdecode(key)}")
@@ -126,3 +148,9 @@ def report_imports(note_changes: Callable[[], None]) -> None:
 
     bootstrap._find_and_load, environ.__getitem__ = find_and_load, noting_variable
     vars(builtins)["__import__"] = noting_import
+    if LINK.command_variables:
+        environ.__iter__ = machine_dependent(environ.__iter__, "reads all variables")
+    if LINK.commands_have_arguments:
+        sys.argv = _Arguments(sys.argv)
+    for package in LINK.shadowed_modules:
+        _unshare(package, "is also on the PYTHONPATH of a command")

@@ -33,21 +33,29 @@ def run_main(program: PythonProgram, here: Path) -> NoReturn:
     LINK.end("crashed", "ProcessExit", "the program ended", Path(program.target).name)
 
 
+def set_arguments(program: PythonProgram, here: Path) -> None:
+    name = "-m" if program.is_module else str((here / program.target).resolve())
+    sys.argv[:] = [name, *program.arguments]
+
+
+def program_folder(program: PythonProgram, here: Path) -> str:
+    """Return the folder that the interpreter searches for modules before those of `PYTHONPATH`."""
+    return str(here if program.is_module else (here / program.target).resolve().parent)
+
+
 def _execute(program: PythonProgram, here: Path) -> None:
     main = sys.modules["__main__"] = ModuleType("__main__")
+    set_arguments(program, here)
+    sys.path.insert(0, program_folder(program, here))
     if program.is_module:
-        sys.argv[:] = ["-m", *program.arguments]
-        sys.path.insert(0, str(here))
         # An import that searches the machine's folder cannot be shared with other machines, which is much slower.
         if any(Path(LINK.folder).rglob("*.py")):
             sys.path.insert(0, LINK.folder)
         vars(runpy)["_run_module_as_main"](program.target)  # unlike `run_module`, it leaves the module in place
         return
-    script = (here / program.target).resolve()
-    sys.argv[:] = [str(script), *program.arguments]
-    sys.path.insert(0, str(script.parent))
-    loader = SourceFileLoader("__main__", str(script))
-    vars(main).update(__file__=str(script), __loader__=loader)
+    script = sys.argv[0]
+    loader = SourceFileLoader("__main__", script)
+    vars(main).update(__file__=script, __loader__=loader)
     loader.exec_module(main)
 
 

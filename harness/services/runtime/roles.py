@@ -31,6 +31,11 @@ def run_role(reference: str) -> NoReturn:
     client = _Client(machine)
     OptionChecks.are_enabled = False
     try:
+        sys.argv[:] = [reference.rpartition(":")[0]]
+        if LINK.launch:
+            from .launch import load_python_node  # noqa: PLC0415  # other services must not pay for it
+
+            _run_node(load_python_node(partial(_load, reference)), machine)
         service = _load(reference)
         if cluster := cluster_of(service):
             from .commands import with_functions  # noqa: PLC0415  # other services must not pay for it
@@ -49,7 +54,6 @@ def run_role(reference: str) -> NoReturn:
 
 def _load(reference: str) -> Any:
     origin, _, name = reference.rpartition(":")
-    sys.argv = [origin]
     if not origin.endswith(".py"):
         return attrgetter(name)(importlib.import_module(origin))
     stem = Path(origin).stem
