@@ -26,7 +26,7 @@ from upheld.testing.cluster_machine import _list_faults
 ALL_FAULTS = ",".join([*SUPPORTED, POWER_LOSS, RESET])
 ALL_STYLES = ["", TURNS, CLASSIC_OUTAGES, *STYLES]
 STORE = Service(lambda _: None, lambda *_: None)
-ORIGIN = f"{Path(__file__).resolve().parent / 'programs' / 'small_stores.py'}:BESIDE_WORKERS"
+ORIGIN = f"{Path(__file__).resolve().parent / 'programs' / 'spared_store.py'}:SERVICE"
 
 
 def system_of(**options):

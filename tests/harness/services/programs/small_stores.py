@@ -40,7 +40,6 @@ def garble(machine, call):
 
 FORGETFUL = Service(start, perform, model="register", nodes=1, faults="crash", time_scale=1, runs=2)
 PROTECTED = replace(FORGETFUL, nodes=4, targets="n1", never_crash="n1", crashed_max="minority")
-BESIDE_WORKERS = replace(FORGETFUL, nodes=3, targets="n1", infrastructure="n1")
 SUPERVISED = replace(FORGETFUL, faults=(), settings={"fails_first": True}, perform=garble)
 LOCK = replace(FORGETFUL, model="mutex", faults="delay")
 SLOW = replace(FORGETFUL, settings={"restart_s": 5}, time_scale=None)
