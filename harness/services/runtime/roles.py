@@ -32,6 +32,11 @@ def run_role(reference: str) -> NoReturn:
     observe = _prepare_observer() if machine.name == OBSERVER else None
     OptionChecks.are_enabled = False
     try:
+        sys.argv[:] = [reference.rpartition(":")[0]]
+        if LINK.launch:
+            from .launch import load_python_node  # noqa: PLC0415  # other services must not pay for it
+
+            _run_node(load_python_node(partial(_load, reference)), machine)
         service = _load(reference)
         servers: Mapping[str, Server] = {}
         if cluster := cluster_of(service):
@@ -63,7 +68,6 @@ def _prepare_observer() -> Callable[[Sequence[UserProperty], Mapping[str, Server
 
 def _load(reference: str) -> Any:
     origin, _, name = reference.rpartition(":")
-    sys.argv = [origin]
     if not origin.endswith(".py"):
         return attrgetter(name)(importlib.import_module(origin))
     stem = Path(origin).stem
