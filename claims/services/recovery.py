@@ -20,18 +20,16 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import RECOVERY_BOUND, Service, compute_recovery, kills_clients, must_finish
+from ...harness.services.definition import Service, compute_recovery, kills_clients, must_finish
 from ...harness.services.diagnostics import (
     NO_ANSWER,
     client_state,
     count_pooled,
     describe_waiting,
-    find_grace_ns,
     is_unanswered,
     machine_of,
 )
 from ...harness.services.startup import NOT_READY
-from ...histories.errors import UsageError
 from ...histories.event import PHASES, Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
@@ -59,10 +57,7 @@ def recovery_deadline(evidence: Evidence, checker: str = "") -> Deadline | None:
     if heal_ns is None or quiet_ns is None or quiet_ns <= heal_ns:
         return None
     settings: Any = evidence.history.header.extra.get("settings", {})
-    measured_ns = settings.get(RECOVERY_BOUND, 0)
-    if not isinstance(measured_ns, int):
-        raise UsageError(f"the setting {RECOVERY_BOUND} must be a whole number of nanoseconds, got {measured_ns!r:.60}")
-    period_ns, bound_ns = compute_recovery(quiet_ns - heal_ns, find_grace_ns(evidence.diagnostics), measured_ns)
+    period_ns, bound_ns = compute_recovery(quiet_ns - heal_ns, settings)
     if any(each.kind == EARLY_DEADLINE for each in evidence.diagnostics):
         bound_ns = quiet_ns - heal_ns
     return Deadline(checker, heal_ns, bound_ns, period_ns, timeline)

@@ -45,9 +45,6 @@ ASSERTION_VANISHED: Final = "assertion-vanished"
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
 
-GRACE: Final = "grace"
-"""The time that the plan has added to its recovery phase for the fault `restart`."""
-
 REIMPORTED: Final = "reimported"
 """The facts are an installed package that machines import at each start, and the reason."""
 
@@ -104,12 +101,6 @@ def client_state(operation: Operation, evidence: Evidence) -> ClientState:
     wanted = TIMED_OUT, machine_of(operation), operation.completed_ns
     facts: Any = next((each.facts for each in evidence.diagnostics if (each.kind, each.node, each.time) == wanted), ())
     return ClientState(*facts)
-
-
-def find_grace_ns(diagnostics: Iterable[Note]) -> int:
-    """Return the fact of `GRACE`, or 0 if the plan has no restart."""
-    facts: Any = next((each.facts for each in diagnostics if each.kind == GRACE), (0,))
-    return int(facts[0])
 
 
 def is_unanswered(operation: Operation, diagnostics: Sequence[Note]) -> bool:

@@ -22,8 +22,8 @@ from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
 from ..simulator.node_errors import ReportedError
 from .channel import Entry
-from .definition import QUIET_SCALES, RECOVERY_BOUND, UserProperty, compute_recovery
-from .diagnostics import find_grace_ns, machine_of
+from .definition import QUIET_SCALES, UserProperty, compute_recovery
+from .diagnostics import machine_of
 from .nodes import ServiceNode, ServiceRun
 from .observed import RecordedCall
 
@@ -95,9 +95,7 @@ class Observer(ServiceNode):
     def _begin(self) -> None:
         kernel = self.out.kernel
         phases = kernel.plan.phases
-        period_ns, self._bound_ns = compute_recovery(
-            phases.quiet_ns - phases.heal_ns, find_grace_ns(kernel.diagnostics), kernel.settings.get(RECOVERY_BOUND, 0)
-        )
+        period_ns, self._bound_ns = compute_recovery(phases.quiet_ns - phases.heal_ns, kernel.settings)
         self._scale_ns = max(MS, period_ns // QUIET_SCALES)
         self._operations = kernel.history.build().operations
         # The work that the last call has caused needs as much time as any other.

@@ -23,6 +23,12 @@ from .windows import close_gaps, keep_only, list_rotations
 SUSPECTS_MAX: Final = 3
 """The number of crashes that are tried alone."""
 
+OUTAGES_MAX: Final = 6
+"""The number of outages to which a call is moved."""
+
+LEADS_PER_RECOVERY: Final = 100
+"""A call is moved before an outage by this fraction of the recovery time: enough to reach a worker, but not to finish."""
+
 FEW_OPERATIONS: Final = 12
 """With more, the operations cost so much of a replay that they are reduced before the faults."""
 
@@ -48,6 +54,28 @@ def keep_counterexample_and_trigger(failure: Failure) -> Proposals:
         for fault in _list_triggered(crash, needed):
             candidate = close_gaps(failure, needed, [crash._replace(armed=fault)])
             for each in (candidate, *(list_rotations(candidate, failure) if is_leader_unknown else ())):
+                if (yield each):
+                    return
+
+
+def keep_call_at_one_outage(failure: Failure) -> Proposals:
+    """Keep one outage, and the call that `always` or `eventually` has cited. Move that call to the outage's start.
+
+    The call's work may have waited in a queue until the outage hit it. Without the others, it would be done by then.
+    """
+    needed = failure.select_calls("counterexample")
+    if not (failure.is_about_property and needed) or failure.plan.size == (1, 1):
+        return
+    call = needed[0]
+    outages = [each for each in list_faults_until(failure) if each.is_outage and each.span.end_ns >= call.span.start_ns]
+    lead_ns = failure.recovery_ns // LEADS_PER_RECOVERY
+    for outage in outages[:OUTAGES_MAX]:
+        start_ns = outage.span.start_ns
+        # During a pause or a partition, a node may also be given work that it never receives.
+        for at_ns in (start_ns - lead_ns,) if outage.is_crash else (start_ns - lead_ns, start_ns + 1):
+            moved = call._replace(planned=replace(call.planned, at_ns=max(0, at_ns)), ended_ns=start_ns + lead_ns)
+            candidate = close_gaps(failure, [moved], [outage._replace(armed=outage.timed)])
+            for each in (candidate, *list_rotations(candidate, failure)):
                 if (yield each):
                     return
 

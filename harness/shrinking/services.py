@@ -18,6 +18,7 @@ from ...checkers.minimal import ddmin
 from ..plan import Fault, Occurrence, Phases, Plan, is_prepared
 from .counterexample import (
     has_stable_trigger,
+    keep_call_at_one_outage,
     keep_counterexample,
     keep_counterexample_and_trigger,
     keep_one_trigger,
@@ -150,7 +151,13 @@ def remove_unprepared_nodes(failure: Failure) -> Proposals:
         yield from remove_nodes(failure)
 
 
-CUTTING_PASSES: Final = (keep_counterexample_and_trigger, keep_window, keep_counterexample, keep_one_trigger)
+CUTTING_PASSES: Final = (
+    keep_call_at_one_outage,
+    keep_counterexample_and_trigger,
+    keep_window,
+    keep_counterexample,
+    keep_one_trigger,
+)
 REMOVAL_PASSES: Final = (
     remove_quarters_of_operations,
     remove_few_faults,
@@ -159,6 +166,7 @@ REMOVAL_PASSES: Final = (
     replace_slow_disk,
 )
 POLISHING_PASSES: Final = (
+    keep_call_at_one_outage,
     remove_idle_time,
     shorten_counterexample,
     use_observed_fault_times,

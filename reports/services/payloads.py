@@ -21,6 +21,8 @@ HEAD: Final = re.compile(
 LENGTH: Final = re.compile(rb"(?im)^content-length: *(\d{1,18})")
 CHUNKED: Final = re.compile(rb"(?im)^transfer-encoding:.*chunked")
 CHUNK: Final = re.compile(rb"(?:\r\n)?(?:0\r\n\r\n|([0-9a-fA-F]{1,15})[^\r\n]*\r\n)")
+REDIS_ARRAYS: Final = re.compile(rb"(?:\*\d+\r\n(?:\$\d+\r\n[^\r\n]*\r\n)+)+")
+REDIS_LENGTHS: Final = re.compile(rb"(\r\n\*\d+)?\r\n\$\d+\r\n")
 NOT_TEXT: Final = re.compile("[\0-\x08\x0e-\x1a\ufffd]")
 
 
@@ -49,6 +51,9 @@ def describe_bytes(data: bytes) -> str:
         strings = b" ".join(re.findall(rb"[A-Za-z_]{4}[\w./-]*", data))[:STRINGS_MAX].decode()
         dump = data[:DUMP_BYTES_MAX].hex(" ") + " …" * (len(data) > DUMP_BYTES_MAX)
         return f"{size}: {dump}" + (f" |{strings}|" if strings else "")
+    if len(data) <= TEXT_MAX and REDIS_ARRAYS.fullmatch(data):  # their lengths would take most of the line
+        words = REDIS_LENGTHS.sub(lambda match: b"; " if match[1] else b" ", b"\r\n" + data.removesuffix(b"\r\n"))
+        return escape_bytes(words.removeprefix(b"; "))[1:-1]
     return escape_bytes(data[:TEXT_MAX]) + (f"… of {size}" if len(data) > TEXT_MAX else "")
 
 

@@ -29,6 +29,7 @@ from ...system import Budget, NodeFactory, Stage, System, Variant
 from ...timing import UNIT_NS
 from ..definition import (
     DEADLINE_FACTOR,
+    GRACE,
     QUIET_SCALES,
     RECOVERY_BOUND,
     Service,
@@ -261,13 +262,11 @@ class Planner:
 
     def grace_ns(self, plan: Plan) -> int:
         """Return the time from the SIGTERM of the fault `restart` to the kill."""
-        # A script has added the bound since its probes, which must not be repeated.
-        settings = {name: value for name, value in plan.settings.items() if name != RECOVERY_BOUND}
-        return grace_period_ns(self._timing_of(replace(plan, settings=settings)).scale_ns)
+        return grace_period_ns(self._timing_of(plan).scale_ns)
 
     def _timing_of(self, plan: Plan) -> ServiceTiming:
-        """Return the timing for a plan, which is the same before and after it gets the settings that select faults."""
-        added = fault_settings(plan.profile, plan.seed).keys() - self._service.settings.keys()
+        """Return the timing for a plan, which is the same before and after it gets the settings of its faults and deadline."""
+        added = {*fault_settings(plan.profile, plan.seed), RECOVERY_BOUND, GRACE} - self._service.settings.keys()
         settings = {name: value for name, value in plan.settings.items() if name not in added}
         return self.measurer.timing(replace(plan, settings=settings))
 

@@ -11,7 +11,7 @@ from ....impl.node import SECOND
 from ...faults.nodes import RESTART
 from ...plan import Fault, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service
+from ..definition import GRACE, Service
 from .faults import fault_kinds
 from .rot import with_idle_time
 
@@ -42,4 +42,5 @@ def add_restarts(service: Service, plan: Plan, grace_ns: int) -> Plan:
     if faults == plan.faults:
         return plan
     # A grace period may begin as late as the heal, and the node needs the whole time for recovery after it.
-    return with_idle_time(replace(plan, faults=faults), plan.phases.heal_ns, grace_ns)
+    plan = replace(plan, faults=faults, settings={**plan.settings, GRACE: grace_ns})
+    return with_idle_time(plan, plan.phases.heal_ns, grace_ns)

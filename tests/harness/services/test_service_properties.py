@@ -10,6 +10,7 @@ from upheld.claims.services.properties import with_new_numbers
 from upheld.harness.campaigns.features import RuleFeature, count_uses, select_features
 from upheld.harness.plan import read_plan
 from upheld.histories.evidence import Evidence
+from upheld.reports.services.payloads import describe_bytes
 from upheld.services import ObservedRun, PrintedLine
 
 pytestmark = pytest.mark.linux("runs simulated services")
@@ -167,3 +168,14 @@ def test_the_output_of_an_executable_is_observed(run):
 def test_from_pytest(check_service):
     with pytest.raises((AssertionError, pytest.fail.Exception), match="is lost"):
         check_service(f"{FILE}:VOLATILE", runs=3)
+
+
+@pytest.mark.parametrize(
+    ("data", "text"),
+    [
+        (b"*2\r\n$3\r\nGET\r\n$1\r\nx\r\n*1\r\n$4\r\nPING\r\n", "GET x; PING"),
+        (b"*2\r\n$3\r\nGET\r\n$1", r"'*2\r\n$3\r\nGET\r\n$1'"),
+    ],
+)
+def test_the_account_omits_the_lengths_in_a_whole_redis_command(data, text):
+    assert describe_bytes(data) == text

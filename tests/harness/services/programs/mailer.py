@@ -4,6 +4,8 @@
 restart. `python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
 """
 
+# ruff: noqa: ASYNC240, T201
+
 import asyncio
 import json
 import socket
@@ -20,7 +22,7 @@ VALUES = {}
 
 async def post(number):
     await asyncio.sleep(0.3)
-    print("posted", number)  # noqa: T201
+    print("posted", number)
     if "twice" not in sys.argv:
         Path(f"{number}.letter").unlink(missing_ok=True)
 
@@ -50,7 +52,7 @@ def tick():
     while True:
         time.sleep(0.25)
         if not is_stuck:
-            print("tick")  # noqa: T201
+            print("tick")
 
 
 def send(server, *request):
