@@ -6,6 +6,7 @@ An executable and its libraries may also choose their code by the processor.
 
 from __future__ import annotations
 
+import os
 import platform
 import re
 from collections.abc import Mapping, Sequence
@@ -51,6 +52,9 @@ def describe_origin_toolchain(origin: str) -> dict[str, str]:
     toolchain = describe_toolchain(find_external_program(origin))
     if executables := describe_executables(origin):
         toolchain |= {**executables, "processor": _name_processor()}
+        # Processors of one name differ in this, and so do the digests of their runs.
+        is_trapped = traps_cpuid() and "cpuid_fault" in _read_processor("flags").split()
+        toolchain["cpuid"] = "trapped" if is_trapped else "not trapped"
     return toolchain
 
 
@@ -78,9 +82,18 @@ def _describe_package(package: GoPackage) -> Mapping[str, str]:
     return {**read_go_variables(package, GO_VARIABLES), "processor": _name_processor()}
 
 
-def _name_processor() -> str:
+def traps_cpuid() -> bool:
+    """Return False if the user wants the runs of a processor that cannot trap `cpuid`."""
+    return os.environ.get("UPHELD_TRAP_CPUID") != "0"
+
+
+def _read_processor(field: str) -> str:
     with suppress(OSError):  # Only Linux has this file.
         text = Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace")
-        if model := re.search(r"(?m)^model name\s*: (.+)", text):
-            return model[1]
-    return platform.processor() or platform.machine()
+        if found := re.search(rf"(?m)^{field}\s*: (.+)", text):
+            return found[1]
+    return ""
+
+
+def _name_processor() -> str:
+    return _read_processor("model name") or platform.processor() or platform.machine()

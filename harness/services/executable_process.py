@@ -9,10 +9,11 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
+from ..campaigns.toolchain import traps_cpuid
 from ..commands.description import ClusterDescription, CommandLine
 from ..plan import Plan
 from . import stub
-from .executables import Executable, traps_cpuid
+from .executables import Executable
 from .fixed_layout import HERE
 from .processes import ENVIRONMENT, ForkServer
 from .runtime.link import Boot

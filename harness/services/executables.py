@@ -26,11 +26,6 @@ LINKER_VARIABLES: Final = frozenset({"LD_LIBRARY_PATH", "LD_PRELOAD"})
 LISTED_LIBRARY: Final = re.compile(r"^\s*(?:\S+ => )?(/.*) \(0x[0-9a-f]+\)$", re.MULTILINE)
 
 
-def traps_cpuid() -> bool:
-    """Return False if the user wants the runs of a processor that cannot trap `cpuid`."""
-    return os.environ.get("UPHELD_TRAP_CPUID") != "0"
-
-
 class Executable:
     """The program of a command.
 

@@ -51,7 +51,10 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.parametrize("run", list_runs(STORE))
-def test_a_saved_run_replays_with_its_digest_and_anomaly(run: str, project: Path, upheld: Callable[..., Any]) -> None:
+def test_a_saved_run_replays_with_its_digest_and_anomaly(
+    run: str, project: Path, upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("UPHELD_TRAP_CPUID", "0")  # the processor that made these runs could not trap it
     plan = read_plan(project / run)
     replayed = replay(project / run, upheld)
     # The faults of these plans are far enough from the operations that any build has the same anomaly.
