@@ -52,6 +52,7 @@ nav:
       - Plug in a node: conformance.md
       - Write your own claims: node.md
       - Plug in a server: services.md
+      - Test an application: applications.md
       - Build a Raft: tutorial.md
   - Other tools:
       - Choosing how to plug in: choosing.md

@@ -11,6 +11,7 @@ import sys
 import tomllib
 from collections.abc import Callable
 from importlib.resources import files
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +36,12 @@ PAGES = sorted(
 )
 MARKS = {
     "CONTRIBUTING.md": [pytest.mark.long],
+    "applications.md": [
+        pytest.mark.long,
+        pytest.mark.skipif(
+            not (shutil.which("redis-server") and find_spec("redis")), reason="needs Redis and redis-py"
+        ),
+    ],
     "executables.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("redis-server"), reason="needs Redis")],
     "go-servers.md": [pytest.mark.long, pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")],
     "python-services.md": [pytest.mark.long],
