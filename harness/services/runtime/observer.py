@@ -67,17 +67,20 @@ class PropertyCaller:
 
 
 @cache
-def _parse_assertions(file: str) -> list[ast.Assert]:
+def _parse_statements(file: str) -> list[ast.Assert | ast.For]:
     tree = ast.parse("".join(linecache.getlines(file)))
-    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert)]
+    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For)]
+
+
+def _find_enclosing(code: CodeType, line: int | None) -> list[ast.Assert | ast.For]:
+    """Return the `assert` statement and the loops that have this line, from the inside out."""
+    statements = reversed(_parse_statements(code.co_filename))
+    return [each for each in statements if each.lineno <= (line or 0) <= (each.end_lineno or 0)]
 
 
 def _find_statement(code: CodeType, line: int | None) -> ast.Assert | None:
     """Return the `assert` statement that has this line, or None."""
-    for statement in _parse_assertions(code.co_filename):
-        if statement.lineno <= (line or 0) <= (statement.end_lineno or 0):
-            return statement
-    return None
+    return next((each for each in _find_enclosing(code, line) if isinstance(each, ast.Assert)), None)
 
 
 @contextmanager
@@ -104,15 +107,18 @@ def _counting_assertions(code: CodeType | None) -> Iterator[None]:
 
 
 def _explain(error: AssertionError, calls: Sequence[RecordedCall]) -> tuple[str, str, int | None]:
-    """Return the location and message of a failed assertion, and the position of a call that it names, if any.
+    """Return the location and message of a failed assertion, and the position of the call that it is about, if any.
 
-    That call only tells the shrinker and the account where to start.
+    That is a call which it names, or else the variable of a loop around it.
+    It only tells the shrinker and the account where to start.
     """
     _, message, location = describe(error)
     frame, line = list(walk_tb(error.__traceback__))[-1]
     statement = _find_statement(frame.f_code, line)
     if statement is None:
         return location, message, None
-    values = [frame.f_locals.get(each.id) for each in ast.walk(statement) if isinstance(each, ast.Name)]
+    loop_variables = [each.target for each in _find_enclosing(frame.f_code, line) if isinstance(each, ast.For)]
+    nodes = [each for part in (statement, *loop_variables) for each in ast.walk(part)]
+    values = [frame.f_locals.get(each.id) for each in nodes if isinstance(each, ast.Name)]
     positions = (position for value in values for position, call in enumerate(calls) if call is value)
     return location, message or ast.unparse(statement), next(positions, None)

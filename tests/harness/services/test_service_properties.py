@@ -153,6 +153,12 @@ def test_verdicts(run, name, status, text):
 
 
 @pytest.mark.slow
+def test_an_assertion_in_a_loop_over_calls_cites_the_call(run):
+    marked = [line for line in run("INDIRECT").out.splitlines() if line.startswith("*")]
+    assert any("calls call(" in line for line in marked), marked
+
+
+@pytest.mark.slow
 def test_a_pattern_that_never_matches_can_be_accepted(run):
     result = run("TYPO", "--accept", "patterns")
     assert (result.status, "no effect" in result.out + result.err) == (0, False)

@@ -74,6 +74,12 @@ def is_posted_once(run):
         assert len(run.printed(f"posted {call.argument}")) <= 1
 
 
+def names_no_call(run):
+    for call in run.calls:
+        letter = call.argument
+        assert not run.printed(f"posted {letter}")
+
+
 def has_empty_spool(run):
     return send(run.servers["n1"], "count", None, None) == 0
 
@@ -144,6 +150,7 @@ FULL_SPOOL = describe("spool twice", eventually=partial(has_empty_spool))
 STORE = describe(model="kv", actions="get,put", faults="delay", eventually=is_posted)
 FORGETFUL_STORE = describe(model="kv", actions="get,put", eventually=is_posted)
 UNMODELED_STORE = describe(actions="get,put", faults="delay", eventually=is_posted)
+INDIRECT = describe(always=names_no_call)
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)
