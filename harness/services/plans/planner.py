@@ -57,6 +57,7 @@ from .operations import (
     plan_spare_key_writes,
     postpone_to_requests,
 )
+from .overtaking import draw_overtaking, has_overtaking
 from .probing import ServiceTiming
 from .restarts import add_restarts, grace_period_ns
 from .rot import add_rot
@@ -211,7 +212,9 @@ class Planner:
         if self._opening_of(plan):
             plan = prepare_for_opening(plan)
         timeout_min_ns = 4 * timing.latency_ns + 20 * _median_delay_ns(plan)
-        if plan.style in SCHEDULES:
+        if has_overtaking(service, plan, kinds):
+            plan = self._with_overtaking(plan, rng, timing, timeout_min_ns)
+        elif plan.style in SCHEDULES:
             plan = self._with_turns(plan, kinds, rng, timing, timeout_min_ns)
         else:
             plan = self._with_random_schedule(plan, kinds, rng, timing, timeout_min_ns)
@@ -319,6 +322,15 @@ class Planner:
             operations = self._draw_operations(plan, rng, clients=clients, begin_ns=begin_ns, requests=turns.requests)
             operations = [replace(each, timeout_ns=0) if is_patient(each.action) else each for each in operations]
         return replace(plan, operations=tuple(operations), faults=tuple(turns.faults))
+
+    def _with_overtaking(self, plan: Plan, rng: SeededRng, timing: ServiceTiming, timeout_min_ns: int) -> Plan:
+        """Return the plan with pauses in the middle of calls, and the usual operations after the heal."""
+        rounds = draw_overtaking(self._service, plan, rng, timing)
+        plan = _with_phases(plan, rounds.heal_ns, timing.scale_ns, max(timeout_min_ns, timing.scale_ns))
+        usual = self._draw_operations(plan, rng, clients=2, begin_ns=timing.startup_ns)
+        operations = (*rounds.operations, *(each for each in usual if each.at_ns > rounds.heal_ns))
+        # The latency was measured with the default link.
+        return replace(plan, operations=operations, faults=rounds.faults, links={"*": Link()})
 
     def _opening_of(self, plan: Plan) -> PlannedOpening | None:
         return self.opening if has_opening(plan.seed) and plan.style != ROUNDS else None
