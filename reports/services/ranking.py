@@ -13,6 +13,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
+from ...harness.services.machine import OBSERVER
 from ...histories.text import ERROR_WORDS
 from .account import Entry
 from .repeats import Shape, compute_shape
@@ -190,9 +191,9 @@ class Ranking:
 
     def _find_startup_output(self) -> set[int]:
         """Return the indices of the lines that were printed before the test began."""
+        indices = self._find_banners()
         if not self._operation_count:
-            return set()
-        indices = set()
+            return indices
         has_calls = False
         for index, entry in enumerate(self._entries):
             has_calls |= entry.is_invocation
@@ -201,6 +202,17 @@ class Ranking:
             if entry.kind == "output":
                 indices.add(index)
         return indices
+
+    def _find_banners(self) -> set[int]:
+        """Return the indices of the lines before the first traffic, if the run went on until a function judged it.
+
+        Such a run may have no calls, or faults from its first moment, so neither tells when the start was over.
+        """
+        entries = self._entries
+        end = next((index for index, each in enumerate(entries) if each.is_traffic or each.is_crash), None)
+        if end is None or entries[end].time_ns >= STARTUP_NS or entries[-1].machine != OBSERVER:
+            return set()
+        return {index for index in range(end) if entries[index].kind == "output"}
 
     def _find_exit_lines(self) -> dict[int, int]:
         """Return the penalty of each line that a node printed as it first ended by itself, such as a traceback.
