@@ -72,7 +72,8 @@ SERVICE_ADVICE: Final = (
 EXECUTABLE_ADVICE: Final = (
     "two runs of one plan differ (check whether the server reads files or folders that change during the test, "
     "or takes random numbers from the processor with rdrand, as std::random_device does; "
-    "upheld can hide that instruction only on a processor that traps cpuid)"
+    "upheld can hide that instruction only on a processor that traps cpuid; "
+    "in clients and nodes in Python, also check for environment variables and uses of id())"
 )
 
 PREPARATION_ADVICE: Final = (
