@@ -15,7 +15,7 @@ from functools import partial
 from importlib import import_module
 from itertools import count
 from queue import Queue
-from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType, MethodType
+from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType, MethodType, ModuleType
 from typing import Final
 from weakref import ref
 
@@ -66,6 +66,11 @@ def _use_hash_attribute(*kinds: type) -> None:
         words.from_address(id(kind))[position] = lookup
 
 
+def replace_id(module: ModuleType) -> None:
+    """Make `id` return serial numbers in one module. Elsewhere it must stay an address, which ctypes relies on."""
+    vars(module)["id"] = _hash
+
+
 def install() -> None:
     """Change the hash. Locks and clocks must have been replaced, because this imports asyncio."""
     patch_builtin_type(object, __hash__=_hash)
@@ -78,4 +83,4 @@ def install() -> None:
     _use_hash_attribute(asyncio.Future, asyncio.Task)
     for kind in (threading.Thread, threading.Event, threading.Condition, threading.Lock, Queue):
         patch(kind, __hash__=_hash)
-    vars(import_module("concurrent.futures._base"))["id"] = _hash  # `wait` locks its futures in the order of their IDs
+    replace_id(import_module("concurrent.futures._base"))  # `wait` locks its futures in the order of their IDs

@@ -20,7 +20,7 @@ from traceback import walk_stack
 from typing import Any, Final
 
 from .errors import OR_AS_EXECUTABLE, refusing
-from .hashing import unnumbered
+from .hashing import replace_id, unnumbered
 from .imports import GRPC_ADAPTER, is_standard, note_machine_dependence
 from .link import LINK
 from .patching import patch
@@ -112,6 +112,8 @@ ADAPTERS: Final[dict[str, Callable[[Any], None]]] = {
     **{module: partial(_guard_driver, *fields) for module, fields in DRIVER_ENTRY_POINTS.items()},
     **dict.fromkeys(DRIVER_MODULES, _adapt_driver),
     "grpc": lambda _: import_module(GRPC_ADAPTER).install(),
+    # Celery names its reply queues after the ID of an object, and orders simultaneous timers by their IDs.
+    **dict.fromkeys(("kombu.common", "kombu.asynchronous.timer", "celery.beat"), replace_id),
     "psutil": _adapt_psutil,
     "ctypes.util": partial(patch, _findSoname_ldconfig=_find_in_linker_cache),
 }

@@ -147,6 +147,7 @@ def install() -> None:
     patch(threading.Event, is_set=_is_set)
     patch(queue, SimpleQueue=vars(queue)["_PySimpleQueue"])
     patch(os, cpu_count=lambda: PROCESSORS, sched_getaffinity=lambda _: set(range(PROCESSORS)), sched_yield=step)
+    patch(os, getloadavg=lambda: (0.0, 0.0, 0.0))
     on_event("ctypes.dlsym", _hide_pthread_function)
     patch(gc, enable=lambda: None)
     gc.disable()

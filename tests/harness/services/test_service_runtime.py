@@ -47,6 +47,10 @@ def test_functions_from_before_the_simulation_keep_their_hashes():
     assert results(run("has_old_hash")) == [True]
 
 
+def test_the_real_load_average_is_hidden():
+    assert results(run("load_average")) == [(0, 0, 0)]
+
+
 def test_machines_and_runs_share_no_module_state():
     operations = [PlannedOperation(client, at, "count_calls") for at, client in enumerate((0, 0, 1))]
     assert results(run(*operations)) == results(run(*operations)) == [(1, 1), (2, 2), (1, 1)]

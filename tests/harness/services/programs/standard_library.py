@@ -29,6 +29,10 @@ def has_old_hash():
     return hash(os.makedirs) > 1_000_000  # not a serial number
 
 
+def load_average():
+    return os.getloadavg()
+
+
 def clocks():
     class Holder:
         clock = time.time
