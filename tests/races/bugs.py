@@ -63,11 +63,11 @@ class TestResult(NamedTuple):
         return self.status == 1 and " refuted " in self.output
 
 
-def install(package, version):
-    """Install a release from PyPI into a folder of its own, once, and return that folder."""
+def install(package, version, *others):
+    """Install a release from PyPI and other requirements into a folder of its own, once, and return that folder."""
     folder = PACKAGES / f"{package}-{version}"
     if not folder.exists():
-        options = ["--quiet", "--no-warn-conflicts", "--target", folder]
+        options = ["--quiet", "--no-warn-conflicts", "--target", folder, *others]
         subprocess.run([sys.executable, "-m", "pip", "install", *options, f"{package}=={version}"], check=True)
     return folder
 
