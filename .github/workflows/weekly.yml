@@ -47,7 +47,8 @@ jobs:
           - zoo
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    # applications, browser, executables, live, postgres and windows install Debian's packages as root, and live also creates network namespaces.
+    # applications, browser, executables, live, postgres and windows install Debian's packages as root,
+    # and live also creates network namespaces.
     # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
       image: rust:1-bookworm

@@ -214,6 +214,15 @@ class Ranking:
             return set()
         return {index for index in range(end) if entries[index].kind == "output"}
 
+    def _find_start_of_judged_test(self) -> int:
+        """Return the index of the first call or fault if a function judged the run, and otherwise 0.
+
+        Until then, the workers of an application only connect to their database.
+        """
+        if not self._entries or self._entries[-1].machine != OBSERVER:
+            return 0
+        return next((index for index, each in enumerate(self._entries) if each.is_invocation or each.is_injected), 0)
+
     def _find_exit_lines(self) -> dict[int, int]:
         """Return the penalty of each line that a node printed as it first ended by itself, such as a traceback.
 
@@ -253,7 +262,8 @@ class Ranking:
     def _find_handshakes(self) -> set[int]:
         """Return the indices of the messages that different actions have in common, and of the replies to them.
 
-        The last request of an operation is never one of them.
+        The last request of an operation is never one of them. A request that a node makes too, such as a worker when
+        it connects to the same database, counts as one of another action.
         """
         messages = {index: start for index, start in self.invocations.items() if self._entries[index].kind == "data"}
         actions: dict[str, set[str]] = defaultdict(set)
@@ -263,6 +273,9 @@ class Ranking:
             if entry.machine == call.machine:
                 actions[entry.text].add(call.action)
                 last_requests[start] = index
+        for index, entry in enumerate(self._entries):
+            if entry.kind == "data" and index not in messages and entry.text in actions:
+                actions[entry.text].add("")
         handshakes = set()
         is_in_handshake: dict[int, bool] = {}
         for index, start in messages.items():
@@ -286,8 +299,11 @@ class Ranking:
     def _find_traffic(self, indices: Sequence[int]) -> Iterator[Candidate]:
         """Yield the rare ones of these messages, and one loss of routine traffic for each link and cause."""
         lossy_links = set()
+        start = self._find_start_of_judged_test()
         for index in indices:
             entry = self._entries[index]
+            if index < start:
+                continue
             link = entry.machine, entry.to, entry.losses[:1]
             if not self._is_routine(index):
                 penalty = 2 * (index not in self._during) + (not entry.losses) + 3 * bool(entry.binary_size)

@@ -1,8 +1,8 @@
-"""Provides Debian's Redis and PostgreSQL for these tests, as for those of real servers."""
+"""Provides Debian's Redis for these tests, as for those of real servers."""
 
 import runpy
 from pathlib import Path
 
-PACKAGES = {"bin/redis-server": "redis-server", "lib/postgresql/*/bin/initdb": "postgresql"}
+PACKAGES = {"bin/redis-server": "redis-server"}
 
 runpy.run_path(str(Path(__file__).parents[1] / "live" / "install.py"))["install_packages"](PACKAGES)
