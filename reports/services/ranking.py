@@ -53,6 +53,7 @@ class Ranking:
         self._shapes = [compute_shape(each) for each in entries]
         self._counts = Counter(self._shapes)
         self._periods = list(accumulate(int(each.is_injected) for each in entries))
+        self._is_judged = bool(entries) and entries[-1].machine == OBSERVER  # by `always` or `eventually`
         self._operation_count = sum(each.is_invocation for each in entries)
         self.invocations: dict[int, int] = {}
         self._ends: dict[int, int] = {}
@@ -187,7 +188,9 @@ class Ranking:
             penalty += entry.machine not in involved
             penalty += not WARNING_WORDS.search(entry.text)
             operation = None if self._is_routine(index) else self._during.get(index)
-            yield Candidate(index, (self._periods[index], operation, shape), penalty)
+            # A function may tell lines apart by their numbers and their nodes, and so must the reader.
+            likeness = (entry.machine, entry.text) if self._is_judged else shape
+            yield Candidate(index, (self._periods[index], operation, likeness), penalty)
 
     def _find_startup_output(self) -> set[int]:
         """Return the indices of the lines that were printed before the test began."""
@@ -197,7 +200,8 @@ class Ranking:
         has_calls = False
         for index, entry in enumerate(self._entries):
             has_calls |= entry.is_invocation
-            if entry.is_injected or entry.is_crash or (has_calls and entry.time_ns >= STARTUP_NS):
+            is_started = has_calls and (self._is_judged or entry.time_ns >= STARTUP_NS)
+            if entry.is_injected or entry.is_crash or is_started:
                 break
             if entry.kind == "output":
                 indices.add(index)
@@ -210,7 +214,7 @@ class Ranking:
         """
         entries = self._entries
         end = next((index for index, each in enumerate(entries) if each.is_traffic or each.is_crash), None)
-        if end is None or entries[end].time_ns >= STARTUP_NS or entries[-1].machine != OBSERVER:
+        if end is None or entries[end].time_ns >= STARTUP_NS or not self._is_judged:
             return set()
         return {index for index in range(end) if entries[index].kind == "output"}
 
@@ -219,7 +223,7 @@ class Ranking:
 
         Until then, the workers of an application only connect to their database.
         """
-        if not self._entries or self._entries[-1].machine != OBSERVER:
+        if not self._is_judged:
             return 0
         return next((index for index, each in enumerate(self._entries) if each.is_invocation or each.is_injected), 0)
 
@@ -302,7 +306,7 @@ class Ranking:
         start = self._find_start_of_judged_test()
         for index in indices:
             entry = self._entries[index]
-            if index < start:
+            if index < start or OBSERVER in {entry.machine, entry.to}:
                 continue
             link = entry.machine, entry.to, entry.losses[:1]
             if not self._is_routine(index):

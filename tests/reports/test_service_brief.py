@@ -216,3 +216,14 @@ def test_the_banner_is_left_out_of_a_run_that_a_function_judged(judge, has_banne
     texts = [each.text for each in select_entries(account)]
     assert "issued invoice 1" in texts
     assert ("Redis is starting" in texts) == has_banner
+
+
+def test_a_judged_run_shows_each_line_that_differs_in_a_number_and_no_query():
+    account = [
+        Entry(time_ns=0, kind="operation", machine="c0", text="calls call(1)", is_invocation=True),
+        Entry(time_ns=1, kind="output", machine="n2", text="credited 1"),
+        Entry(time_ns=2, kind="output", machine="n2", text="credited 2"),
+        Entry(time_ns=3, kind="data", machine="observer", to="n1", text="HELLO 3"),
+        Entry(time_ns=4, kind="operation", machine="observer", text="failed", is_marked=True),
+    ]
+    assert [each.text for each in select_entries(account)][-3:] == ["credited 1", "credited 2", "failed"]

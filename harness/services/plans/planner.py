@@ -351,7 +351,7 @@ class Planner:
             return []
         if self.given_workload is not None:
             return omitted_actions(self._model, seen, "extend the service's `workload`")
-        return omitted_actions(self._model, self._actions, "set the service's `actions`")
+        return omitted_actions(self._model, self._actions, "add them to the service's `actions`")
 
     def _interpreter(self, plan: Plan) -> Interpreter:
         return self.measurer.interpreter(plan)

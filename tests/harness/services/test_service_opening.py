@@ -49,7 +49,8 @@ def test_one_success_ends_the_final_reads_of_a_key_that_only_the_opening_wrote()
 
 
 @pytest.mark.parametrize(
-    ("name", "remedy"), [("STORE", "set the service's `actions`"), ("OWN_WORKLOAD", "extend the service's `workload`")]
+    ("name", "remedy"),
+    [("STORE", "add them to the service's `actions`"), ("OWN_WORKLOAD", "extend the service's `workload`")],
 )
 def test_a_pass_names_the_actions_that_were_left_out(name, remedy, upheld):
     result = upheld("run", f"{FILE}:{name}", "--runs", 1, "--faults", "calm", "--jobs", 1)
