@@ -75,9 +75,12 @@ class Observer(ServiceNode):
         self._remaining = deque(enumerate(properties))
         self._operations: Sequence[Operation] = ()
         self._sent_lines = 0
+        self._stray_error: tuple[str, str, str] | None = None
         self._scale_ns = self._bound_ns = self._deadline_ns = 0
         self.effects.update(
-            property_returned=self._on_returned,
+            raised=self._on_stray_error,
+            property_held=self._on_held,
+            property_failed=self._on_failed,
             property_raised=self._on_raised,
             matched=lambda *facts: self.diagnose(MATCHED, *facts),
             asserted=lambda is_evaluated: self.diagnose(ASSERTED, self._function.name, is_evaluated),
@@ -114,6 +117,7 @@ class Observer(ServiceNode):
 
     def _call(self) -> None:
         self.out.set_timer(TIMEOUT, self._bound_ns)
+        self._stray_error = None
         if self.process is None:
             self._sent_lines = 0
             super().on_start(self.out)
@@ -127,11 +131,24 @@ class Observer(ServiceNode):
         self._sent_lines = len(output)
         super().deliver(("printed", lines), *events)
 
-    def _on_returned(self, location: str, message: str, position: int | None) -> None:
-        """Handle a call that held, or else failed at `location`. `position` is that of the call that it cites."""
-        if not location:
+    def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
+        """Keep the first exception that ends a thread or task, since the function may return in spite of it."""
+        if self._stray_error is None and not flags.get("is_handled"):
+            self._stray_error = kind, message, location
+
+    def _on_held(self) -> None:
+        if self._stray_error is None:
             self._conclude("holds")
-        elif self._function.option == "always" or not self._call_again():
+            return
+        kind, message, location = self._stray_error
+        if kind == AssertionError.__name__:
+            self._on_failed(location, message or "an assertion failed in a thread or task", None)
+        else:
+            self._on_raised(kind, message, location)
+
+    def _on_failed(self, location: str, message: str, position: int | None) -> None:
+        """Handle a false result or a failed assertion. `position` is that of the client's call that it cites."""
+        if self._function.option == "always" or not self._call_again():
             cited = None if position is None else self._operations[position].invocation
             self._conclude("fails", location, message, cited)
 

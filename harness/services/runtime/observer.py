@@ -57,13 +57,13 @@ class PropertyCaller:
             if isinstance(result, Iterator):
                 LINK.end("refused", f"{user.name} returned an iterator, which is always true; wrap it in all()")
             if result is None or result:
-                return "property_returned", "", "", None
+                return ("property_held",)
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
             if isinstance(error, AssertionError):
-                return "property_returned", *_explain(error, calls)
+                return "property_failed", *_explain(error, calls)
             return "property_raised", *describe(error)
         location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
-        return "property_returned", location, f"it returned {result!r:.60}", None
+        return "property_failed", location, f"it returned {result!r:.60}", None
 
 
 @cache

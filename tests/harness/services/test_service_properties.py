@@ -143,6 +143,8 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("TYPO", 3, "matches this pattern: `psoted N`"),
         ("SKIPS", 3, "no run reached an assertion of this function: `skips_every_call`"),
         ("SILENT", 3, "matches this pattern: `.*`"),
+        ("THREAD", 1, "an assertion failed in a thread or task"),
+        ("UNDEFINED_IN_THREAD", 2, "observer raised NameError"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )

@@ -10,6 +10,7 @@ import asyncio
 import json
 import socket
 import sys
+import threading
 import time
 from functools import partial
 from pathlib import Path
@@ -134,6 +135,12 @@ def queries_only_after_faults(run):
         socket.create_connection(("n1", 9))
 
 
+def in_thread(function, run):
+    thread = threading.Thread(target=function, args=[run])
+    thread.start()
+    thread.join()
+
+
 def ticks_again(run):
     assert any(line.time > run.faults_ended for line in run.printed("tick")), "the ticks have stopped"
 
@@ -160,6 +167,8 @@ RAISES = describe(eventually=raises_without_a_query)
 WRONG_PORT = describe(eventually=queries_a_wrong_port)
 HANGS = describe(always=never_returns)
 ITERATES = describe(always=lambda run: (call.ok for call in run.calls))
+THREAD = describe(always=partial(in_thread, names_no_call))
+UNDEFINED_IN_THREAD = describe(always=partial(in_thread, has_an_undefined_name))
 DOWN = describe(always=queries_only_after_faults)
 TICKS = describe("tick", None, eventually=ticks_again)
 STOPS_TICKING = describe("tick once", None, eventually=ticks_again)
