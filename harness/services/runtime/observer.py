@@ -59,11 +59,19 @@ class PropertyCaller:
             if result is None or result:
                 return ("property_held",)
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
-            if isinstance(error, AssertionError):
-                return "property_failed", *_explain(error, calls)
-            return "property_raised", *describe(error)
+            cause = _find_cause(error)
+            if isinstance(cause, AssertionError):
+                return "property_failed", *_explain(cause, calls)
+            return "property_raised", *describe(cause)
         location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
         return "property_failed", location, f"it returned {result!r:.60}", None
+
+
+def _find_cause(error: BaseException) -> BaseException:
+    """Return the exception itself. For a group, return a failed assertion in it, or else its first exception."""
+    while isinstance(error, BaseExceptionGroup):
+        error = (error.subgroup(AssertionError) or error).exceptions[0]
+    return error
 
 
 @cache

@@ -145,6 +145,7 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("SILENT", 3, "matches this pattern: `.*`"),
         ("THREAD", 1, "an assertion failed in a thread or task"),
         ("UNDEFINED_IN_THREAD", 2, "observer raised NameError"),
+        ("GROUP", 1, "there are calls"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )

@@ -141,6 +141,14 @@ def in_thread(function, run):
     thread.join()
 
 
+async def fails_in_a_task_group(run):
+    async def check():
+        assert not run.calls, "there are calls"
+
+    async with asyncio.TaskGroup() as group:
+        group.create_task(check())
+
+
 def ticks_again(run):
     assert any(line.time > run.faults_ended for line in run.printed("tick")), "the ticks have stopped"
 
@@ -169,6 +177,7 @@ HANGS = describe(always=never_returns)
 ITERATES = describe(always=lambda run: (call.ok for call in run.calls))
 THREAD = describe(always=partial(in_thread, names_no_call))
 UNDEFINED_IN_THREAD = describe(always=partial(in_thread, has_an_undefined_name))
+GROUP = describe(always=fails_in_a_task_group)
 DOWN = describe(always=queries_only_after_faults)
 TICKS = describe("tick", None, eventually=ticks_again)
 STOPS_TICKING = describe("tick once", None, eventually=ticks_again)
