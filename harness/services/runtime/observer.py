@@ -9,7 +9,7 @@ import json
 import linecache
 import sys
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache
 from traceback import walk_tb
@@ -54,8 +54,8 @@ class PropertyCaller:
                 result = user.function(run)
                 if inspect.isawaitable(result):
                     result = self._runner.get_loop().run_until_complete(result)
-            if isinstance(result, Iterator):
-                LINK.end("refused", f"{user.name} returned an iterator, which is always true; wrap it in all()")
+            if description := _describe_uncombined(result):
+                LINK.end("refused", f"{user.name} returned {description}, which is always true; wrap it in all()")
             if result is None or result:
                 return ("property_held",)
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
@@ -65,6 +65,16 @@ class PropertyCaller:
             return "property_raised", *describe(cause)
         location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
         return "property_failed", location, f"it returned {result!r:.60}", None
+
+
+def _describe_uncombined(result: object) -> str:
+    """Describe a result that is true although one of its parts may be false, or return ""."""
+    if isinstance(result, Iterator | AsyncIterator):
+        return "an iterator"
+    # `run.printed` returns an empty list if nothing matches.
+    if isinstance(result, list | tuple | set) and any(each is False or each == [] for each in result):
+        return f"a {type(result).__name__} with a false element"
+    return ""
 
 
 def _find_cause(error: BaseException) -> BaseException:

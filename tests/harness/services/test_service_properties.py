@@ -146,6 +146,8 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("THREAD", 1, "an assertion failed in a thread or task"),
         ("UNDEFINED_IN_THREAD", 2, "observer raised NameError"),
         ("GROUP", 1, "there are calls"),
+        ("LISTS", 2, "returned a list with a false element"),
+        ("PAIRS", 2, "returned a tuple with a false element"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )
