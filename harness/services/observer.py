@@ -73,6 +73,7 @@ class Observer(ServiceNode):
     ) -> None:
         super().__init__(context, current_run)
         self._remaining = deque(enumerate(properties))
+        self._names = [each.name for each in properties]
         self._operations: Sequence[Operation] = ()
         self._sent_lines = 0
         self._stray_error: tuple[str, str, str] | None = None
@@ -83,7 +84,7 @@ class Observer(ServiceNode):
             property_failed=self._on_failed,
             property_raised=self._on_raised,
             matched=lambda *facts: self.diagnose(MATCHED, *facts),
-            asserted=lambda is_evaluated: self.diagnose(ASSERTED, self._function.name, is_evaluated),
+            asserted=self._on_asserted,
         )
 
     @property
@@ -130,6 +131,13 @@ class Observer(ServiceNode):
         lines = [tuple(each) for each in output[self._sent_lines :]]
         self._sent_lines = len(output)
         super().deliver(("printed", lines), *events)
+
+    def _on_asserted(self, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
+        position, function = self._remaining[0]
+        subject = function.name
+        if self._names.count(subject) > 1:  # each `partial` of one function needs evidence of its own
+            subject += f" #{self._names[: position + 1].count(subject)}"
+        self.diagnose(ASSERTED, subject, is_evaluated)
 
     def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
         """Keep the first exception that ends a thread or task, since the function may return in spite of it."""

@@ -48,7 +48,7 @@ class PropertyCaller:
 
     def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
         """Call a function, and return the effect that reports its result."""
-        code = getattr(user.function, "__code__", None)
+        code = user.code
         try:
             with _counting_assertions(code):
                 result = user.function(run)

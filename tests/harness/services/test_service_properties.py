@@ -131,7 +131,7 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("TICKS", 0, "upheld"),
         ("STARTED", 0, "upheld"),
         ("TWICE", 1, "assert len(run.printed(f'posted {call.argument}')) <= 1"),
-        ("FULL_SPOOL", 1, "has_empty_spool: it returned False"),
+        ("FULL_SPOOL", 1, "it returned False"),
         ("FORGETFUL_STORE", 1, "it returned null"),
         ("STOPS_TICKING", 1, "the ticks have stopped"),
         ("UNDEFINED", 2, "observer raised NameError"),
@@ -148,6 +148,8 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("GROUP", 1, "there are calls"),
         ("LISTS", 2, "returned a list with a false element"),
         ("PAIRS", 2, "returned a tuple with a false element"),
+        ("DECORATED", 3, "no run reached an assertion of this function: `skips_every_call`"),
+        ("PARTIALS", 3, "no run reached an assertion of this function: `checks_action #2`"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )

@@ -12,7 +12,7 @@ import socket
 import sys
 import threading
 import time
-from functools import partial
+from functools import partial, wraps
 from pathlib import Path
 
 from upheld import Service
@@ -149,6 +149,20 @@ async def fails_in_a_task_group(run):
         group.create_task(check())
 
 
+def checks_action(action, run):
+    for call in run.calls:
+        if call.action == action:
+            assert call.node
+
+
+def decorate(function):
+    @wraps(function)
+    def wrapper(run):
+        return function(run)
+
+    return wrapper
+
+
 def ticks_again(run):
     assert any(line.time > run.faults_ended for line in run.printed("tick")), "the ticks have stopped"
 
@@ -180,6 +194,8 @@ UNDEFINED_IN_THREAD = describe(always=partial(in_thread, has_an_undefined_name))
 GROUP = describe(always=fails_in_a_task_group)
 LISTS = describe(always=lambda run: [run.printed(f"lost {call.argument}") for call in run.calls])
 PAIRS = describe(always=lambda run: (not run.calls, "a message"))
+DECORATED = describe(always=decorate(skips_every_call))
+PARTIALS = describe(always=[partial(checks_action, "call"), partial(checks_action, "send")])
 DOWN = describe(always=queries_only_after_faults)
 TICKS = describe("tick", None, eventually=ticks_again)
 STOPS_TICKING = describe("tick once", None, eventually=ticks_again)
