@@ -71,9 +71,9 @@ class ObservedRun:
 
     @property
     def output(self) -> Sequence[PrintedLine]:
-        """The lines of standard output and standard error of all nodes, in order of time. It grows during a wait."""
+        """The lines of standard output and standard error of all nodes, in order of time, up to now."""
         self._count_use(".*", is_matched=bool(self._output))
-        return self._output
+        return list(self._output)  # later functions must not see changes to it
 
     def printed(self, pattern: str) -> list[PrintedLine]:
         """Return the lines in which a regular expression matches, so that `job 1` is not found in `job 12`.

@@ -55,6 +55,12 @@ def test_patterns_that_differ_in_numbers_count_as_one():
     assert run._patterns == {"sent N": True, "done N": True, r"snet \d{1,3}": False}
 
 
+def test_a_function_cannot_change_the_output():
+    run = observe("sent 1")
+    run.output.clear()
+    assert run.printed("sent 1")
+
+
 def test_each_subject_of_a_rule_must_be_met():
     rule = RuleFeature(name="n", uses=lambda _: {"a": 1, "b": 0}, reason="unmet", remedy="", is_essential=False)
     uses = count_uses([rule], Evidence(History.of_events([])))
