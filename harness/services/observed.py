@@ -11,6 +11,9 @@ from ..commands.server import Server
 NUMBERED_WORD: Final = re.compile(r"(?<![\w{,])(?=[\w\\-]*\d)\w(?:[\w-]|\\-)*")
 """Matches a number or an ID in a pattern, which usually differs from call to call."""
 
+LEADING_FLAGS: Final = re.compile(r"^\(\?[a-z]+\)")
+"""Matches flags such as `(?i)`, which are invalid inside a group."""
+
 
 class RecordedCall(NamedTuple):
     """A call that a client made.
@@ -81,8 +84,9 @@ class ObservedRun:
         A match must not begin or end in the middle of a word. The service is undecided if the pattern matches in no
         run. Patterns that differ only in their numbers count as one.
         """
+        flags = re.compile(pattern).flags  # an error in the pattern must have the user's positions
         boundary = r"(?:(?<!\w)|(?!\w))"
-        search = re.compile(f"{boundary}(?:{pattern}){boundary}").search
+        search = re.compile(f"{boundary}(?:{LEADING_FLAGS.sub('', pattern)}){boundary}", flags).search
         lines = [line for line in self._output if search(line.text)]
         self._count_use(NUMBERED_WORD.sub("N", pattern), is_matched=bool(lines))
         return lines

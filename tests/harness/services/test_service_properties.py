@@ -39,6 +39,7 @@ def observe(*lines):
         ("job 1", "job 12", False),
         ("job 1", "nojob 1", False),
         ("job 1|job 2", "job 12", False),
+        ("(?i)job 1", "JOB 1", True),
         ("job=", "job=1", True),
         (r"\[1\]", "job[1]done", True),
         (r"^job \d+$", "job 12", True),
