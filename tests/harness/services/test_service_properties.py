@@ -174,6 +174,12 @@ def test_an_assertion_in_a_loop_over_calls_cites_the_call(run):
 
 
 @pytest.mark.slow
+def test_pythonoptimize_does_not_remove_the_assertions(run, monkeypatch):
+    monkeypatch.setenv("PYTHONOPTIMIZE", "1")
+    assert run("GROUP").status == 1
+
+
+@pytest.mark.slow
 def test_a_pattern_that_never_matches_can_be_accepted(run):
     result = run("TYPO", "--accept", "patterns")
     assert (result.status, "no effect" in result.out + result.err) == (0, False)
