@@ -13,10 +13,11 @@ from ...checkers.verdict import RunChecker, Verdict
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
-from ...harness.services.definition import DEFAULT_FAULTS, Service, refuse_properties
+from ...harness.services.definition import DEFAULT_FAULTS, Service
 from ...harness.services.nodes import ServiceClient
 from ...harness.services.plans.faults import POWER_LOSS, ROT, fault_kinds
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
+from ...harness.services.properties import refuse_properties
 from ...harness.system import Budget, Experiment, System
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError

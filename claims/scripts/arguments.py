@@ -13,7 +13,7 @@ from typing import Any, Final
 from ...harness.modules import names_built_in, origin_of_file
 from ...harness.plan import Fences, Plan
 from ...harness.randomness import SeededRng, stream
-from ...harness.services.definition import refuse_properties
+from ...harness.services.properties import refuse_properties
 from ...harness.simulator.checks import check_definition, check_generated
 from ...harness.swarm import generate_plan
 from ...harness.system import System, Variant

@@ -19,7 +19,7 @@ from ...checkers.convergence.quiescence import DECLARED
 from ...checkers.grouping import group_by
 from ...checkers.runs.timeline import FOREVER, Timeline
 from ...harness.plan import Plan, PlannedOperation
-from ...harness.services.definition import DEADLINE_FACTOR, RECOVERY_BOUND
+from ...harness.services.deadline import DEADLINE_FACTOR, RECOVERY_BOUND
 from ...harness.services.nodes import FINAL_WRITER
 from ...harness.services.plans.planner import Planner
 from ...harness.swarm import RECOVERY_NS

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ...checkers.verdict import Refuted, Undecided, Verdict
 from ...harness.plan import Plan
-from ...harness.services.definition import QUIET_SCALES, RECOVERY_BOUND
+from ...harness.services.deadline import QUIET_SCALES, RECOVERY_BOUND
 from ...harness.services.host import sharing_servers
 from ...harness.services.nodes import FINAL_WRITER
 from ...harness.services.plans.planner import WORKLOAD, Planner

@@ -17,8 +17,9 @@ from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
 from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
 from ...harness.clients.update_results import set_aside_optional_results
+from ...harness.services.deadline import QUIET_SCALES
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import QUIET_SCALES, Service, numbers_calls, properties_of
+from ...harness.services.definition import Service
 from ...harness.services.diagnostics import (
     ASSERTION_VANISHED,
     HEARD_PEER,
@@ -32,6 +33,7 @@ from ...harness.services.diagnostics import (
 from ...harness.services.folders import KEPT_WHOLE
 from ...harness.services.plans.operations import plain_writes
 from ...harness.services.plans.planner import can_draw_final_writes
+from ...harness.services.properties import numbers_calls, properties_of
 from ...harness.services.transport import splits_writes
 from ...harness.simulator.node_errors import first_programming_error
 from ...histories.coverage import UNCHECKED_RESULT, CoverageEntry

@@ -15,9 +15,10 @@ from ...harness.campaigns.features import RuleFeature
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.plan import Link
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import Service, properties_of
+from ...harness.services.definition import Service
 from ...harness.services.observer import ASSERTED, MATCHED, PropertyResult, read_results
 from ...harness.services.plans.start_failures import find_unready
+from ...harness.services.properties import properties_of
 from ...harness.simulator.run import Run
 from ...histories.errors import UsageError
 from ...histories.event import Kind

@@ -19,8 +19,9 @@ from ...checkers.runs.recovery import Recovery, find_unserved
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict, finding_fields
 from ...harness.faults import FAULTS
+from ...harness.services.deadline import compute_recovery
 from ...harness.services.debugging import format_time
-from ...harness.services.definition import Service, compute_recovery, kills_clients, must_finish
+from ...harness.services.definition import Service, kills_clients, must_finish
 from ...harness.services.diagnostics import (
     NO_ANSWER,
     client_state,

@@ -23,7 +23,7 @@ from ..programs.child import on_one_processor
 from ..randomness import SeededRng
 from ..temporary_space import require_temporary_space
 from .damage import DAMAGED
-from .definition import Service, UserProperty, cluster_of
+from .definition import Service, cluster_of
 from .layout import Layout
 from .nodes import ServiceClient, ServiceNode, ServiceRun, SuiteClient
 from .observed import PrintedLine
@@ -31,6 +31,7 @@ from .observer import Observer
 from .prepared_folders import PreparedFolders
 from .processes import ForkServer
 from .programs import Programs
+from .properties import UserProperty
 from .startup import Admin, CommandClient, CommandNode, CommandRun, SuiteCommandClient
 from .versions import version_changes
 

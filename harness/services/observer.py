@@ -22,10 +22,11 @@ from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
 from ..simulator.node_errors import ReportedError
 from .channel import Entry
-from .definition import QUIET_SCALES, UserProperty, compute_recovery
+from .deadline import QUIET_SCALES, compute_recovery
 from .diagnostics import machine_of
 from .nodes import ServiceNode, ServiceRun
 from .observed import RecordedCall
+from .properties import UserProperty
 
 CALL: Final = "property-call"
 TIMEOUT: Final = "property-timeout"

@@ -26,20 +26,13 @@ from ...randomness import SeededRng
 from ...simulator.run import Run
 from ...styles.calibration import Calibration, known_calibrations, measure_once
 from ...system import System
-from ..definition import (
-    DEADLINE_FACTOR,
-    QUIET_SCALES,
-    RECOVERY_BOUND,
-    Service,
-    cluster_of,
-    crashable_among,
-    numbers_calls,
-    targets_among,
-)
+from ..deadline import DEADLINE_FACTOR, QUIET_SCALES, RECOVERY_BOUND
+from ..definition import Service, cluster_of, crashable_among, targets_among
 from ..diagnostics import HEARD_PEER
 from ..host import ServiceHost
 from ..localhost import LISTENED, MISDIALED, has_dialed_in_vain
 from ..prepared_folders import PreparedFolders
+from ..properties import numbers_calls
 from ..versions import versions_of
 from .clientless import ClientlessProbe
 from .polling import PolledRun

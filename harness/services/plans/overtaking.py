@@ -14,7 +14,8 @@ from typing import Final, NamedTuple
 from ...plan import Fault, Plan, PlannedOperation
 from ...randomness import SeededRng
 from ...styles import TURNS
-from ..definition import Service, numbers_calls, targets_among
+from ..definition import Service, targets_among
+from ..properties import numbers_calls
 from .probing import ServiceTiming
 
 ROUNDS_PER_RUN: Final = 32

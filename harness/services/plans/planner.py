@@ -27,23 +27,13 @@ from ...styles.calibration import Calibration
 from ...swarm import ROUNDS
 from ...system import Budget, NodeFactory, Stage, System, Variant
 from ...timing import UNIT_NS
-from ..definition import (
-    DEADLINE_FACTOR,
-    GRACE,
-    QUIET_SCALES,
-    RECOVERY_BOUND,
-    Service,
-    cluster_of,
-    kills_clients,
-    must_finish,
-    numbers_calls,
-    properties_of,
-    targets_among,
-)
+from ..deadline import DEADLINE_FACTOR, GRACE, QUIET_SCALES, RECOVERY_BOUND
+from ..definition import Service, cluster_of, kills_clients, must_finish, targets_among
 from ..host import ServiceHost
 from ..machine import ADMIN, OBSERVER
 from ..prepared_folders import PreparedFolders
 from ..programs import Programs
+from ..properties import numbers_calls, properties_of
 from .classic_outages import ClassicOutages
 from .faults import SUPPORTED, draw_service_faults, fault_kinds, fault_settings
 from .measurement import Measurer

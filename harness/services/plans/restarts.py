@@ -11,7 +11,8 @@ from ....impl.node import SECOND
 from ...faults.nodes import RESTART
 from ...plan import Fault, Plan
 from ...randomness import SeededRng, stream
-from ..definition import GRACE, Service
+from ..deadline import GRACE
+from ..definition import Service
 from .faults import fault_kinds
 from .rot import with_idle_time
 

@@ -17,8 +17,8 @@ from types import CodeType, FrameType
 from typing import Any, NoReturn
 
 from ...commands.server import Server
-from ..definition import UserProperty
 from ..observed import ObservedRun, PrintedLine, RecordedCall
+from ..properties import UserProperty
 from .errors import describe, locate
 from .link import LINK
 from .scheduler import wait

@@ -16,8 +16,9 @@ from typing import Any, NoReturn
 
 from ...commands.addresses import parse_addresses
 from ...commands.server import REFUSED, Server
-from ..definition import OptionChecks, UserProperty, cluster_of, is_async, properties_of
+from ..definition import OptionChecks, cluster_of, is_async
 from ..machine import ADMIN, OBSERVER, Machine, ServiceCall
+from ..properties import UserProperty, properties_of
 from .errors import crash, describe, report_assertion
 from .invariant import InvariantMonitor
 from .link import LINK

@@ -10,7 +10,7 @@ from upheld.claims.registry import open_registry
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.probe_checks import check_probes
 from upheld.harness.plan import Fault, Phases, Plan, PlannedOperation
-from upheld.harness.services.definition import RECOVERY_BOUND
+from upheld.harness.services.deadline import RECOVERY_BOUND
 from upheld.harness.services.plans.opening import OPENING_EVERY
 from upheld.harness.styles.calibration import known_calibrations
 from upheld.impl.node import MS, SECOND
