@@ -32,6 +32,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         details: For a program, the lines that show the event and its standard error. For a server, its last output.
         violates: In a service, what it shows to be false, or "". A runtime check is one of Go's or the processor's.
         is_handled: Whether a service caught and logged it.
+        advice: What to do about a programming error, or "" for the usual advice.
     """
 
     node: str
@@ -43,6 +44,7 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
     details: tuple[str, ...] = ()
     violates: Literal["", "assertion", "invariant", "runtime-check"] = ""
     is_handled: bool = False
+    advice: str = ""
 
     @property
     def site(self) -> str:
@@ -69,4 +71,4 @@ class NodeError(msgspec.Struct, frozen=True, omit_defaults=True):
         if self.type == "SyntaxError":
             version = f"{sys.version_info.major}.{sys.version_info.minor}"
             advice = f"Fix the code. If it needs a later Python than {version}, install upheld for that version"
-        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), advice)))
+        return "\n".join(filter(None, (raised, ", ".join(filter(None, (self.occasion, where))), self.advice or advice)))

@@ -167,7 +167,7 @@ class Observer(ServiceNode):
         function = self._function
         error = NodeError(self.name, kind, message, location, f"in the `{function.option}` function {function.name}")
         if error.is_mistake or self._is_isolated:  # without a query, no server can be to blame
-            record = replace(error, is_programming_error=True)
+            record = replace(error, is_programming_error=True, advice="Fix it, or use `assert` if this is a violation")
             self.out.kernel.record_exception(self.name, ReportedError(record), None)
         self._conclude("error", location, f"{kind}: {message}".removesuffix(": "))
 

@@ -143,6 +143,7 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("STOPS_TICKING", 1, "the ticks have stopped"),
         ("UNDEFINED", 2, "observer raised NameError"),
         ("RAISES", 2, "observer raised ValueError: no such letter"),
+        ("RAISES", 2, "use `assert` if this is a violation"),
         ("WRONG_PORT", 2, "has no result even without faults"),
         ("HANGS", 2, "it did not return within 10 s"),
         ("ITERATES", 2, "returned an iterator"),
