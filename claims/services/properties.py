@@ -99,7 +99,7 @@ def _judge_failure(
 
 
 def with_new_numbers(verdict: Verdict, evidence: Evidence) -> Verdict:
-    """Return the verdict with new arguments for the calls that it asks to repeat, or their effects would seem doubled."""
+    """Give new arguments to the calls that a verdict asks to repeat, or their effects would seem doubled."""
     if not isinstance(verdict, Undecided) or not verdict.retries:
         return verdict
     used = (each.argument for each in evidence.history.operations if isinstance(each.argument, int))

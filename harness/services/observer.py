@@ -1,7 +1,7 @@
 """The machine that calls a service's `always` and `eventually`, once the clients have finished.
 
 It is new, so no fault has broken its connections, and its queries are not part of the history. Each function is called
-again until it holds or the deadline has passed, except that a failed `always` is final. A run that passes thus ends soon.
+again until it holds or the deadline has passed, except that a failed `always` is final.
 """
 
 from __future__ import annotations

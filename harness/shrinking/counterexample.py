@@ -27,7 +27,7 @@ OUTAGES_MAX: Final = 6
 """The number of outages to which a call is moved."""
 
 LEADS_PER_RECOVERY: Final = 100
-"""A call is moved before an outage by this fraction of the recovery time: enough to reach a worker, but not to finish."""
+"""Divides the recovery time to give a call's lead over an outage: enough to reach a worker, but not to finish."""
 
 FEW_OPERATIONS: Final = 12
 """With more, the operations cost so much of a replay that they are reduced before the faults."""

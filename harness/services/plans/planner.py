@@ -258,7 +258,7 @@ class Planner:
         return grace_period_ns(self._timing_of(plan).scale_ns)
 
     def _timing_of(self, plan: Plan) -> ServiceTiming:
-        """Return the timing for a plan, which is the same before and after it gets the settings of its faults and deadline."""
+        """Return the timing for a plan. The settings for its faults and its deadline do not affect the result."""
         added = {*fault_settings(plan.profile, plan.seed), RECOVERY_BOUND, GRACE} - self._service.settings.keys()
         settings = {name: value for name, value in plan.settings.items() if name not in added}
         return self.measurer.timing(replace(plan, settings=settings))

@@ -1,4 +1,4 @@
-"""Turns the crashes of a finished plan into the fault `restart`, so that every style times restarts as it does crashes."""
+"""Turns the crashes of a finished plan into the fault `restart`, so that no style needs to know about it."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def grace_period_ns(scale_ns: int) -> int:
 def add_restarts(service: Service, plan: Plan, grace_ns: int) -> Plan:
     """Return the plan with restarts in place of its crashes.
 
-    If its profile also asks for crashes, a third of the plans keep all of them, a third keep half, and a third keep none.
+    If its profile also asks for crashes, it keeps all, about half or none of them, with equal probability.
     """
     kinds = fault_kinds(service, plan.profile)
     rng = SeededRng(stream(plan.seed, "service", RESTART))

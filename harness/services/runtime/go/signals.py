@@ -20,7 +20,7 @@ IDLE, RECEIVING, SENDING = range(3)
 BIT: Final = 1 << SIGTERM
 
 GOROUTINE_WORDS: Final = 50
-"""The first words of a goroutine's record. One holds the function that it began with, but which depends on the release."""
+"""The words of a goroutine's record to search for its first function, whose offset depends on the release."""
 
 
 def queue_sigterm() -> int:
