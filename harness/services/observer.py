@@ -1,7 +1,7 @@
 """The machine that calls a service's `always` and `eventually`, once the clients have finished.
 
 It is new, so no fault has broken its connections, and its queries are not part of the history. Each function is called
-again until it holds or the deadline has passed, except that a failed `always` is final. A run that passes thus ends soon.
+again until it holds or the deadline has passed, except that a failed `always` is final.
 """
 
 from __future__ import annotations
@@ -22,10 +22,11 @@ from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
 from ..simulator.node_errors import ReportedError
 from .channel import Entry
-from .definition import QUIET_SCALES, UserProperty, compute_recovery
+from .deadline import QUIET_SCALES, compute_recovery
 from .diagnostics import machine_of
 from .nodes import ServiceNode, ServiceRun
 from .observed import RecordedCall
+from .properties import UserProperty
 
 CALL: Final = "property-call"
 TIMEOUT: Final = "property-timeout"
@@ -73,14 +74,18 @@ class Observer(ServiceNode):
     ) -> None:
         super().__init__(context, current_run)
         self._remaining = deque(enumerate(properties))
+        self._names = [each.name for each in properties]
         self._operations: Sequence[Operation] = ()
         self._sent_lines = 0
+        self._stray_error: tuple[str, str, str] | None = None
         self._scale_ns = self._bound_ns = self._deadline_ns = 0
         self.effects.update(
-            property_returned=self._on_returned,
+            raised=self._on_stray_error,
+            property_held=self._on_held,
+            property_failed=self._on_failed,
             property_raised=self._on_raised,
             matched=lambda *facts: self.diagnose(MATCHED, *facts),
-            asserted=lambda is_evaluated: self.diagnose(ASSERTED, self._function.name, is_evaluated),
+            asserted=self._on_asserted,
         )
 
     @property
@@ -114,6 +119,7 @@ class Observer(ServiceNode):
 
     def _call(self) -> None:
         self.out.set_timer(TIMEOUT, self._bound_ns)
+        self._stray_error = None
         if self.process is None:
             self._sent_lines = 0
             super().on_start(self.out)
@@ -127,11 +133,31 @@ class Observer(ServiceNode):
         self._sent_lines = len(output)
         super().deliver(("printed", lines), *events)
 
-    def _on_returned(self, location: str, message: str, position: int | None) -> None:
-        """Handle a call that held, or else failed at `location`. `position` is that of the call that it cites."""
-        if not location:
+    def _on_asserted(self, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
+        position, function = self._remaining[0]
+        subject = function.name
+        if self._names.count(subject) > 1:  # each `partial` of one function needs evidence of its own
+            subject += f" #{self._names[: position + 1].count(subject)}"
+        self.diagnose(ASSERTED, subject, is_evaluated)
+
+    def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
+        """Keep the first exception that ends a thread or task, since the function may return in spite of it."""
+        if self._stray_error is None and not flags.get("is_handled"):
+            self._stray_error = kind, message, location
+
+    def _on_held(self) -> None:
+        if self._stray_error is None:
             self._conclude("holds")
-        elif self._function.option == "always" or not self._call_again():
+            return
+        kind, message, location = self._stray_error
+        if kind == AssertionError.__name__:
+            self._on_failed(location, message or "an assertion failed in a thread or task", None)
+        else:
+            self._on_raised(kind, message, location)
+
+    def _on_failed(self, location: str, message: str, position: int | None) -> None:
+        """Handle a false result or a failed assertion. `position` is that of the client's call that it cites."""
+        if self._function.option == "always" or not self._call_again():
             cited = None if position is None else self._operations[position].invocation
             self._conclude("fails", location, message, cited)
 
@@ -141,7 +167,7 @@ class Observer(ServiceNode):
         function = self._function
         error = NodeError(self.name, kind, message, location, f"in the `{function.option}` function {function.name}")
         if error.is_mistake or self._is_isolated:  # without a query, no server can be to blame
-            record = replace(error, is_programming_error=True)
+            record = replace(error, is_programming_error=True, advice="Fix it, or use `assert` if this is a violation")
             self.out.kernel.record_exception(self.name, ReportedError(record), None)
         self._conclude("error", location, f"{kind}: {message}".removesuffix(": "))
 

@@ -1,4 +1,4 @@
-"""Turns the crashes of a finished plan into the fault `restart`, so that every style times restarts as it does crashes."""
+"""Turns the crashes of a finished plan into the fault `restart`, so that no style needs to know about it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from ....impl.node import SECOND
 from ...faults.nodes import RESTART
 from ...plan import Fault, Plan
 from ...randomness import SeededRng, stream
-from ..definition import GRACE, Service
+from ..deadline import GRACE
+from ..definition import Service
 from .faults import fault_kinds
 from .rot import with_idle_time
 
@@ -27,7 +28,7 @@ def grace_period_ns(scale_ns: int) -> int:
 def add_restarts(service: Service, plan: Plan, grace_ns: int) -> Plan:
     """Return the plan with restarts in place of its crashes.
 
-    If its profile also asks for crashes, a third of the plans keep all of them, a third keep half, and a third keep none.
+    If its profile also asks for crashes, it keeps all, about half or none of them, with equal probability.
     """
     kinds = fault_kinds(service, plan.profile)
     rng = SeededRng(stream(plan.seed, "service", RESTART))

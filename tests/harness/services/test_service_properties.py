@@ -39,6 +39,7 @@ def observe(*lines):
         ("job 1", "job 12", False),
         ("job 1", "nojob 1", False),
         ("job 1|job 2", "job 12", False),
+        ("(?i)job 1", "JOB 1", True),
         ("job=", "job=1", True),
         (r"\[1\]", "job[1]done", True),
         (r"^job \d+$", "job 12", True),
@@ -53,6 +54,12 @@ def test_patterns_that_differ_in_numbers_count_as_one():
     for pattern in ("sent 1", "sent 22", "done 9f-ab", r"done ab\-7c", r"snet \d{1,3}"):
         run.printed(pattern)
     assert run._patterns == {"sent N": True, "done N": True, r"snet \d{1,3}": False}
+
+
+def test_a_function_cannot_change_the_output():
+    run = observe("sent 1")
+    run.output.clear()
+    assert run.printed("sent 1")
 
 
 def test_each_subject_of_a_rule_must_be_met():
@@ -131,11 +138,12 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("TICKS", 0, "upheld"),
         ("STARTED", 0, "upheld"),
         ("TWICE", 1, "assert len(run.printed(f'posted {call.argument}')) <= 1"),
-        ("FULL_SPOOL", 1, "has_empty_spool: it returned False"),
+        ("FULL_SPOOL", 1, "it returned False"),
         ("FORGETFUL_STORE", 1, "it returned null"),
         ("STOPS_TICKING", 1, "the ticks have stopped"),
         ("UNDEFINED", 2, "observer raised NameError"),
         ("RAISES", 2, "observer raised ValueError: no such letter"),
+        ("RAISES", 2, "use `assert` if this is a violation"),
         ("WRONG_PORT", 2, "has no result even without faults"),
         ("HANGS", 2, "it did not return within 10 s"),
         ("ITERATES", 2, "returned an iterator"),
@@ -143,6 +151,13 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("TYPO", 3, "matches this pattern: `psoted N`"),
         ("SKIPS", 3, "no run reached an assertion of this function: `skips_every_call`"),
         ("SILENT", 3, "matches this pattern: `.*`"),
+        ("THREAD", 1, "an assertion failed in a thread or task"),
+        ("UNDEFINED_IN_THREAD", 2, "observer raised NameError"),
+        ("GROUP", 1, "there are calls"),
+        ("LISTS", 2, "returned a list with a false element"),
+        ("PAIRS", 2, "returned a tuple with a false element"),
+        ("DECORATED", 3, "no run reached an assertion of this function: `skips_every_call`"),
+        ("PARTIALS", 3, "no run reached an assertion of this function: `checks_action #2`"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )
@@ -157,6 +172,12 @@ def test_verdicts(run, name, status, text):
 def test_an_assertion_in_a_loop_over_calls_cites_the_call(run):
     marked = [line for line in run("INDIRECT").out.splitlines() if line.startswith("*")]
     assert any("calls call(" in line for line in marked), marked
+
+
+@pytest.mark.slow
+def test_pythonoptimize_does_not_remove_the_assertions(run, monkeypatch):
+    monkeypatch.setenv("PYTHONOPTIMIZE", "1")
+    assert run("GROUP").status == 1
 
 
 @pytest.mark.slow
