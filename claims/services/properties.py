@@ -86,6 +86,12 @@ def _judge_failure(
         return Undecided(f"{result.name} failed, but no call can have had an effect", **fields)
     if result.option == "always":
         explanation = [f"{result.name} failed for the finished run:", f"  {result.describe()}"]
+    elif not evidence.history.of("nemesis"):
+        explanation = [
+            f"Even without faults, {result.name} still failed at {format_time(note.time)}:",
+            f"  {result.describe()}",
+            "Compare it with the output in `upheld show latest --all`. If the work takes longer, raise `time_scale`.",
+        ]
     else:
         explanation = [
             f"The faults ended at {format_time(heal_ns)}, but {result.name} still failed at {format_time(note.time)}:",

@@ -213,7 +213,8 @@ class Ranking:
         Such a run may have no calls, or faults from its first moment, so neither tells when the start was over.
         """
         entries = self._entries
-        end = next((index for index, each in enumerate(entries) if each.is_traffic or each.is_crash), None)
+        ends = (index for index, each in enumerate(entries) if each.is_traffic or each.is_crash or each.is_invocation)
+        end = next(ends, None)
         if end is None or entries[end].time_ns >= STARTUP_NS or not self._is_judged:
             return set()
         return {index for index in range(end) if entries[index].kind == "output"}

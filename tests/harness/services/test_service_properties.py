@@ -139,6 +139,7 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("STARTED", 0, "upheld"),
         ("TWICE", 1, "assert len(run.printed(f'posted {call.argument}')) <= 1"),
         ("FULL_SPOOL", 1, "it returned False"),
+        ("MISSPELLED", 1, "Even without faults, <lambda> still failed"),
         ("FORGETFUL_STORE", 1, "it returned null"),
         ("STOPS_TICKING", 1, "the ticks have stopped"),
         ("UNDEFINED", 2, "observer raised NameError"),

@@ -182,6 +182,7 @@ STORE = describe(model="kv", actions="get,put", faults="delay", eventually=is_po
 FORGETFUL_STORE = describe(model="kv", actions="get,put", eventually=is_posted)
 UNMODELED_STORE = describe(actions="get,put", faults="delay", eventually=is_posted)
 INDIRECT = describe(always=names_no_call)
+MISSPELLED = describe(eventually=lambda run: run.printed("psoted"))
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)
