@@ -39,9 +39,21 @@ def executable_command(
         environment = {**PYTHON_VARIABLES, "PYTHONHASHSEED": str(hash_seed), **environment}
     if is_python:
         entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
-        folders = [str(Path(HERE, each)) for each in entries if each]
-        environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE])
+        folders = [_to_visible(Path(HERE, each), cluster.here) for each in entries if each]
+        # As in the Python runtime, the user's own path applies. It may select another release of a library.
+        inherited = [Path(each).absolute() for each in os.environ.get("PYTHONPATH", "").split(os.pathsep) if each]
+        inherited = [each for each in inherited if each != cluster.here]
+        environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE, *map(str, inherited)])
     return CommandLine(environment, [name, *arguments])
+
+
+def _to_visible(path: Path, here: Path) -> str:
+    """Return a real path in place of one that leads out of `/here`, whose parent is the root."""
+    if ".." in path.parts and path.is_relative_to(HERE):
+        real = Path(os.path.normpath(here / path.relative_to(HERE)))
+        if not real.is_relative_to(here):
+            return str(real)
+    return str(path)
 
 
 def _list_real_temporaries(paths: Iterable[str | Path], texts: Iterable[str]) -> list[str]:

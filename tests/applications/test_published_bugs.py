@@ -60,7 +60,6 @@ def use_release(bug, tmp_path, monkeypatch):
         monkeypatch.chdir(shutil.copytree(PROJECT, tmp_path / "project"))
         monkeypatch.delenv("UPHELD_STORE", raising=False)
         monkeypatch.setenv("PYTHONPATH", str(packages))
-        Path("packages").symlink_to(packages)  # for a worker that runs as an executable, and so inherits no variables
 
     return use_release
 

@@ -12,7 +12,7 @@ def worker_recovers(run):
     assert not late or run.printed(f"sent {late[-1].argument}"), "the worker sends no more mail"
 
 
-WORKER = "PYTHONPATH=packages python -m dramatiq dramatiq_app --processes 1 --threads 1"
+WORKER = "python -m dramatiq dramatiq_app --processes 1 --threads 1"
 SERVICE = Service.from_command(
     {"n1": "redis-server --protected-mode no --hz 1", "n2": WORKER}, ask,
     addresses={"localhost:6379": "n1"}, targets="n1", infrastructure="n1", as_executable="n2",
