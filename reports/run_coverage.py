@@ -42,6 +42,8 @@ def _tested_lines(rows: Sequence[ClaimResult]) -> Iterator[str]:
         label = f"tested for {best.id}" if len(rows) > 1 else "tested"
         operations = counted(best.ok_during_faults or 0, "operation")
         line = f"{label}: {counted(best.runs, 'conclusive run')}, in which {operations} succeeded during faults"
+        if not best.operations:  # the service has no clients
+            line = f"{label}: {counted(best.runs, 'conclusive run')}"
         if best.faults_injected and not best.ok_during_faults:  # a single node serves nothing while it is down
             line += f" ({format_counts(best.faults_injected)})"
         yield line

@@ -34,7 +34,7 @@ def _count_by_subject(kind: str, evidence: Evidence) -> Counter[str]:
     for note in evidence.diagnostics:
         if note.kind == kind:
             subject, is_met = note.facts
-            counts[f"`{subject}`"] += bool(is_met)
+            counts[str(subject)] += bool(is_met)
     return counts
 
 
@@ -49,8 +49,8 @@ EVIDENCE_RULES: Final = (
     RuleFeature(
         name="unreached-assertions",
         uses=partial(_count_by_subject, ASSERTED),
-        reason="no run reached an assertion of this function",
-        remedy="check the conditions and loops around them",
+        reason="no run reached this check",
+        remedy="correct the conditions, loops and calls that lead to it, or remove it",
         is_essential=False,
     ),
 )

@@ -49,6 +49,10 @@ class PrintedLine(NamedTuple):
     node: str
     text: str
 
+    def __contains__(self, part: Any) -> bool:
+        """Search the text. As a tuple, the line would contain no word, so `"ERROR" not in line` would always hold."""
+        return part in self.text
+
 
 class ObservedRun:
     """The argument of a service's `always` and `eventually`. No crash or partition removes anything from it.

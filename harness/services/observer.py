@@ -31,11 +31,14 @@ from .properties import UserProperty
 CALL: Final = "property-call"
 TIMEOUT: Final = "property-timeout"
 
+BOUNDS_MAX: Final = 5
+"""The wait for `eventually` begins again whenever its message changes, up to so many times its length."""
+
 MATCHED: Final = "matched"
 """A diagnostic. The facts are a pattern that a function searched for, without its numbers, and whether it was found."""
 
 ASSERTED: Final = "asserted"
-"""A diagnostic. The facts are the name of a function with assertions, and whether it evaluated any."""
+"""A diagnostic. The facts are a check of a function, such as an assertion, and whether it was evaluated."""
 
 
 class PropertyResult(NamedTuple):
@@ -78,13 +81,14 @@ class Observer(ServiceNode):
         self._operations: Sequence[Operation] = ()
         self._sent_lines = 0
         self._stray_error: tuple[str, str, str] | None = None
-        self._scale_ns = self._bound_ns = self._deadline_ns = 0
+        self._last_message: str | None = None
+        self._scale_ns = self._bound_ns = self._deadline_ns = self._latest_deadline_ns = 0
         self.effects.update(
             raised=self._on_stray_error,
             property_held=self._on_held,
             property_failed=self._on_failed,
             property_raised=self._on_raised,
-            matched=lambda *facts: self.diagnose(MATCHED, *facts),
+            matched=lambda pattern, is_matched: self.diagnose(MATCHED, f"`{pattern}`", is_matched),
             asserted=self._on_asserted,
         )
 
@@ -106,6 +110,7 @@ class Observer(ServiceNode):
         # The work that the last call has caused needs as much time as any other.
         idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
         self._deadline_ns = idle_ns + self._bound_ns
+        self._latest_deadline_ns = idle_ns + BOUNDS_MAX * self._bound_ns
         self.out.set_timer(CALL, max(0, idle_ns + self._scale_ns - kernel.now))
 
     def on_timer(self, name: str, out: Any, /) -> None:
@@ -128,17 +133,19 @@ class Observer(ServiceNode):
 
     def deliver(self, *events: Entry) -> None:
         """Send the new output too, so that a function can wait for a line."""
-        output = self._current_run().output or []
+        run = self._current_run()
+        output = run.output or []
         lines = [tuple(each) for each in output[self._sent_lines :]]
         self._sent_lines = len(output)
-        super().deliver(("printed", lines), *events)
+        unfinished = [tuple(line) for each in run.machines.values() if (line := each.read_unfinished_line())]
+        super().deliver(("printed", lines, unfinished), *events)
 
-    def _on_asserted(self, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
+    def _on_asserted(self, check: str, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
         position, function = self._remaining[0]
-        subject = function.name
-        if self._names.count(subject) > 1:  # each `partial` of one function needs evidence of its own
-            subject += f" #{self._names[: position + 1].count(subject)}"
-        self.diagnose(ASSERTED, subject, is_evaluated)
+        name = function.name
+        if self._names.count(name) > 1:  # each `partial` of one function needs evidence of its own
+            name += f" #{self._names[: position + 1].count(name)}"
+        self.diagnose(ASSERTED, f"{check} in {name}", is_evaluated)
 
     def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
         """Keep the first exception that ends a thread or task, since the function may return in spite of it."""
@@ -157,6 +164,9 @@ class Observer(ServiceNode):
 
     def _on_failed(self, location: str, message: str, position: int | None) -> None:
         """Handle a false result or a failed assertion. `position` is that of the client's call that it cites."""
+        if self._last_message not in {None, message}:  # a backlog may be draining
+            self._deadline_ns = min(self._latest_deadline_ns, self.out.kernel.now + self._bound_ns)
+        self._last_message = message
         if self._function.option == "always" or not self._call_again():
             cited = None if position is None else self._operations[position].invocation
             self._conclude("fails", location, message, cited)
@@ -190,6 +200,7 @@ class Observer(ServiceNode):
         cited: int | None = None,
     ) -> None:
         _, function = self._remaining.popleft()
+        self._last_message = None
         result = PropertyResult(location, function.option, function.name, outcome, message, cited)
         self.out.kernel.note(self.name, PROPERTY, tuple(result))
         self.out.cancel_timer(TIMEOUT)

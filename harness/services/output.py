@@ -57,11 +57,13 @@ class OutputRecorder:
         self._path = folder.parent.with_suffix(OUTPUT_SUFFIX)
         self._path.touch()
         self._unfinished, self._lines = b"", 0
+        self._written_ns = 0
 
     def collect(self, *, is_last: bool = False) -> None:
         """Record the new lines at the current time, and empty the file. The process must not be running."""
         if size := self._path.stat().st_size:
             is_limited = self._observed is None
+            self._written_ns = self._kernel.now
             with self._path.open("rb") as file:
                 data = self._unfinished + file.read(READ_BYTES_MAX if is_limited else size)
             os.truncate(self._path, 0)
@@ -75,6 +77,11 @@ class OutputRecorder:
             self._record(self._unfinished)
             self._unfinished = b""
 
+    def read_unfinished(self) -> PrintedLine | None:
+        if self._observed is None or not self._unfinished:
+            return None
+        return PrintedLine(self._written_ns / SECOND, self._folder.name, self._decode(self._unfinished))
+
     def _record(self, line: bytes) -> None:
         self._lines += 1
         name = self._folder.name
@@ -83,11 +90,11 @@ class OutputRecorder:
         if not self._kernel.full:
             return
         if self._lines <= LINES_MAX:
-            text = self._decode(line)
+            text = scrub(self._decode(line))
             self._kernel.transport(name, OUTPUT, text[:LINE_MAX] + "…" * (len(text) > LINE_MAX))
         elif self._lines == LINES_MAX + 1:
             self._kernel.transport(name, OUTPUT, f"(output after {LINES_MAX:,} lines was not recorded)")
 
     def _decode(self, line: bytes) -> str:
         text = COLOR.sub("", line.decode(errors="backslashreplace")).rstrip()
-        return scrub(text).replace(str(self._folder), f"/{self._folder.name}")
+        return text.replace(str(self._folder), f"/{self._folder.name}")

@@ -94,6 +94,8 @@ def install() -> None:
 
     patch(
         uuid,
-        getnode=machine_dependent(lambda: 1 << 41 | int.from_bytes(LINK.name.encode()), "reads the hardware address"),
+        getnode=machine_dependent(
+            lambda: 1 << 41 | int.from_bytes(LINK.name.encode()[:5]), "reads the hardware address"
+        ),
     )
     LINK.at_boot.append(_boot)

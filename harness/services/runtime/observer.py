@@ -2,24 +2,18 @@
 
 from __future__ import annotations
 
-import ast
 import asyncio
 import inspect
 import json
-import linecache
-import sys
 from collections import deque
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from functools import cache
-from traceback import walk_tb
-from types import CodeType, FrameType
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NoReturn
 
 from ...commands.server import Server
 from ..observed import ObservedRun, PrintedLine, RecordedCall
 from ..properties import UserProperty
-from .errors import describe, locate
+from .checks import CheckTracer, explain_assertion
+from .errors import describe, locate, scrub
 from .link import LINK
 from .scheduler import wait
 
@@ -30,51 +24,64 @@ class PropertyCaller:
     def __init__(self) -> None:
         self._requests: deque[tuple[int, str, float]] = deque()
         self._output: list[PrintedLine] = []
+        self._finished_count = 0
         self._runner = asyncio.Runner()
         LINK.handlers["observe"] = lambda *request: self._requests.append(request)
-        LINK.handlers["printed"] = lambda lines: self._output.extend(map(PrintedLine._make, lines))
+        LINK.handlers["printed"] = self._on_printed
+
+    def _on_printed(self, finished: Sequence[Iterable[Any]], unfinished: Sequence[Iterable[Any]]) -> None:
+        """Add the new lines. Those without a newline may still grow, so the next event replaces them."""
+        self._output[self._finished_count :] = map(PrintedLine._make, (*finished, *unfinished))
+        self._finished_count += len(finished)
 
     def run(self, properties: Sequence[UserProperty], servers: Mapping[str, Server]) -> NoReturn:
         LINK.declared_assertions = (AssertionError,)  # `eventually` may fail at first
         while True:
             wait(lambda: self._requests)
             number, calls, faults_ended = self._requests.popleft()
+            user = properties[number]
             recorded = [RecordedCall(*each) for each in json.loads(calls)]
             run = ObservedRun(list(recorded), self._output, faults_ended, servers)
-            result = self._call(properties[number], run, recorded)
+            tracer = CheckTracer(user.code.co_filename if user.code else "")
+            result = self._call(user, run, recorded, tracer)
             for pattern, is_matched in run._patterns.items():
                 LINK.emit("matched", pattern, is_matched)
+            for check, is_evaluated in tracer.evaluated.items():
+                LINK.emit("asserted", check, is_evaluated)
             LINK.emit(*result)
 
-    def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
+    def _call(
+        self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall], tracer: CheckTracer
+    ) -> tuple[Any, ...]:
         """Call a function, and return the effect that reports its result."""
-        code = user.code
         try:
-            with _counting_assertions(code):
+            with tracer.tracing(getattr(user.unwrapped, "__globals__", {})):
                 result = user.function(run)
                 if inspect.isawaitable(result):
                     result = self._runner.get_loop().run_until_complete(result)
-            if description := _describe_uncombined(result):
-                LINK.end("refused", f"{user.name} returned {description}, which is always true; wrap it in all()")
-            if result is None or result:
-                return ("property_held",)
+            holds = result is None or bool(result)
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
             cause = _find_cause(error)
             if isinstance(cause, AssertionError):
-                return "property_failed", *_explain(cause, calls)
+                return "property_failed", *explain_assertion(cause, calls)
             return "property_raised", *describe(cause)
-        location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
-        return "property_failed", location, f"it returned {result!r:.60}", None
+        tracer.evaluated["an assertion or a result"] = result is not None or tracer.can_raise
+        shown = f"{scrub(repr(result)):.60}"
+        if not holds:
+            code = user.code
+            location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
+            return "property_failed", location, f"it returned {shown}", None
+        if not _means_success(result):
+            advice = "use `assert`, or return a boolean, such as that of `all`"
+            LINK.end("refused", f"{user.name} returned {shown}, which could mean success or failure; {advice}")
+        return ("property_held",)
 
 
-def _describe_uncombined(result: object) -> str:
-    """Describe a result that is true although one of its parts may be false, or return ""."""
-    if isinstance(result, Iterator | AsyncIterator):
-        return "an iterator"
-    # `run.printed` returns an empty list if nothing matches.
-    if isinstance(result, list | tuple | set) and any(each is False or each == [] for each in result):
-        return f"a {type(result).__name__} with a false element"
-    return ""
+def _means_success(result: object) -> bool:
+    """Return whether a true result is unambiguous, as a list of lost jobs, a count or an iterator is not."""
+    if isinstance(result, list):
+        return all(isinstance(each, PrintedLine) for each in result)
+    return result is None or type(result).__name__.startswith("bool")  # numpy has a type of its own
 
 
 def _find_cause(error: BaseException) -> BaseException:
@@ -82,61 +89,3 @@ def _find_cause(error: BaseException) -> BaseException:
     while isinstance(error, BaseExceptionGroup):
         error = (error.subgroup(AssertionError) or error).exceptions[0]
     return error
-
-
-@cache
-def _parse_statements(file: str) -> list[ast.Assert | ast.For]:
-    tree = ast.parse("".join(linecache.getlines(file)))
-    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For)]
-
-
-def _find_enclosing(code: CodeType, line: int | None) -> list[ast.Assert | ast.For]:
-    """Return the `assert` statement and the loops that have this line, from the inside out."""
-    statements = reversed(_parse_statements(code.co_filename))
-    return [each for each in statements if each.lineno <= (line or 0) <= (each.end_lineno or 0)]
-
-
-def _find_statement(code: CodeType, line: int | None) -> ast.Assert | None:
-    """Return the `assert` statement that has this line, or None."""
-    return next((each for each in _find_enclosing(code, line) if isinstance(each, ast.Assert)), None)
-
-
-@contextmanager
-def _counting_assertions(code: CodeType | None) -> Iterator[None]:
-    """Report whether a function with `assert` statements reaches any in the block. A wrong filter may skip them all."""
-    lines = {line for _, _, line in code.co_lines() if _find_statement(code, line)} if code else set()
-    if not lines or LINK.debug_event:  # the debugger needs the trace function
-        yield
-        return
-    reached: set[int | None] = set()
-
-    def trace(frame: FrameType, _: str, __: object) -> Callable[..., Any] | None:
-        if frame.f_code is not code:
-            return None
-        reached.add(frame.f_lineno)
-        return trace
-
-    sys.settrace(trace)
-    try:
-        yield
-    finally:
-        sys.settrace(None)
-        LINK.emit("asserted", not reached.isdisjoint(lines))
-
-
-def _explain(error: AssertionError, calls: Sequence[RecordedCall]) -> tuple[str, str, int | None]:
-    """Return the location and message of a failed assertion, and the position of the call that it is about, if any.
-
-    That is a call which it names, or else the variable of a loop around it.
-    It only tells the shrinker and the account where to start.
-    """
-    _, message, location = describe(error)
-    frame, line = list(walk_tb(error.__traceback__))[-1]
-    statement = _find_statement(frame.f_code, line)
-    if statement is None:
-        return location, message, None
-    loop_variables = [each.target for each in _find_enclosing(frame.f_code, line) if isinstance(each, ast.For)]
-    nodes = [each for part in (statement, *loop_variables) for each in ast.walk(part)]
-    values = [frame.f_locals.get(each.id) for each in nodes if isinstance(each, ast.Name)]
-    positions = (position for value in values for position, call in enumerate(calls) if call is value)
-    return location, message or ast.unparse(statement), next(positions, None)

@@ -49,6 +49,10 @@ def test_a_pattern_does_not_match_part_of_a_word(pattern, line, is_found):
     assert bool(observe(line).printed(pattern)) == is_found
 
 
+def test_in_searches_the_text_of_a_line():
+    assert "ERROR" in PrintedLine(0, "n1", "an ERROR occurred")
+
+
 def test_patterns_that_differ_in_numbers_count_as_one():
     run = observe("sent 1", "done 9f-ab")
     for pattern in ("sent 1", "sent 22", "done 9f-ab", r"done ab\-7c", r"snet \d{1,3}"):
@@ -147,18 +151,25 @@ def test_a_lost_letter_is_shrunk_and_replayed(run, upheld):
         ("RAISES", 2, "use `assert` if this is a violation"),
         ("WRONG_PORT", 2, "has no result even without faults"),
         ("HANGS", 2, "it did not return within 10 s"),
-        ("ITERATES", 2, "returned an iterator"),
+        ("ITERATES", 2, "returned <generator object"),
         ("BROKEN", 2, "ValueError"),
         ("TYPO", 3, "matches this pattern: `psoted N`"),
-        ("SKIPS", 3, "no run reached an assertion of this function: `skips_every_call`"),
+        ("SKIPS", 3, "in skips_every_call; correct"),
         ("SILENT", 3, "matches this pattern: `.*`"),
         ("THREAD", 1, "an assertion failed in a thread or task"),
         ("UNDEFINED_IN_THREAD", 2, "observer raised NameError"),
         ("GROUP", 1, "there are calls"),
-        ("LISTS", 2, "returned a list with a false element"),
-        ("PAIRS", 2, "returned a tuple with a false element"),
-        ("DECORATED", 3, "no run reached an assertion of this function: `skips_every_call`"),
-        ("PARTIALS", 3, "no run reached an assertion of this function: `checks_action #2`"),
+        ("LISTS", 2, "could mean success or failure"),
+        ("PAIRS", 2, "could mean success or failure"),
+        ("DECORATED", 3, "in skips_every_call; correct"),
+        ("PARTIALS", 3, "in checks_action #2; correct"),
+        ("RETURNS_NUMBERS", 2, "could mean success or failure"),
+        ("FORGETS_ASSERT", 3, "an assertion or a result in forgets_to_assert"),
+        ("SECOND_SKIPPED", 3, "no run reached this check: the assertion at mailer.py"),
+        ("ALL_OF_NONE", 3, "a value for all() at mailer.py"),
+        ("HELPED", 0, "upheld"),
+        ("BACKLOG", 0, "upheld"),
+        ("RAW_OUTPUT", 0, "tested: 3 conclusive runs (crash"),
         ("DOWN", 3, "had no result by the recovery deadline"),
     ],
 )

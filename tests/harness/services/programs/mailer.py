@@ -12,6 +12,7 @@ import socket
 import sys
 import threading
 import time
+import uuid
 from functools import partial, wraps
 from pathlib import Path
 
@@ -19,6 +20,7 @@ from upheld import Service
 
 TASKS = set()
 VALUES = {}
+FIRST_CALLS = {}
 
 
 async def post(number):
@@ -167,6 +169,32 @@ def ticks_again(run):
     assert any(line.time > run.faults_ended for line in run.printed("tick")), "the ticks have stopped"
 
 
+def forgets_to_assert(run):
+    for call in run.calls:
+        run.printed(f"posted {call.argument}")
+
+
+def skips_its_second_assertion(run):
+    assert run.calls
+    if not run.calls: assert run.output  # noqa: E701  # fmt: skip
+
+
+def uses_a_helper(run):
+    uuid.uuid1()  # it depends on the machine's name
+    is_posted(run)
+
+
+def waits_for_a_backlog(run):
+    """Stands for jobs that are done one after another, for longer than the recovery deadline."""
+    FIRST_CALLS.setdefault("backlog", time.monotonic())
+    done = int(time.monotonic() - FIRST_CALLS["backlog"]) // 3
+    assert done >= 8, f"job {done} is not done"
+
+
+def print_without_newline():
+    print("token 0x7f0000001000", end="")
+
+
 def describe(arguments="spool", client=ask, **options):
     options = {"nodes": 1, "faults": "crash", "time_scale": 1, **options}
     return Service.from_command(f"python mailer.py {{port}} {arguments}", client, **options)
@@ -183,6 +211,18 @@ FORGETFUL_STORE = describe(model="kv", actions="get,put", eventually=is_posted)
 UNMODELED_STORE = describe(actions="get,put", faults="delay", eventually=is_posted)
 INDIRECT = describe(always=names_no_call)
 MISSPELLED = describe(eventually=lambda run: run.printed("psoted"))
+RETURNS_NUMBERS = describe(always=lambda run: [call.argument for call in run.calls])
+FORGETS_ASSERT = describe(always=forgets_to_assert)
+SECOND_SKIPPED = describe(always=skips_its_second_assertion)
+ALL_OF_NONE = describe(always=lambda run: all(call.ok for call in run.calls if call.action == "send"))
+HELPED = describe(eventually=uses_a_helper)
+BACKLOG = describe(eventually=waits_for_a_backlog)
+RAW_OUTPUT = Service(
+    lambda _: print_without_newline(),
+    nodes=1,
+    faults="crash",
+    always=lambda run: run.output[-1].time > 0 and run.output[-1].text == "token 0x7f0000001000",
+)
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)

@@ -1,0 +1,133 @@
+"""Finds out which of its checks a function in `always` or `eventually` evaluates, and explains the one that fails.
+
+A wrong filter or a missing `await` can skip an assertion in every run, and the function would then hold for any program.
+"""
+
+from __future__ import annotations
+
+import ast
+import dis
+import linecache
+import sys
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import cache
+from pathlib import Path
+from traceback import walk_tb
+from types import CodeType, FrameType
+from typing import Any
+
+from ....usercode.ownership import owner
+from .errors import describe
+from .hashing import unnumbered
+from .link import LINK
+from .scheduler import SCHEDULER
+
+
+class CheckTracer:
+    """Watches one call of a function that is defined in `file`.
+
+    Attributes:
+        evaluated: For each check in the functions of that file that were entered, whether it was evaluated.
+        can_raise: Whether any of the user's functions that were entered could have raised `AssertionError`.
+    """
+
+    def __init__(self, file: str) -> None:
+        self._file = file
+        self.evaluated: dict[str, bool] = {}
+        self.can_raise = False
+
+    @contextmanager
+    def tracing(self, namespace: dict[str, Any]) -> Iterator[None]:
+        """Watch the block. `namespace` has the globals of the function."""
+        if LINK.debug_event:  # the debugger needs the trace function
+            self.can_raise = True
+            yield
+            return
+        if "all" not in namespace:
+            namespace["all"] = self._all
+        sys._getframe().f_trace_opcodes = True  # Python 3.12 needs one such frame before `settrace`
+        sys.settrace(self._on_call)
+        try:
+            yield
+        finally:
+            sys.settrace(None)
+            if namespace["all"] == self._all:
+                del namespace["all"]
+
+    def _all(self, values: Iterable[object], /) -> bool:
+        """Replace the built-in `all`, which checks nothing if it gets no values."""
+        name = f"a value for all() at {Path(self._file).name}:{sys._getframe(1).f_lineno}"
+        self.evaluated.setdefault(name, False)
+        for value in values:
+            self.evaluated[name] = True
+            if not value:
+                return False
+        return True
+
+    def _on_call(self, frame: FrameType, *_: object) -> Callable[..., Any] | None:
+        code = frame.f_code
+        self.can_raise = self.can_raise or _can_raise(code)
+        if code.co_filename != self._file or not (assertions := _map_assertions(code)):
+            return None
+        for name in assertions.values():
+            self.evaluated.setdefault(name, False)
+
+        def on_instruction(frame: FrameType, event: str, _: object) -> Callable[..., Any]:
+            if event == "opcode" and frame.f_lasti in assertions:
+                self.evaluated[assertions[frame.f_lasti]] = True
+            return on_instruction
+
+        frame.f_trace_opcodes = True  # an assertion may share its line with an `if`
+        return on_instruction
+
+
+@cache
+def _can_raise(code: CodeType) -> bool:
+    """Return whether this is the user's code with `assert` or `raise`, or a library's function such as `assertEqual`."""
+    if code.co_name.startswith("assert"):
+        return True
+    return owner(code.co_filename) == "user" and any(each.opname == "RAISE_VARARGS" for each in dis.Bytecode(code))
+
+
+@cache
+def _parse_statements(file: str) -> list[ast.Assert | ast.For]:
+    with SCHEDULER.frozen(), unnumbered():  # a debugged replay may skip this, and must stay the same
+        tree = ast.parse("".join(linecache.getlines(file)))
+    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For)]
+
+
+@cache
+def _map_assertions(code: CodeType) -> dict[int, str]:
+    """Return the name of an assertion for the offset of each instruction of its condition. `assert False` has none."""
+    statements = _parse_statements(code.co_filename)
+    tests = [
+        each.test for each in statements if isinstance(each, ast.Assert) and not isinstance(each.test, ast.Constant)
+    ]
+    names = {}
+    for instruction in dis.Bytecode(code):
+        position = instruction.positions
+        start = (position.lineno or 0, position.col_offset or 0) if position else (0, 0)
+        for test in tests:
+            if (test.lineno, test.col_offset) <= start < (test.end_lineno or 0, test.end_col_offset or 0):
+                names[instruction.offset] = f"the assertion at {Path(code.co_filename).name}:{test.lineno}"
+    return names
+
+
+def explain_assertion(error: AssertionError, calls: Sequence[object]) -> tuple[str, str, int | None]:
+    """Return the location and message of a failed assertion, and the position of the call that it is about, if any.
+
+    That is a call which it names, or else the variable of a loop around it.
+    It only tells the shrinker and the account where to start.
+    """
+    _, message, location = describe(error)
+    frame, line = list(walk_tb(error.__traceback__))[-1]
+    statements = reversed(_parse_statements(frame.f_code.co_filename))
+    enclosing = [each for each in statements if each.lineno <= line <= (each.end_lineno or 0)]  # from the inside out
+    if not enclosing or not isinstance(enclosing[0], ast.Assert):
+        return location, message, None
+    parts = [each.target if isinstance(each, ast.For) else each for each in enclosing]
+    names = [each.id for part in parts for each in ast.walk(part) if isinstance(each, ast.Name)]
+    values = [frame.f_locals.get(name) for name in names]
+    positions = (position for value in values for position, call in enumerate(calls) if call is value)
+    return location, message or ast.unparse(enclosing[0]), next(positions, None)
