@@ -21,7 +21,8 @@ from typing import Any, Final
 
 from ....usercode.handlers import names_any
 from ....usercode.ownership import owner
-from .errors import IS_REPORTED, describe, expects, find_assertion, report_assertion
+from ..machine import OBSERVER
+from .errors import IS_REPORTED, describe, expects, find_assertion, report, report_assertion
 from .hashing import unnumbered
 from .imports import is_library_file
 from .link import LINK
@@ -86,7 +87,9 @@ def _keep() -> tuple[()]:
 
 def keep_ended(error: BaseException | None, occasion: str) -> None:
     """Keep an assertion that ended a task or a future. It is reported unless a caller takes it at once and expects it."""
-    if assertion := find_assertion(error):
+    if LINK.name == OBSERVER and isinstance(error, AssertionError):  # it fails the function, even if nothing takes it
+        report(error, occasion)
+    elif assertion := find_assertion(error):
         _failures[id(assertion)] = _Failure(assertion, ended=(occasion, assertion.__traceback__))
 
 

@@ -9,9 +9,11 @@ import ast
 import dis
 import linecache
 import sys
+import threading
+import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from traceback import walk_tb
 from types import CodeType, FrameType
@@ -44,26 +46,35 @@ class CheckTracer:
             self.can_raise = True
             yield
             return
-        if "all" not in namespace:
-            namespace["all"] = self._all
+        replaced = {
+            each.__name__: partial(self._combine, each) for each in (all, any) if each.__name__ not in namespace
+        }
+        namespace.update(replaced)
         sys._getframe().f_trace_opcodes = True  # Python 3.12 needs one such frame before `settrace`
+        threading.settrace(self._on_call)
         sys.settrace(self._on_call)
         try:
-            yield
+            with warnings.catch_warnings(record=True, action="always", category=RuntimeWarning) as caught:
+                yield
         finally:
             sys.settrace(None)
-            if namespace["all"] == self._all:
-                del namespace["all"]
+            threading.settrace(None)
+            for name in replaced:
+                namespace.pop(name, None)
+        for each in caught or ():  # a coroutine is true, whatever it would return
+            if each.filename == self._file and str(each.message).endswith("was never awaited"):
+                LINK.end("refused", f"{Path(self._file).name}:{each.lineno}: {each.message}; add `await`")
 
-    def _all(self, values: Iterable[object], /) -> bool:
-        """Replace the built-in `all`, which checks nothing if it gets no values."""
-        name = f"a value for all() at {Path(self._file).name}:{sys._getframe(1).f_lineno}"
+    def _combine(self, combine: Callable[[Iterable[object]], bool], values: Iterable[object], /) -> bool:
+        """Stand in for `all` or `any`, which check nothing if they get no values."""
+        name = f"a value for {combine.__name__}() at {Path(self._file).name}:{sys._getframe(1).f_lineno}"
         self.evaluated.setdefault(name, False)
-        for value in values:
+
+        def record(value: object) -> object:
             self.evaluated[name] = True
-            if not value:
-                return False
-        return True
+            return value
+
+        return combine(map(record, values))
 
     def _on_call(self, frame: FrameType, *_: object) -> Callable[..., Any] | None:
         code = frame.f_code
@@ -84,10 +95,12 @@ class CheckTracer:
 
 @cache
 def _can_raise(code: CodeType) -> bool:
-    """Return whether this is the user's code with `assert` or `raise`, or a library's function such as `assertEqual`."""
-    if code.co_name.startswith("assert"):
+    """Return whether this is the user's code with `assert`, `raise`, or a call such as `assertEqual` or `pytest.fail`."""
+    if owner(code.co_filename) != "user":
+        return False
+    if any(name == "fail" or name.startswith("assert") for name in code.co_names):
         return True
-    return owner(code.co_filename) == "user" and any(each.opname == "RAISE_VARARGS" for each in dis.Bytecode(code))
+    return any(each.opname == "RAISE_VARARGS" for each in dis.Bytecode(code))
 
 
 @cache
@@ -110,11 +123,14 @@ def _map_assertions(code: CodeType) -> dict[int, str]:
         start = (position.lineno or 0, position.col_offset or 0) if position else (0, 0)
         for test in tests:
             if (test.lineno, test.col_offset) <= start < (test.end_lineno or 0, test.end_col_offset or 0):
-                names[instruction.offset] = f"the assertion at {Path(code.co_filename).name}:{test.lineno}"
+                location = f"{Path(code.co_filename).name}:{test.lineno}"
+                if isinstance(test, ast.GeneratorExp):
+                    LINK.end("refused", f"{location}: a generator is always true; use all()")
+                names[instruction.offset] = f"the assertion at {location}"
     return names
 
 
-def explain_assertion(error: AssertionError, calls: Sequence[object]) -> tuple[str, str, int | None]:
+def explain_assertion(error: BaseException, calls: Sequence[object]) -> tuple[str, str, int | None]:
     """Return the location and message of a failed assertion, and the position of the call that it is about, if any.
 
     That is a call which it names, or else the variable of a loop around it.

@@ -62,7 +62,7 @@ class PropertyCaller:
             holds = result is None or bool(result)
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
             cause = _find_cause(error)
-            if isinstance(cause, AssertionError):
+            if isinstance(cause, AssertionError) or type(cause).__name__ == "Failed":  # as from `pytest.fail`
                 return "property_failed", *explain_assertion(cause, calls)
             return "property_raised", *describe(cause)
         tracer.evaluated["an assertion or a result"] = result is not None or tracer.can_raise
@@ -71,15 +71,15 @@ class PropertyCaller:
             code = user.code
             location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
             return "property_failed", location, f"it returned {shown}", None
-        if not _means_success(result):
+        if not _means_success(result, user.option):
             advice = "use `assert`, or return a boolean, such as that of `all`"
             LINK.end("refused", f"{user.name} returned {shown}, which could mean success or failure; {advice}")
         return ("property_held",)
 
 
-def _means_success(result: object) -> bool:
+def _means_success(result: object, option: str) -> bool:
     """Return whether a true result is unambiguous, as a list of lost jobs, a count or an iterator is not."""
-    if isinstance(result, list):
+    if isinstance(result, list) and option == "eventually":  # for `always`, these may be the forbidden lines
         return all(isinstance(each, PrintedLine) for each in result)
     return result is None or type(result).__name__.startswith("bool")  # numpy has a type of its own
 

@@ -65,6 +65,8 @@ def _get_ident() -> int:
 
 def _spawn(function: Callable[[], object], owner: Any = None) -> Thread:
     def body() -> None:
+        if owner is not None and (trace := threading.gettrace()):
+            sys.settrace(trace)
         try:
             function()
         except SystemExit:

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial, wraps
 from pathlib import Path
 
@@ -106,7 +107,7 @@ def has_numbered_calls(run):
 def has_a_typo_in_its_pattern(run):
     for call in run.calls:
         assert len(run.printed(f"psoted {call.argument}")) <= 1
-    return run.printed(r"posted \d+")
+    return bool(run.printed(r"posted \d+"))
 
 
 def skips_every_call(run):
@@ -195,6 +196,31 @@ def print_without_newline():
     print("token 0x7f0000001000", end="")
 
 
+def asserts_in_an_unread_future(run):
+    with ThreadPoolExecutor() as pool:
+        pool.submit(names_no_call, run)
+
+
+def asserts_in_a_future(run):
+    with ThreadPoolExecutor() as pool:
+        pool.submit(is_posted_once, run).result()
+
+
+def asserts_a_coroutine(run):
+    assert posts_a_new_letter(run)
+
+
+def asserts_a_generator(run):
+    assert (call.ok for call in run.calls)
+
+
+def fails_like_a_test(run):
+    import pytest
+
+    if run.printed("posted 1000|posted 2"):
+        pytest.fail("letter 2 was posted")
+
+
 def describe(arguments="spool", client=ask, **options):
     options = {"nodes": 1, "faults": "crash", "time_scale": 1, **options}
     return Service.from_command(f"python mailer.py {{port}} {arguments}", client, **options)
@@ -223,6 +249,13 @@ RAW_OUTPUT = Service(
     faults="crash",
     always=lambda run: run.output[-1].time > 0 and run.output[-1].text == "token 0x7f0000001000",
 )
+UNREAD_FUTURE = describe(always=asserts_in_an_unread_future)
+FUTURE = describe(always=asserts_in_a_future)
+COROUTINE = describe(always=asserts_a_coroutine)
+GENERATOR = describe(always=asserts_a_generator)
+ANY_OF_NONE = describe(always=lambda run: not any(call.ok for call in run.calls if call.action == "send"))
+RETURNS_LINES = describe(always=lambda run: run.printed("posted"))
+PYTEST_FAIL = describe(always=fails_like_a_test)
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)
