@@ -33,7 +33,7 @@ def tox() -> ConfigParser:
 
 def names_path(commands: str, path: Path) -> bool:
     """Return whether the commands name this path, or a folder below `tests` that contains it."""
-    return any(path.is_relative_to(ROOT / named) for named in re.findall(r"tests/\S+", commands))
+    return any(path.is_relative_to(ROOT / named) for named in re.findall(r"tests/[^\s:]+", commands))
 
 
 def test_every_folder_that_pytest_leaves_out_has_an_environment(tox: ConfigParser) -> None:

@@ -107,5 +107,5 @@ def test_extra_runs_have_one_reason():
 
 @pytest.mark.parametrize(("succeeded", "ending"), [(0, "(crash \N{MULTIPLICATION SIGN}7)"), (3, "during faults")])
 def test_a_pass_counts_its_faults_if_no_operation_succeeded_during_them(succeeded, ending):
-    upheld = row("upheld", ok_during_faults=succeeded, faults_injected={"crash": 7})
+    upheld = row("upheld", operations=9, ok_during_faults=succeeded, faults_injected={"crash": 7})
     assert first_screen_lines([upheld])[0].endswith(ending)
