@@ -17,7 +17,7 @@ from functools import cache, partial
 from pathlib import Path
 from traceback import walk_tb
 from types import CodeType, FrameType
-from typing import Any
+from typing import Any, TypeGuard
 
 from ....usercode.ownership import owner
 from .errors import describe
@@ -27,29 +27,31 @@ from .scheduler import SCHEDULER
 
 
 class CheckTracer:
-    """Watches one call of a function that is defined in `file`.
+    """Watches the calls of functions, and the user's code that they enter. The attributes describe the last call.
+
+    One tracer serves all calls, because a thread of a pool keeps the trace function with which it started.
 
     Attributes:
-        evaluated: For each check in the functions of that file that were entered, whether it was evaluated.
+        evaluated: For each check in the functions that were entered, whether it was evaluated.
         can_raise: Whether any of the user's functions that were entered could have raised `AssertionError`.
     """
 
-    def __init__(self, file: str) -> None:
-        self._file = file
+    def __init__(self) -> None:
+        self._file = ""
+        self._replaced: list[tuple[dict[str, Any], str]] = []
         self.evaluated: dict[str, bool] = {}
         self.can_raise = False
 
     @contextmanager
-    def tracing(self, namespace: dict[str, Any]) -> Iterator[None]:
-        """Watch the block. `namespace` has the globals of the function."""
+    def tracing(self, file: str) -> Iterator[None]:
+        """Watch a block that calls a function of `file`."""
+        self._file = file
+        self.evaluated = {}
+        self.can_raise = False
         if LINK.debug_event:  # the debugger needs the trace function
             self.can_raise = True
             yield
             return
-        replaced = {
-            each.__name__: partial(self._combine, each) for each in (all, any) if each.__name__ not in namespace
-        }
-        namespace.update(replaced)
         sys._getframe().f_trace_opcodes = True  # Python 3.12 needs one such frame before `settrace`
         threading.settrace(self._on_call)
         sys.settrace(self._on_call)
@@ -59,15 +61,26 @@ class CheckTracer:
         finally:
             sys.settrace(None)
             threading.settrace(None)
-            for name in replaced:
+            while self._replaced:
+                namespace, name = self._replaced.pop()
                 namespace.pop(name, None)
         for each in caught or ():  # a coroutine is true, whatever it would return
-            if each.filename == self._file and str(each.message).endswith("was never awaited"):
-                LINK.end("refused", f"{Path(self._file).name}:{each.lineno}: {each.message}; add `await`")
+            if self._is_watched(each.filename) and str(each.message).endswith("was never awaited"):
+                LINK.end("refused", f"{Path(each.filename).name}:{each.lineno}: {each.message}; add `await`")
+
+    def _is_watched(self, file: str) -> bool:
+        return file == self._file or _is_user_source(file)
+
+    def _replace_combiners(self, namespace: dict[str, Any]) -> None:
+        for each in (all, any):
+            if each.__name__ not in namespace:
+                namespace[each.__name__] = partial(self._combine, each)
+                self._replaced.append((namespace, each.__name__))
 
     def _combine(self, combine: Callable[[Iterable[object]], bool], values: Iterable[object], /) -> bool:
         """Stand in for `all` or `any`, which check nothing if they get no values."""
-        name = f"a value for {combine.__name__}() at {Path(self._file).name}:{sys._getframe(1).f_lineno}"
+        caller = sys._getframe(1)
+        name = f"a value for {combine.__name__}() at {Path(caller.f_code.co_filename).name}:{caller.f_lineno}"
         self.evaluated.setdefault(name, False)
 
         def record(value: object) -> object:
@@ -79,7 +92,10 @@ class CheckTracer:
     def _on_call(self, frame: FrameType, *_: object) -> Callable[..., Any] | None:
         code = frame.f_code
         self.can_raise = self.can_raise or _can_raise(code)
-        if code.co_filename != self._file or not (assertions := _map_assertions(code)):
+        if not self._is_watched(code.co_filename) or code.co_name == "<module>":  # an import checks nothing
+            return None
+        self._replace_combiners(frame.f_globals)
+        if not (assertions := _map_assertions(code)):
             return None
         for name in assertions.values():
             self.evaluated.setdefault(name, False)
@@ -94,6 +110,12 @@ class CheckTracer:
 
 
 @cache
+def _is_user_source(file: str) -> bool:
+    """Return whether this is one of the user's files. Generated code, as of a dataclass, is not."""
+    return file.endswith(".py") and owner(file) == "user"
+
+
+@cache
 def _can_raise(code: CodeType) -> bool:
     """Return whether this is the user's code with `assert`, `raise`, or a call such as `assertEqual` or `pytest.fail`."""
     if owner(code.co_filename) != "user":
@@ -104,19 +126,35 @@ def _can_raise(code: CodeType) -> bool:
 
 
 @cache
-def _parse_statements(file: str) -> list[ast.Assert | ast.For]:
+def _parse_statements(file: str) -> list[ast.Assert | ast.For | ast.If]:
     with SCHEDULER.frozen(), unnumbered():  # a debugged replay may skip this, and must stay the same
         tree = ast.parse("".join(linecache.getlines(file)))
-    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For)]
+    return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For | ast.If)]
+
+
+def _fails(statement: ast.stmt) -> bool:
+    """Return whether a statement always refutes, as `assert False`, `raise AssertionError` and `pytest.fail` do."""
+    match statement:
+        case ast.Assert(test=ast.Constant(value=value)):
+            return not value
+        case ast.Raise(exc=ast.Call(func=ast.Name(id=name)) | ast.Name(id=name)):
+            return name == AssertionError.__name__
+        case ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Name(id="pytest"), attr="fail"))):
+            return True
+    return False
+
+
+def _is_assertion(statement: ast.stmt) -> TypeGuard[ast.Assert | ast.If]:
+    """Return whether the condition of a statement decides if the function fails."""
+    if isinstance(statement, ast.If):
+        return any(map(_fails, (*statement.body, *statement.orelse)))
+    return isinstance(statement, ast.Assert) and not isinstance(statement.test, ast.Constant)
 
 
 @cache
 def _map_assertions(code: CodeType) -> dict[int, str]:
-    """Return the name of an assertion for the offset of each instruction of its condition. `assert False` has none."""
-    statements = _parse_statements(code.co_filename)
-    tests = [
-        each.test for each in statements if isinstance(each, ast.Assert) and not isinstance(each.test, ast.Constant)
-    ]
+    """Return the name of an assertion for the offset of each instruction of its condition."""
+    tests = [each.test for each in _parse_statements(code.co_filename) if _is_assertion(each)]
     names = {}
     for instruction in dis.Bytecode(code):
         position = instruction.positions
@@ -138,7 +176,8 @@ def explain_assertion(error: BaseException, calls: Sequence[object]) -> tuple[st
     """
     _, message, location = describe(error)
     frame, line = list(walk_tb(error.__traceback__))[-1]
-    statements = reversed(_parse_statements(frame.f_code.co_filename))
+    statements = [each for each in _parse_statements(frame.f_code.co_filename) if not isinstance(each, ast.If)]
+    statements.reverse()
     enclosing = [each for each in statements if each.lineno <= line <= (each.end_lineno or 0)]  # from the inside out
     if not enclosing or not isinstance(enclosing[0], ast.Assert):
         return location, message, None

@@ -26,6 +26,7 @@ class PropertyCaller:
         self._output: list[PrintedLine] = []
         self._finished_count = 0
         self._runner = asyncio.Runner()
+        self._tracer = CheckTracer()
         LINK.handlers["observe"] = lambda *request: self._requests.append(request)
         LINK.handlers["printed"] = self._on_printed
 
@@ -42,20 +43,18 @@ class PropertyCaller:
             user = properties[number]
             recorded = [RecordedCall(*each) for each in json.loads(calls)]
             run = ObservedRun(list(recorded), self._output, faults_ended, servers)
-            tracer = CheckTracer(user.code.co_filename if user.code else "")
-            result = self._call(user, run, recorded, tracer)
+            result = self._call(user, run, recorded)
             for pattern, is_matched in run._patterns.items():
                 LINK.emit("matched", pattern, is_matched)
-            for check, is_evaluated in tracer.evaluated.items():
+            for check, is_evaluated in self._tracer.evaluated.items():
                 LINK.emit("asserted", check, is_evaluated)
             LINK.emit(*result)
 
-    def _call(
-        self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall], tracer: CheckTracer
-    ) -> tuple[Any, ...]:
+    def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
         """Call a function, and return the effect that reports its result."""
+        tracer = self._tracer
         try:
-            with tracer.tracing(getattr(user.unwrapped, "__globals__", {})):
+            with tracer.tracing(user.code.co_filename if user.code else ""):
                 result = user.function(run)
                 if inspect.isawaitable(result):
                     result = self._runner.get_loop().run_until_complete(result)

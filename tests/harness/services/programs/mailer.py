@@ -221,6 +221,20 @@ def fails_like_a_test(run):
         pytest.fail("letter 2 was posted")
 
 
+def raises_for_action(action, run):
+    for call in run.calls:
+        if call.action != action:
+            continue
+        if not call.node:
+            raise AssertionError("the call has no node")
+
+
+def checks_in_another_file(name, action, run):
+    import mailer_checks
+
+    return getattr(mailer_checks, name)([call for call in run.calls if call.action == action])
+
+
 def describe(arguments="spool", client=ask, **options):
     options = {"nodes": 1, "faults": "crash", "time_scale": 1, **options}
     return Service.from_command(f"python mailer.py {{port}} {arguments}", client, **options)
@@ -256,6 +270,11 @@ GENERATOR = describe(always=asserts_a_generator)
 ANY_OF_NONE = describe(always=lambda run: not any(call.ok for call in run.calls if call.action == "send"))
 RETURNS_LINES = describe(always=lambda run: run.printed("posted"))
 PYTEST_FAIL = describe(always=fails_like_a_test)
+RAISE_REACHED = describe(always=partial(raises_for_action, "call"))
+RAISE_SKIPPED = describe(always=partial(raises_for_action, "send"))
+OTHER_FILE = describe(always=[partial(checks_in_another_file, name, "call") for name in ("asserts", "returns")])
+OTHER_FILE_SKIPPED = describe(always=partial(checks_in_another_file, "asserts", "send"))
+OTHER_FILE_EMPTY = describe(always=partial(checks_in_another_file, "returns", "send"))
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)

@@ -1,0 +1,10 @@
+"""Checks that a property in `mailer.py` imports."""
+
+
+def asserts(calls):
+    for call in calls:
+        assert call.node
+
+
+def returns(calls):
+    return all(call.node for call in calls)
