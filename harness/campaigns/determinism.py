@@ -25,6 +25,7 @@ from ...histories.errors import NondeterministicRun, UsageError
 from ...histories.event import Event, Missing
 from ...histories.trace import CALL_CHECKSUM
 from ...histories.values import to_json
+from ...usercode.search_path import search_path_variables
 from ...usercode.sources import record_imports, sources_in_use
 from ..modules import import_origin, names_built_in, program_of
 from ..plan import Plan, is_prepared, label_system, parse_plan, write_plan
@@ -344,7 +345,7 @@ def _in_fresh_process(plan: Plan, system_reference: str, hash_seed: str, request
 
 def _from_fresh_process(cases: Sequence[PlanWithSystem], hash_seed: str, request: Request) -> bytes:
     """Run plans in a process with this hash seed and another user, and return all digests or the first snapshot, encoded."""
-    overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))}
+    overrides = {"PYTHONHASHSEED": hash_seed, **search_path_variables(map(os.path.abspath, sys.path))}
     references = [reference for _, reference in cases]
     # The toolchain of a program may need the real home, and an executable may be installed there.
     origins = [each.rpartition(":")[0] for each in references]

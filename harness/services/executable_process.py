@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
+from ...usercode.search_path import user_search_path
 from ..campaigns.toolchain import traps_cpuid
 from ..commands.description import ClusterDescription, CommandLine
 from ..plan import Plan
@@ -41,9 +42,8 @@ def executable_command(
         entries = command.environment.get("PYTHONPATH", "").split(os.pathsep)
         folders = [_to_visible(Path(HERE, each), cluster.here) for each in entries if each]
         # As in the Python runtime, the user's own path applies. It may select another release of a library.
-        inherited = [Path(each).absolute() for each in os.environ.get("PYTHONPATH", "").split(os.pathsep) if each]
-        inherited = [each for each in inherited if each != cluster.here]
-        environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE, *map(str, inherited)])
+        inherited = [each for each in user_search_path() if Path(each) != cluster.here]
+        environment["PYTHONPATH"] = os.pathsep.join([*folders, HERE, *inherited])
     return CommandLine(environment, [name, *arguments])
 
 

@@ -25,6 +25,7 @@ from tempfile import NamedTemporaryFile
 from typing import IO, Final
 
 from ....platforms.watchdog import HangTimer
+from ....usercode.search_path import search_path_variables
 from ...plan_listeners import Progress, reporting_plans, reset_progress
 from .contract import Job, add_line
 from .processes import (
@@ -98,7 +99,7 @@ class Worker:
     @classmethod
     def start(cls, memory_max: int, hash_seed: str, setup: Callable[[], object], *, is_watched: bool) -> Worker:
         """Start an interpreter with our `sys.path` and single-threaded libraries. It calls `setup` before any seed."""
-        overrides = {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
+        overrides = {"PYTHONHASHSEED": hash_seed, **search_path_variables(filter(None, sys.path))}
         shared = NamedTemporaryFile(prefix="upheld-", buffering=0)  # noqa: SIM115  # open until the worker has mapped it
         shared.write(bytes(POSITION_BYTES))
         monitor = WorkerMonitor(shared) if is_watched else None
