@@ -40,6 +40,13 @@ def is_stop(error: BaseException) -> bool:
     )
 
 
+def is_pytest_failure(error: BaseException) -> bool:
+    """Return whether `error` comes from `pytest.fail` or `pytest.raises`, and not from the timeout of a test."""
+    return type(error) is getattr(sys.modules.get("_pytest.outcomes"), "Failed", None) and not any(
+        frame.f_globals.get("__name__") == "pytest_timeout" for frame, _ in walk_tb(error.__traceback__)
+    )
+
+
 def is_allocation_failure(error: BaseException | None) -> bool:
     """Return whether memory ran out. Code that raises `MemoryError` for its own limits gives it a message or a subclass."""
     return isinstance(error, MemoryError) and (

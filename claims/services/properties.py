@@ -16,7 +16,7 @@ from ...harness.campaigns.run_group import RunGroup
 from ...harness.plan import Link
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import Service
-from ...harness.services.observer import ASSERTED, MATCHED, PropertyResult, read_results
+from ...harness.services.observer import CHECKED, MATCHED, PropertyResult, read_results
 from ...harness.services.plans.start_failures import find_unready
 from ...harness.services.properties import properties_of
 from ...harness.simulator.run import Run
@@ -48,7 +48,7 @@ EVIDENCE_RULES: Final = (
     ),
     RuleFeature(
         name="unreached-assertions",
-        uses=partial(_count_by_subject, ASSERTED),
+        uses=partial(_count_by_subject, CHECKED),
         reason="no run reached this check",
         remedy="correct the conditions, loops and calls that lead to it, or remove it",
         is_essential=False,

@@ -31,13 +31,13 @@ from .properties import UserProperty
 CALL: Final = "property-call"
 TIMEOUT: Final = "property-timeout"
 
-BOUNDS_MAX: Final = 5
+WAIT_FACTOR_MAX: Final = 5
 """The wait for `eventually` begins again whenever its message changes, up to so many times its length."""
 
 MATCHED: Final = "matched"
 """A diagnostic. The facts are a pattern that a function searched for, without its numbers, and whether it was found."""
 
-ASSERTED: Final = "asserted"
+CHECKED: Final = "checked"
 """A diagnostic. The facts are a check of a function, such as an assertion, and whether it was evaluated."""
 
 
@@ -89,7 +89,7 @@ class Observer(ServiceNode):
             property_failed=self._on_failed,
             property_raised=self._on_raised,
             matched=lambda pattern, is_matched: self.diagnose(MATCHED, f"`{pattern}`", is_matched),
-            asserted=self._on_asserted,
+            checked=self._on_checked,
         )
 
     @property
@@ -110,7 +110,7 @@ class Observer(ServiceNode):
         # The work that the last call has caused needs as much time as any other.
         idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
         self._deadline_ns = idle_ns + self._bound_ns
-        self._latest_deadline_ns = idle_ns + BOUNDS_MAX * self._bound_ns
+        self._latest_deadline_ns = idle_ns + WAIT_FACTOR_MAX * self._bound_ns
         self.out.set_timer(CALL, max(0, idle_ns + self._scale_ns - kernel.now))
 
     def on_timer(self, name: str, out: Any, /) -> None:
@@ -137,15 +137,17 @@ class Observer(ServiceNode):
         output = run.output or []
         lines = [tuple(each) for each in output[self._sent_lines :]]
         self._sent_lines = len(output)
-        unfinished = [tuple(line) for each in run.machines.values() if (line := each.read_unfinished_line())]
+        # A younger line without a newline may be only half written.
+        begun_ns = self.out.kernel.now - self._scale_ns
+        unfinished = [tuple(line) for each in run.machines.values() if (line := each.read_unfinished_line(begun_ns))]
         super().deliver(("printed", lines, unfinished), *events)
 
-    def _on_asserted(self, check: str, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
+    def _on_checked(self, check: str, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
         position, function = self._remaining[0]
         name = function.name
         if self._names.count(name) > 1:  # each `partial` of one function needs evidence of its own
             name += f" #{self._names[: position + 1].count(name)}"
-        self.diagnose(ASSERTED, f"{check} in {name}", is_evaluated)
+        self.diagnose(CHECKED, f"{check} in {name}", is_evaluated)
 
     def _on_stray_error(self, kind: str, message: str, location: str, _: str, flags: dict[str, Any]) -> None:
         """Keep the first exception that ends a thread or task, since the function may return in spite of it."""

@@ -57,7 +57,7 @@ class OutputRecorder:
         self._path = folder.parent.with_suffix(OUTPUT_SUFFIX)
         self._path.touch()
         self._unfinished, self._lines = b"", 0
-        self._written_ns = 0
+        self._written_ns = self._line_begun_ns = 0
 
     def collect(self, *, is_last: bool = False) -> None:
         """Record the new lines at the current time, and empty the file. The process must not be running."""
@@ -70,6 +70,8 @@ class OutputRecorder:
             if is_limited and size > READ_BYTES_MAX:
                 data += f"\n({size - READ_BYTES_MAX:,} bytes of output were not recorded)\n".encode()
             *lines, rest = data.split(b"\n")
+            if lines or not self._unfinished:
+                self._line_begun_ns = self._kernel.now
             self._unfinished = rest[: 8 * LINE_MAX] if is_limited else rest
             for line in lines:
                 self._record(line)
@@ -77,8 +79,8 @@ class OutputRecorder:
             self._record(self._unfinished)
             self._unfinished = b""
 
-    def read_unfinished(self) -> PrintedLine | None:
-        if self._observed is None or not self._unfinished:
+    def read_unfinished(self, begun_ns: int) -> PrintedLine | None:
+        if self._observed is None or not self._unfinished or self._line_begun_ns > begun_ns:
             return None
         return PrintedLine(self._written_ns / SECOND, self._folder.name, self._decode(self._unfinished))
 

@@ -5,16 +5,14 @@ from __future__ import annotations
 import asyncio
 import inspect
 import os
-import sys
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from functools import partial
-from traceback import walk_tb
 from typing import Any
 
 from ....histories.coverage import CoverageEntry
 from ....histories.errors import UsageError
 from ....platforms.watchdog import HangTimer
-from ....usercode.blame import format_exception, is_stop, message_of, user_location
+from ....usercode.blame import format_exception, is_pytest_failure, is_stop, message_of, user_location
 from ....usercode.ownership import display_path
 from ....usercode.signatures import signature_of
 from ....usercode.time_limits import Stop, TimeUp, time_limit
@@ -239,7 +237,7 @@ class PythonDriver:
         try:
             return self._on_thread(self._thread, function) if self._thread else self._within_limit(function)
         except BaseException as error:
-            if (is_stop(error) and not isinstance(error, TimeUp) and not _is_failed_check(error)) or (
+            if (is_stop(error) and not isinstance(error, TimeUp) and not is_pytest_failure(error)) or (
                 isinstance(error, UsageError) and not user_location(error)
             ):
                 raise
@@ -257,13 +255,6 @@ class PythonDriver:
         else:
             kind, text = "raised", format_exception(error)
         return StepFailed(kind, f"{location}: {text}" if location else text)
-
-
-def _is_failed_check(error: BaseException) -> bool:
-    """Return whether `error` comes from `pytest.fail` or `pytest.raises`, and not from the timeout of a test."""
-    return type(error) is getattr(sys.modules.get("_pytest.outcomes"), "Failed", None) and not any(
-        frame.f_globals.get("__name__") == "pytest_timeout" for frame, _ in walk_tb(error.__traceback__)
-    )
 
 
 def _snapshot_of(variables: Mapping[str, Any]) -> dict[str, Any]:

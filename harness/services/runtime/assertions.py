@@ -22,7 +22,7 @@ from typing import Any, Final
 from ....usercode.handlers import names_any
 from ....usercode.ownership import owner
 from ..machine import OBSERVER
-from .errors import IS_REPORTED, describe, expects, find_assertion, report, report_assertion
+from .errors import IS_REPORTED, describe, expects, find_assertion, report_assertion
 from .hashing import unnumbered
 from .imports import is_library_file
 from .link import LINK
@@ -69,6 +69,8 @@ class _Failure:
 
 
 _failures: Final[dict[int, _Failure]] = {}
+_observer_errors: Final[list[tuple[BaseException, TracebackType | None]]] = []
+"""The exceptions that ended a task or a future on the observer, each with its traceback at that time."""
 
 
 def _catches_everything(frame: FrameType) -> bool:
@@ -87,10 +89,17 @@ def _keep() -> tuple[()]:
 
 def keep_ended(error: BaseException | None, occasion: str) -> None:
     """Keep an assertion that ended a task or a future. It is reported unless a caller takes it at once and expects it."""
-    if LINK.name == OBSERVER and isinstance(error, AssertionError):  # it fails the function, even if nothing takes it
-        report(error, occasion)
+    if LINK.name == OBSERVER and error is not None:
+        _observer_errors.append((error, error.__traceback__))
     elif assertion := find_assertion(error):
         _failures[id(assertion)] = _Failure(assertion, ended=(occasion, assertion.__traceback__))
+
+
+def pop_ignored_errors() -> list[BaseException]:
+    """Return the exceptions that have ended a task or a future on the observer, and that no caller has raised again."""
+    ignored = [error for error, traceback in _observer_errors if error.__traceback__ is traceback]
+    _observer_errors.clear()
+    return ignored
 
 
 def _settle() -> None:

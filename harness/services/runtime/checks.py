@@ -12,7 +12,7 @@ import sys
 import threading
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import cache, partial
 from pathlib import Path
 from traceback import walk_tb
@@ -27,51 +27,65 @@ from .scheduler import SCHEDULER
 
 
 class CheckTracer:
-    """Watches the calls of functions, and the user's code that they enter. The attributes describe the last call.
+    """Watches a call of a function, and the user's code that it enters. There, it replaces `all` and `any` meanwhile.
 
     One tracer serves all calls, because a thread of a pool keeps the trace function with which it started.
 
     Attributes:
-        evaluated: For each check in the functions that were entered, whether it was evaluated.
-        can_raise: Whether any of the user's functions that were entered could have raised `AssertionError`.
+        can_fail: Whether any of the functions that the last call entered could have raised `AssertionError`.
     """
 
     def __init__(self) -> None:
         self._file = ""
         self._replaced: list[tuple[dict[str, Any], str]] = []
-        self.evaluated: dict[str, bool] = {}
-        self.can_raise = False
+        self._own_checks: dict[str, bool] = {}
+        self._other_checks: dict[str, bool] = {}
+        self.can_fail = False
+
+    def list_checks(self) -> dict[str, bool]:
+        """Return the checks of the last call, and whether each was evaluated.
+
+        Those in other files count only if the function's own file has none, since they may be the application's.
+        """
+        return self._own_checks or self._other_checks
 
     @contextmanager
     def tracing(self, file: str) -> Iterator[None]:
         """Watch a block that calls a function of `file`."""
         self._file = file
-        self.evaluated = {}
-        self.can_raise = False
-        if LINK.debug_event:  # the debugger needs the trace function
-            self.can_raise = True
+        self._own_checks = {}
+        self._other_checks = {}
+        self.can_fail = bool(LINK.debug_event)
+        with (
+            warnings.catch_warnings(record=True, action="always", category=RuntimeWarning) as caught,
+            nullcontext() if LINK.debug_event else self._installed(),  # the debugger needs the trace function
+        ):
             yield
-            return
+        for each in caught or ():  # a coroutine is true, whatever it would return
+            if self._is_watched(each.filename) and str(each.message).endswith("was never awaited"):
+                LINK.end("refused", f"{Path(each.filename).name}:{each.lineno}: {each.message}; add `await`")
+
+    @contextmanager
+    def _installed(self) -> Iterator[None]:
         sys._getframe().f_trace_opcodes = True  # Python 3.12 needs one such frame before `settrace`
         threading.settrace(self._on_call)
         sys.settrace(self._on_call)
         try:
-            with warnings.catch_warnings(record=True, action="always", category=RuntimeWarning) as caught:
-                yield
+            yield
         finally:
             sys.settrace(None)
             threading.settrace(None)
             while self._replaced:
                 namespace, name = self._replaced.pop()
                 namespace.pop(name, None)
-        for each in caught or ():  # a coroutine is true, whatever it would return
-            if self._is_watched(each.filename) and str(each.message).endswith("was never awaited"):
-                LINK.end("refused", f"{Path(each.filename).name}:{each.lineno}: {each.message}; add `await`")
 
     def _is_watched(self, file: str) -> bool:
         return file == self._file or _is_user_source(file)
 
-    def _replace_combiners(self, namespace: dict[str, Any]) -> None:
+    def _checks_of(self, code: CodeType) -> dict[str, bool]:
+        return self._own_checks if code.co_filename == self._file else self._other_checks
+
+    def _replace_all_and_any(self, namespace: dict[str, Any]) -> None:
         for each in (all, any):
             if each.__name__ not in namespace:
                 namespace[each.__name__] = partial(self._combine, each)
@@ -81,28 +95,32 @@ class CheckTracer:
         """Stand in for `all` or `any`, which check nothing if they get no values."""
         caller = sys._getframe(1)
         name = f"a value for {combine.__name__}() at {Path(caller.f_code.co_filename).name}:{caller.f_lineno}"
-        self.evaluated.setdefault(name, False)
+        checks = self._checks_of(caller.f_code)
+        checks.setdefault(name, False)
 
         def record(value: object) -> object:
-            self.evaluated[name] = True
+            checks[name] = True
             return value
 
         return combine(map(record, values))
 
     def _on_call(self, frame: FrameType, *_: object) -> Callable[..., Any] | None:
         code = frame.f_code
-        self.can_raise = self.can_raise or _can_raise(code)
         if not self._is_watched(code.co_filename) or code.co_name == "<module>":  # an import checks nothing
             return None
-        self._replace_combiners(frame.f_globals)
-        if not (assertions := _map_assertions(code)):
+        self._replace_all_and_any(frame.f_globals)
+        assertions = _map_assertions(code)
+        if assertions or _calls_assertion(code) or (code.co_filename == self._file and _has_raise(code)):
+            self.can_fail = True
+        if not assertions:
             return None
+        checks = self._checks_of(code)
         for name in assertions.values():
-            self.evaluated.setdefault(name, False)
+            checks.setdefault(name, False)
 
         def on_instruction(frame: FrameType, event: str, _: object) -> Callable[..., Any]:
             if event == "opcode" and frame.f_lasti in assertions:
-                self.evaluated[assertions[frame.f_lasti]] = True
+                checks[assertions[frame.f_lasti]] = True
             return on_instruction
 
         frame.f_trace_opcodes = True  # an assertion may share its line with an `if`
@@ -116,23 +134,27 @@ def _is_user_source(file: str) -> bool:
 
 
 @cache
-def _can_raise(code: CodeType) -> bool:
-    """Return whether this is the user's code with `assert`, `raise`, or a call such as `assertEqual` or `pytest.fail`."""
-    if owner(code.co_filename) != "user":
-        return False
-    if any(name == "fail" or name.startswith("assert") for name in code.co_names):
-        return True
+def _calls_assertion(code: CodeType) -> bool:
+    """Return whether the code uses a function such as `assertEqual` or `pytest.fail`."""
+    return any(name == "fail" or name.startswith("assert") for name in code.co_names)
+
+
+@cache
+def _has_raise(code: CodeType) -> bool:
     return any(each.opname == "RAISE_VARARGS" for each in dis.Bytecode(code))
 
 
 @cache
 def _parse_statements(file: str) -> list[ast.Assert | ast.For | ast.If]:
     with SCHEDULER.frozen(), unnumbered():  # a debugged replay may skip this, and must stay the same
-        tree = ast.parse("".join(linecache.getlines(file)))
+        try:
+            tree = ast.parse("".join(linecache.getlines(file)))
+        except SyntaxError:  # as in a file of Cython
+            return []
     return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For | ast.If)]
 
 
-def _fails(statement: ast.stmt) -> bool:
+def _always_fails(statement: ast.stmt) -> bool:
     """Return whether a statement always refutes, as `assert False`, `raise AssertionError` and `pytest.fail` do."""
     match statement:
         case ast.Assert(test=ast.Constant(value=value)):
@@ -147,7 +169,7 @@ def _fails(statement: ast.stmt) -> bool:
 def _is_assertion(statement: ast.stmt) -> TypeGuard[ast.Assert | ast.If]:
     """Return whether the condition of a statement decides if the function fails."""
     if isinstance(statement, ast.If):
-        return any(map(_fails, (*statement.body, *statement.orelse)))
+        return any(map(_always_fails, (*statement.body, *statement.orelse)))
     return isinstance(statement, ast.Assert) and not isinstance(statement.test, ast.Constant)
 
 

@@ -9,9 +9,12 @@ from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NoReturn
 
+from ....histories.node_error import NodeError
+from ....usercode.blame import is_pytest_failure
 from ...commands.server import Server
 from ..observed import ObservedRun, PrintedLine, RecordedCall
 from ..properties import UserProperty
+from .assertions import pop_ignored_errors
 from .checks import CheckTracer, explain_assertion
 from .errors import describe, locate, scrub
 from .link import LINK
@@ -46,26 +49,23 @@ class PropertyCaller:
             result = self._call(user, run, recorded)
             for pattern, is_matched in run._patterns.items():
                 LINK.emit("matched", pattern, is_matched)
-            for check, is_evaluated in self._tracer.evaluated.items():
-                LINK.emit("asserted", check, is_evaluated)
+            for check, is_evaluated in self._tracer.list_checks().items():
+                LINK.emit("checked", check, is_evaluated)
             LINK.emit(*result)
 
     def _call(self, user: UserProperty, run: ObservedRun, calls: Sequence[RecordedCall]) -> tuple[Any, ...]:
         """Call a function, and return the effect that reports its result."""
-        tracer = self._tracer
         try:
-            with tracer.tracing(user.code.co_filename if user.code else ""):
-                result = user.function(run)
-                if inspect.isawaitable(result):
-                    result = self._runner.get_loop().run_until_complete(result)
+            with self._tracer.tracing(user.code.co_filename if user.code else ""):
+                result = self._evaluate(user, run)
             holds = result is None or bool(result)
+            shown = f"{scrub(repr(result)):.60}"
         except BaseException as error:  # noqa: BLE001  # the simulator decides whose error it is
             cause = _find_cause(error)
-            if isinstance(cause, AssertionError) or type(cause).__name__ == "Failed":  # as from `pytest.fail`
+            if _is_violation(cause):
                 return "property_failed", *explain_assertion(cause, calls)
             return "property_raised", *describe(cause)
-        tracer.evaluated["an assertion or a result"] = result is not None or tracer.can_raise
-        shown = f"{scrub(repr(result)):.60}"
+        LINK.emit("checked", "an assertion or a result", result is not None or self._tracer.can_fail)
         if not holds:
             code = user.code
             location = locate([(code.co_filename, code.co_firstlineno)])[0] if code else user.name
@@ -74,6 +74,21 @@ class PropertyCaller:
             advice = "use `assert`, or return a boolean, such as that of `all`"
             LINK.end("refused", f"{user.name} returned {shown}, which could mean success or failure; {advice}")
         return ("property_held",)
+
+    def _evaluate(self, user: UserProperty, run: ObservedRun) -> object:
+        """Return the result of a function. Raise a violation or a mistake that it left in a task or a future."""
+        pop_ignored_errors()  # those of earlier calls
+        result = user.function(run)
+        if inspect.isawaitable(result):
+            result = self._runner.get_loop().run_until_complete(result)
+        for error in pop_ignored_errors():
+            if _is_violation(error) or NodeError(LINK.name, *describe(error)).is_mistake:
+                raise error
+        return result
+
+
+def _is_violation(error: BaseException) -> bool:
+    return isinstance(error, AssertionError) or is_pytest_failure(error)
 
 
 def _means_success(result: object, option: str) -> bool:
@@ -86,5 +101,5 @@ def _means_success(result: object, option: str) -> bool:
 def _find_cause(error: BaseException) -> BaseException:
     """Return the exception itself. For a group, return a failed assertion in it, or else its first exception."""
     while isinstance(error, BaseExceptionGroup):
-        error = (error.subgroup(AssertionError) or error).exceptions[0]
+        error = (error.subgroup(_is_violation) or error).exceptions[0]
     return error

@@ -235,6 +235,49 @@ def checks_in_another_file(name, action, run):
     return getattr(mailer_checks, name)([call for call in run.calls if call.action == action])
 
 
+def calls_the_application(run):
+    import mailer_checks
+
+    mailer_checks.asserts([])
+    assert run.calls
+
+
+def forgets_to_assert_after_validating(run):
+    import mailer_checks
+
+    mailer_checks.validates(run.calls)
+
+
+def expects_an_assertion_in_a_future(run):
+    with ThreadPoolExecutor() as pool:
+        try:
+            pool.submit(names_no_call, run).result()
+        except AssertionError:
+            return True
+    return False
+
+
+def in_unread_future(function, run):
+    assert run.calls
+    with ThreadPoolExecutor() as pool:
+        pool.submit(function, run)
+
+
+class Failed(Exception):
+    """An application's exception that has the name of pytest's."""
+
+
+def raises_failed(run):
+    raise Failed
+
+
+def print_in_two_parts():
+    while True:
+        print("saving... ", end="")
+        time.sleep(0.2)
+        print("done")
+
+
 def describe(arguments="spool", client=ask, **options):
     options = {"nodes": 1, "faults": "crash", "time_scale": 1, **options}
     return Service.from_command(f"python mailer.py {{port}} {arguments}", client, **options)
@@ -275,6 +318,18 @@ RAISE_SKIPPED = describe(always=partial(raises_for_action, "send"))
 OTHER_FILE = describe(always=[partial(checks_in_another_file, name, "call") for name in ("asserts", "returns")])
 OTHER_FILE_SKIPPED = describe(always=partial(checks_in_another_file, "asserts", "send"))
 OTHER_FILE_EMPTY = describe(always=partial(checks_in_another_file, "returns", "send"))
+APPLICATION = describe(always=calls_the_application)
+VALIDATES = describe(always=forgets_to_assert_after_validating)
+EXPECTED_IN_FUTURE = describe(always=expects_an_assertion_in_a_future)
+UNDEFINED_IN_FUTURE = describe(always=partial(in_unread_future, has_an_undefined_name))
+PYTEST_FAIL_IN_FUTURE = describe(always=partial(in_unread_future, fails_like_a_test))
+OWN_FAILED = describe(always=raises_failed)
+HALF_LINE = Service(
+    lambda _: print_in_two_parts(),
+    nodes=1,
+    faults="pause",
+    always=lambda run: all(line.text.endswith("done") for line in run.printed("saving")),
+)
 TYPO = describe(always=has_a_typo_in_its_pattern)
 SKIPS = describe(always=skips_every_call)
 UNDEFINED = describe(always=has_an_undefined_name)

@@ -8,3 +8,8 @@ def asserts(calls):
 
 def returns(calls):
     return all(call.node for call in calls)
+
+
+def validates(calls):
+    if calls is None:
+        raise ValueError("there are no calls")
