@@ -123,6 +123,7 @@ class CheckTracer:
                 checks[assertions[frame.f_lasti]] = True
             return on_instruction
 
+        frame.f_trace = on_instruction  # since Python 3.13, the next line has no effect on a frame without this
         frame.f_trace_opcodes = True  # an assertion may share its line with an `if`
         return on_instruction
 
