@@ -13,6 +13,7 @@ import pytest
 from upheld.harness.plan import read_plan
 
 CASES = Path(__file__).parent / "cases"
+MAILER = Path(__file__).parents[1] / "harness" / "services" / "programs" / "mailer.py"
 
 pytestmark = pytest.mark.long
 
@@ -51,6 +52,15 @@ def test_thirty_replays_in_three_interpreters_have_one_digest(case, interpreter,
         environment = os.environ | variables | {"PYTHONHASHSEED": hash_seed}
         digests += subprocess.check_output(command, cwd=tmp_path, env=environment).split()
     assert digests == digests[:1] * 30
+
+
+@pytest.mark.parametrize("name", ["SPOOLED", "EXECUTABLE"])
+def test_a_property_is_upheld_in_each_interpreter(name, interpreter, tmp_path):
+    """Versions differ in how they trace assertions, and builds in the system calls that they offer."""
+    python, variables = interpreter
+    command = [python, "-m", "upheld", "run", f"{MAILER}:{name}", "--runs", "3"]
+    done = subprocess.run(command, cwd=tmp_path, env=os.environ | variables, capture_output=True, check=False)
+    assert done.returncode == 0, done
 
 
 @pytest.mark.parametrize("case", ["redis_pool.py", "redis_pool.py:BEHIND_AIOHTTP"])

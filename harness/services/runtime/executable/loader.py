@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from ...program_files import PROGRAM_HEADER, ElfFile, Segment
 from .. import originals
 from ..link import LINK
+from ..linux.memory_files import create_memory_file
 from ..linux.memory_maps import MAP_FIXED, place
 from ..linux.process import PROCESS, Program
 from ..linux.system import STACK_BYTES, USER_ID
@@ -79,7 +80,7 @@ def _lend_code(descriptor: int) -> int:
     """Lend a file to the server, or a copy if its file system forbids running it. In a container, /dev/shm does."""
     if not os.fstatvfs(descriptor).f_flag & os.ST_NOEXEC:
         return PROCESS.lend(descriptor)
-    copy = os.memfd_create("program")
+    copy = create_memory_file("program")
     try:
         originals.write(copy, os.pread(descriptor, originals.fstat(descriptor).st_size, 0))
         return PROCESS.lend(copy)

@@ -10,6 +10,7 @@ from itertools import count
 from typing import Final
 
 from ..linux.dispatch import EXECUTABLE, refuse_feature, system_call
+from ..linux.memory_files import create_memory_file
 from ..linux.memory_maps import MAP_FIXED, MAP_FIXED_NOREPLACE, SHARED_MAPS, map_descriptor, unmap
 from ..linux.process import PROCESS
 from ..linux.record_locks import identify_file
@@ -90,7 +91,7 @@ def _create(key: int, size: int, flags: int) -> int:
         raise os_error(EINVAL)
     if size > MEMORY_BYTES or flags & SHM_HUGETLB:
         raise os_error(ENOMEM)
-    descriptor = os.memfd_create("segment")
+    descriptor = create_memory_file("segment")
     os.ftruncate(descriptor, size)
     number = next(_ids)
     _segments[number] = _Segment(key, flags & PERMISSIONS, size, PROCESS.id, descriptor)

@@ -20,6 +20,7 @@ from ..paths import STREAMS, is_own, is_shared_memory, path_of, real_open
 from ..syncs import JOURNAL, RWF_DSYNC, RWF_SYNC, begin_fsync, syncs_only_data, to_open_flags
 from .descriptors import OpenFile, Pollable, add, lookup, open_output
 from .dispatch import EXECUTABLE, check_flags, refuse_feature, system_call
+from .memory_files import MFD_CLOEXEC, create_memory_file
 from .paths import DEVICES, OWN_DESCRIPTORS, named_descriptor, read_name, real_link_to, require_own, resolve_name
 from .process import PROCESS, Blocked
 from .record_locks import RECORD_LOCKS, unlock_all
@@ -109,7 +110,7 @@ def _open(directory: int, address: int, flags: int, mode: int) -> int:
     if (contents := system_file(name)) is not None:
         if flags & CHANGE_FLAGS:
             require_own("writing to", name)
-        file = DiskFile(os.memfd_create("system"), flags & os.O_CLOEXEC)
+        file = DiskFile(create_memory_file("system"), flags & os.O_CLOEXEC)
         os.pwrite(file.descriptor, contents, 0)
         return add(file)
     if flags & os.O_TMPFILE == os.O_TMPFILE:
@@ -223,8 +224,8 @@ def _advise(number: int) -> None:
 
 @system_call("memfd_create")
 def _create_in_memory(_name: int, flags: int) -> int:
-    check_flags(flags, os.MFD_CLOEXEC)
-    return add(DiskFile(os.memfd_create("server"), os.O_CLOEXEC if flags else 0))
+    check_flags(flags, MFD_CLOEXEC)
+    return add(DiskFile(create_memory_file("server"), os.O_CLOEXEC if flags else 0))
 
 
 @system_call("sendfile", only=EXECUTABLE)

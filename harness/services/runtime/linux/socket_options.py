@@ -19,6 +19,7 @@ from .sockets import TIMEOUT, OpenSocket, lookup_socket
 IP_MTU_DISCOVER: Final = 10
 IP_BIND_ADDRESS_NO_PORT: Final = 24
 IP_MULTICAST_ALL: Final = 49
+TCP_NOTSENT_LOWAT: Final = 25
 TCP_ESTABLISHED: Final = 1
 TCP_SYN_SENT: Final = 2
 TCP_CLOSE: Final = 7
@@ -40,7 +41,7 @@ HINTS: Final = {
     SOL_SOCKET: {names.SO_PRIORITY, names.SO_DONTROUTE, names.SO_OOBINLINE},
     IPPROTO_TCP: {
         *(names.TCP_NODELAY, names.TCP_CORK, names.TCP_QUICKACK, names.TCP_DEFER_ACCEPT, names.TCP_FASTOPEN),
-        *(names.TCP_NOTSENT_LOWAT, names.TCP_SYNCNT, names.TCP_LINGER2),
+        *(TCP_NOTSENT_LOWAT, names.TCP_SYNCNT, names.TCP_LINGER2),
     },
     IPPROTO_IP: {
         *(names.IP_TOS, names.IP_TTL, names.IP_MULTICAST_TTL, names.IP_MULTICAST_IF),
