@@ -150,7 +150,8 @@ def check_caller(stack_pointer: int) -> None:
     """Refuse a trapped `socket` call, unless the library that made it can be simulated."""
     # The function in libc has no frame, so its return address is on top of the stack.
     path = find_library(c_long.from_address(stack_pointer).value)
-    if path == find_library(address_of(ctypes.pythonapi.PyErr_Fetch)):  # ctypes may be built into the interpreter
+    interpreter = find_library(address_of(ctypes.pythonapi.PyErr_Fetch))
+    if path == interpreter or Path(path).name.startswith("libffi"):  # ctypes calls from one of these
         return
     if path in {"", find_library(address_of(LIBC.socket))}:  # as for a DNS query
         refuse("the system call socket() from C code", NETWORK_ADVICE)
