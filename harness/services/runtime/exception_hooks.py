@@ -46,6 +46,13 @@ def _on_log(_: object, level: int) -> None:
         report_handled()
 
 
+def _on_traceback(*arguments: object) -> None:
+    # Since Python 3.13, `sys.excepthook` prints an unhandled exception through `traceback`, with this limit.
+    builtin_limit = getattr(traceback, "BUILTIN_EXCEPTION_LIMIT", object())
+    if not any(argument is builtin_limit for argument in arguments):
+        report_handled()
+
+
 def _watch_tasks() -> None:
     """Inspect a task after each of its steps. asyncio reports its exception only if the task is freed unread."""
     run = asyncio.Handle._run
@@ -66,4 +73,4 @@ def install() -> None:
     _call_before(futures.Future, "set_exception", lambda _, error: keep_ended(error, "in an executor"))
     _call_before(logging.Logger, "isEnabledFor", _on_log)  # it is called even if logging is turned off
     for name in ("print_exception", "format_exception"):
-        _call_before(traceback, name, lambda *_: report_handled())
+        _call_before(traceback, name, _on_traceback)
