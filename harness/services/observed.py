@@ -78,7 +78,10 @@ class ObservedRun:
 
     @property
     def output(self) -> Sequence[PrintedLine]:
-        """The lines of standard output and standard error of all nodes, in order of time, up to now."""
+        """The lines of standard output and standard error of all nodes, in order of time, up to now.
+
+        Text without a newline counts as a line once it is one time scale old.
+        """
         self._count_use(".*", is_matched=bool(self._output))
         return list(self._output)  # later functions must not see changes to it
 

@@ -72,6 +72,9 @@ _failures: Final[dict[int, _Failure]] = {}
 _observer_errors: Final[list[tuple[BaseException, TracebackType | None]]] = []
 """The exceptions that ended a task or a future on the observer, each with its traceback at that time."""
 
+_observer_assertions: Final[list[AssertionError]] = []
+"""The assertions that failed on the observer. Only the caller of a property knows whether they are final."""
+
 
 def _catches_everything(frame: FrameType) -> bool:
     operations = (each.opname for each in dis.get_instructions(frame.f_code))
@@ -80,7 +83,12 @@ def _catches_everything(frame: FrameType) -> bool:
 
 def _keep() -> tuple[()]:
     """Keep the exception that is being raised if it is an assertion, and return no classes to catch."""
-    if isinstance(error := sys.exception(), AssertionError) and find_assertion(error) and LINK.name:
+    error = sys.exception()
+    if not isinstance(error, AssertionError):
+        return ()
+    if LINK.name == OBSERVER:
+        _observer_assertions.append(error)
+    elif LINK.name and find_assertion(error):
         stack = enumerate(walk_stack(sys._getframe(1)), 1)
         depths = [depth for depth, (frame, _) in stack if expects(frame, error)]
         _failures.setdefault(id(error), _Failure(error, max(depths, default=0)))
@@ -96,10 +104,20 @@ def keep_ended(error: BaseException | None, occasion: str) -> None:
 
 
 def pop_ignored_errors() -> list[BaseException]:
-    """Return the exceptions that have ended a task or a future on the observer, and that no caller has raised again."""
+    """Return the observer's exceptions that were left in a task or a future, and its assertions that were swallowed."""
     ignored = [error for error, traceback in _observer_errors if error.__traceback__ is traceback]
+    ignored.extend(error for error in _observer_assertions if _is_swallowed(error))
     _observer_errors.clear()
+    _observer_assertions.clear()
     return ignored
+
+
+def _is_swallowed(error: AssertionError) -> bool:
+    """Return whether the user's code caught an assertion with a handler for all exceptions."""
+    if error.__traceback__ is None:
+        return False
+    frame = error.__traceback__.tb_frame
+    return owner(frame.f_code.co_filename) == "user" and _catches_everything(frame) and not expects(frame, error)
 
 
 def _settle() -> None:

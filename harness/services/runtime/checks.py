@@ -11,7 +11,7 @@ import linecache
 import sys
 import threading
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from functools import cache, partial
 from pathlib import Path
@@ -27,8 +27,9 @@ from .scheduler import SCHEDULER
 
 
 class CheckTracer:
-    """Watches a call of a function, and the user's code that it enters. There, it replaces `all` and `any` meanwhile.
+    """Watches a call of a function, and the user's code that it enters.
 
+    During the call, `all` and `any` are replaced in the modules of that code.
     One tracer serves all calls, because a thread of a pool keeps the trace function with which it started.
 
     Attributes:
@@ -109,8 +110,9 @@ class CheckTracer:
         if not self._is_watched(code.co_filename) or code.co_name == "<module>":  # an import checks nothing
             return None
         self._replace_all_and_any(frame.f_globals)
-        assertions = _map_assertions(code)
-        if assertions or _calls_assertion(code) or (code.co_filename == self._file and _has_raise(code)):
+        failures = _find_failure_classes(frame)
+        assertions = _map_assertions(code, failures)
+        if assertions or _calls_assertion(code) or (failures and _has_raise(code)):
             self.can_fail = True
         if not assertions:
             return None
@@ -140,6 +142,17 @@ def _calls_assertion(code: CodeType) -> bool:
     return any(name == "fail" or name.startswith("assert") for name in code.co_names)
 
 
+def _find_failure_classes(frame: FrameType) -> tuple[str, ...]:
+    """Return the names under which the frame's function uses `AssertionError` or its subclasses."""
+    names = []
+    for name in frame.f_code.co_names:
+        value: Any = frame.f_globals.get(name, frame.f_builtins.get(name))
+        is_class = issubclass(type(value), type)  # `isinstance` would load a lazy proxy
+        if is_class and issubclass(value, AssertionError):
+            names.append(name)
+    return tuple(names)
+
+
 @cache
 def _has_raise(code: CodeType) -> bool:
     return any(each.opname == "RAISE_VARARGS" for each in dis.Bytecode(code))
@@ -155,29 +168,29 @@ def _parse_statements(file: str) -> list[ast.Assert | ast.For | ast.If]:
     return [each for each in ast.walk(tree) if isinstance(each, ast.Assert | ast.For | ast.If)]
 
 
-def _always_fails(statement: ast.stmt) -> bool:
+def _always_fails(statement: ast.stmt, failures: Collection[str]) -> bool:
     """Return whether a statement always refutes, as `assert False`, `raise AssertionError` and `pytest.fail` do."""
     match statement:
         case ast.Assert(test=ast.Constant(value=value)):
             return not value
         case ast.Raise(exc=ast.Call(func=ast.Name(id=name)) | ast.Name(id=name)):
-            return name == AssertionError.__name__
+            return name in failures
         case ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Name(id="pytest"), attr="fail"))):
             return True
     return False
 
 
-def _is_assertion(statement: ast.stmt) -> TypeGuard[ast.Assert | ast.If]:
+def _is_assertion(statement: ast.stmt, failures: Collection[str]) -> TypeGuard[ast.Assert | ast.If]:
     """Return whether the condition of a statement decides if the function fails."""
     if isinstance(statement, ast.If):
-        return any(map(_always_fails, (*statement.body, *statement.orelse)))
+        return any(_always_fails(each, failures) for each in (*statement.body, *statement.orelse))
     return isinstance(statement, ast.Assert) and not isinstance(statement.test, ast.Constant)
 
 
 @cache
-def _map_assertions(code: CodeType) -> dict[int, str]:
+def _map_assertions(code: CodeType, failures: tuple[str, ...]) -> dict[int, str]:
     """Return the name of an assertion for the offset of each instruction of its condition."""
-    tests = [each.test for each in _parse_statements(code.co_filename) if _is_assertion(each)]
+    tests = [each.test for each in _parse_statements(code.co_filename) if _is_assertion(each, failures)]
     names = {}
     for instruction in dis.Bytecode(code):
         position = instruction.positions

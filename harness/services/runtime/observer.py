@@ -76,7 +76,7 @@ class PropertyCaller:
         return ("property_held",)
 
     def _evaluate(self, user: UserProperty, run: ObservedRun) -> object:
-        """Return the result of a function. Raise a violation or a mistake that it left in a task or a future."""
+        """Return the result of a function. Raise a violation or a mistake that it ignored."""
         pop_ignored_errors()  # those of earlier calls
         result = user.function(run)
         if inspect.isawaitable(result):

@@ -4,7 +4,7 @@
 restart. `python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
 """
 
-# ruff: noqa: ASYNC240, T201
+# ruff: noqa: ASYNC240, BLE001, T201
 
 import asyncio
 import json
@@ -263,6 +263,33 @@ def in_unread_future(function, run):
         pool.submit(function, run)
 
 
+def swallows(function, run):
+    try:
+        function(run)
+    except Exception:
+        print("the node is down")
+
+
+def reads_a_future(run):
+    with ThreadPoolExecutor() as pool:
+        pool.submit(names_no_call, run).result()
+
+
+def expects_an_assertion(run):
+    try:
+        names_no_call(run)
+    except AssertionError:
+        return True
+    except Exception:
+        print("the node is down")
+    return False
+
+
+def forgets_to_assert_after_a_query(run):
+    if send(run.servers["n1"], "count", None, None) is None:
+        raise ConnectionError
+
+
 class Failed(Exception):
     """An application's exception that has the name of pytest's."""
 
@@ -323,6 +350,13 @@ VALIDATES = describe(always=forgets_to_assert_after_validating)
 EXPECTED_IN_FUTURE = describe(always=expects_an_assertion_in_a_future)
 UNDEFINED_IN_FUTURE = describe(always=partial(in_unread_future, has_an_undefined_name))
 PYTEST_FAIL_IN_FUTURE = describe(always=partial(in_unread_future, fails_like_a_test))
+SWALLOWED = describe(always=partial(swallows, names_no_call))
+SWALLOWED_FROM_FUTURE = describe(always=partial(swallows, reads_a_future))
+EXPECTED = describe(always=expects_an_assertion)
+ONLY_QUERIES = describe(always=forgets_to_assert_after_a_query)
+SUBCLASS = describe(always=partial(checks_in_another_file, "raises_a_subclass", "call"))
+SUBCLASS_SKIPPED = describe(always=partial(checks_in_another_file, "raises_a_subclass", "send"))
+RAISE_IN_HANDLER = describe(always=partial(checks_in_another_file, "parses", "call"))
 OWN_FAILED = describe(always=raises_failed)
 HALF_LINE = Service(
     lambda _: print_in_two_parts(),
