@@ -69,7 +69,7 @@ def check_properties(service: Service, evidence: Evidence, fields: dict[str, Any
         return Undecided(f"the cluster never became ready: {why_unready}", **fields)
     for note, result in results:
         if result.outcome == "fails":
-            return _judge_failure(service, evidence, note, result, deadline.since_ns, fields)
+            return _verdict_on_failure(service, evidence, note, result, deadline.since_ns, fields)
     for _, result in results:
         if result.outcome == "error":
             reason = f"{result.name} had no result by the recovery deadline: {result.describe()}"
@@ -77,7 +77,7 @@ def check_properties(service: Service, evidence: Evidence, fields: dict[str, Any
     return None
 
 
-def _judge_failure(
+def _verdict_on_failure(
     service: Service, evidence: Evidence, note: Note, result: PropertyResult, heal_ns: int, fields: dict[str, Any]
 ) -> Verdict:
     operations = evidence.history.operations

@@ -53,7 +53,7 @@ class Ranking:
         self._shapes = [compute_shape(each) for each in entries]
         self._counts = Counter(self._shapes)
         self._periods = list(accumulate(int(each.is_injected) for each in entries))
-        self._is_judged = bool(entries) and entries[-1].machine == OBSERVER  # by `always` or `eventually`
+        self._has_properties = bool(entries) and entries[-1].machine == OBSERVER  # `always` or `eventually`
         self._operation_count = sum(each.is_invocation for each in entries)
         self.invocations: dict[int, int] = {}
         self._ends: dict[int, int] = {}
@@ -189,7 +189,7 @@ class Ranking:
             penalty += not WARNING_WORDS.search(entry.text)
             operation = None if self._is_routine(index) else self._during.get(index)
             # A function may tell lines apart by their numbers and their nodes, and so must the reader.
-            likeness = (entry.machine, entry.text) if self._is_judged else shape
+            likeness = (entry.machine, entry.text) if self._has_properties else shape
             yield Candidate(index, (self._periods[index], operation, likeness), penalty)
 
     def _find_startup_output(self) -> set[int]:
@@ -200,7 +200,7 @@ class Ranking:
         has_calls = False
         for index, entry in enumerate(self._entries):
             has_calls |= entry.is_invocation
-            is_started = has_calls and (self._is_judged or entry.time_ns >= STARTUP_NS)
+            is_started = has_calls and (self._has_properties or entry.time_ns >= STARTUP_NS)
             if entry.is_injected or entry.is_crash or is_started:
                 break
             if entry.kind == "output":
@@ -208,23 +208,23 @@ class Ranking:
         return indices
 
     def _find_banners(self) -> set[int]:
-        """Return the indices of the lines before the first traffic, if the run went on until a function judged it.
+        """Return the indices of the lines before the first traffic, if the run ends with the check of a property.
 
         Such a run may have no calls, or faults from its first moment, so neither tells when the start was over.
         """
         entries = self._entries
         ends = (index for index, each in enumerate(entries) if each.is_traffic or each.is_crash or each.is_invocation)
         end = next(ends, None)
-        if end is None or entries[end].time_ns >= STARTUP_NS or not self._is_judged:
+        if end is None or entries[end].time_ns >= STARTUP_NS or not self._has_properties:
             return set()
         return {index for index in range(end) if entries[index].kind == "output"}
 
-    def _find_start_of_judged_test(self) -> int:
-        """Return the index of the first call or fault if a function judged the run, and otherwise 0.
+    def _find_test_start(self) -> int:
+        """Return the index of the first call or fault if the service has properties, and otherwise 0.
 
         Until then, the workers of an application only connect to their database.
         """
-        if not self._is_judged:
+        if not self._has_properties:
             return 0
         return next((index for index, each in enumerate(self._entries) if each.is_invocation or each.is_injected), 0)
 
@@ -304,7 +304,7 @@ class Ranking:
     def _find_traffic(self, indices: Sequence[int]) -> Iterator[Candidate]:
         """Yield the rare ones of these messages, and one loss of routine traffic for each link and cause."""
         lossy_links = set()
-        start = self._find_start_of_judged_test()
+        start = self._find_test_start()
         for index in indices:
             entry = self._entries[index]
             if index < start or OBSERVER in {entry.machine, entry.to}:

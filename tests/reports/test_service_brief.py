@@ -204,21 +204,21 @@ def test_output_is_escaped(crowded):
     assert "\x1b" not in text
 
 
-@pytest.mark.parametrize(("judge", "has_banner"), [("observer", False), ("n1", True)])
-def test_the_banner_is_left_out_of_a_run_that_a_function_judged(judge, has_banner):
+@pytest.mark.parametrize(("last_machine", "has_banner"), [("observer", False), ("n1", True)])
+def test_the_banner_is_left_out_of_a_run_with_properties(last_machine, has_banner):
     account = [
         Entry(time_ns=0, kind="fault", text="fault: loss n1 n2"),
         Entry(time_ns=0, kind="output", machine="n1", text="Redis is starting"),
         Entry(time_ns=1, kind="data", machine="n2", to="n1", text="'GET'"),
         Entry(time_ns=2, kind="output", machine="n2", text="issued invoice 1"),
-        Entry(time_ns=3, kind="operation", machine=judge, text="failed", is_marked=True),
+        Entry(time_ns=3, kind="operation", machine=last_machine, text="failed", is_marked=True),
     ]
     texts = [each.text for each in select_entries(account)]
     assert "issued invoice 1" in texts
     assert ("Redis is starting" in texts) == has_banner
 
 
-def test_a_judged_run_shows_each_line_that_differs_in_a_number_and_no_query():
+def test_a_run_with_properties_shows_each_line_that_differs_in_a_number_and_no_query():
     account = [
         Entry(time_ns=0, kind="operation", machine="c0", text="calls call(1)", is_invocation=True),
         Entry(time_ns=1, kind="output", machine="n2", text="credited 1"),

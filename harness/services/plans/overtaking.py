@@ -1,4 +1,4 @@
-"""A schedule in which calls overtake each other, for a service whose `always` or `eventually` judges its final state.
+"""A schedule in which calls overtake each other, for a service whose `always` or `eventually` checks its final state.
 
 Each round has a key of its own. A node is paused in the middle of a call, another node serves a whole call, and the
 first one then continues with what it has read before. Random faults seldom produce this order. If they do, a later call
