@@ -40,10 +40,9 @@ def _tested_lines(rows: Sequence[ClaimResult]) -> Iterator[str]:
     for system in dict.fromkeys(row.system for row in measured if row.system not in failed):
         best = max((row for row in measured if row.system == system), key=lambda row: row.ok_during_faults or 0)
         label = f"tested for {best.id}" if len(rows) > 1 else "tested"
-        operations = counted(best.ok_during_faults or 0, "operation")
-        line = f"{label}: {counted(best.runs, 'conclusive run')}, in which {operations} succeeded during faults"
-        if not best.operations:  # the service has no clients
-            line = f"{label}: {counted(best.runs, 'conclusive run')}"
+        line = f"{label}: {counted(best.runs, 'conclusive run')}"
+        if best.operations:  # a service may have no clients
+            line += f", in which {counted(best.ok_during_faults or 0, 'operation')} succeeded during faults"
         if best.faults_injected and not best.ok_during_faults:  # a single node serves nothing while it is down
             line += f" ({format_counts(best.faults_injected)})"
         yield line

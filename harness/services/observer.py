@@ -79,6 +79,7 @@ class Observer(ServiceNode):
         self._remaining = deque(enumerate(properties))
         self._names = [each.name for each in properties]
         self._operations: Sequence[Operation] = ()
+        self._encoded_calls = ""
         self._sent_lines = 0
         self._stray_error: tuple[str, str, str] | None = None
         self._last_message: str | None = None
@@ -107,6 +108,7 @@ class Observer(ServiceNode):
         period_ns, self._bound_ns = compute_recovery(phases.quiet_ns - phases.heal_ns, kernel.settings)
         self._scale_ns = max(MS, period_ns // QUIET_SCALES)
         self._operations = kernel.history.build().operations
+        self._encoded_calls = json.dumps([_record(each) for each in self._operations])
         # The work that the last call has caused needs as much time as any other.
         idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
         self._deadline_ns = idle_ns + self._bound_ns
@@ -128,8 +130,8 @@ class Observer(ServiceNode):
         if self.process is None:
             self._sent_lines = 0
             super().on_start(self.out)
-        calls = json.dumps([_record(each) for each in self._operations])
-        self.deliver(("observe", self._remaining[0][0], calls, self.out.kernel.plan.phases.heal_ns / SECOND))
+        faults_ended = self.out.kernel.plan.phases.heal_ns / SECOND
+        self.deliver(("observe", self._remaining[0][0], self._encoded_calls, faults_ended))
 
     def deliver(self, *events: Entry) -> None:
         """Send the new output too, so that a function can wait for a line."""

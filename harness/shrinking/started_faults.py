@@ -11,11 +11,12 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from ..faults.nodes import RESTART, TAKING_DOWN
 from ..plan import Fault, Occurrence
 from .failure import Failure, Span
 from .faults import list_started_faults
 
-OUTAGES: Final = frozenset({"partition", "crash", "crash-loop", "restart", "pause"})
+OUTAGES: Final = frozenset({"partition", "pause", *TAKING_DOWN})
 """The faults whose length matters. Others, such as loss, only accompany what happens meanwhile."""
 
 
@@ -38,7 +39,7 @@ class StartedFault(NamedTuple):
     @property
     def is_crash(self) -> bool:
         """Whether it ends the processes of its nodes once, with or without SIGTERM."""
-        return self.timed.fault in {"crash", "restart"}
+        return self.timed.fault in {"crash", RESTART}
 
     @property
     def is_outage(self) -> bool:

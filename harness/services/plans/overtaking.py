@@ -39,6 +39,7 @@ def has_overtaking(service: Service, plan: Plan, kinds: Collection[str]) -> bool
 def draw_overtaking(service: Service, plan: Plan, rng: SeededRng, timing: ServiceTiming) -> Overtaking:
     """Return the rounds of a plan. They rotate among all pairs of actions."""
     actions = sorted(service.actions)
+    servers = _find_servers(service, plan)
     pairs = rng.shuffled(list(product(actions, repeat=2)))
     call_ns = timing.latency_ns
     at_ns = timing.startup_ns
@@ -46,7 +47,7 @@ def draw_overtaking(service: Service, plan: Plan, rng: SeededRng, timing: Servic
     faults = []
     for number, (slow_action, fast_action) in enumerate(islice(cycle(pairs), ROUNDS_PER_RUN), 1):
         key = f"k{number}"
-        slow_node, fast_node, *_ = rng.shuffled(_find_servers(service, plan))
+        slow_node, fast_node, *_ = rng.shuffled(servers)
         if rng.happens(1, 4):  # some races need a key that exists
             operations.append(PlannedOperation(1, at_ns, rng.choice(actions), key, node=fast_node))
             at_ns += call_ns
