@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ...histories.errors import UsageError
-from ..commands.addresses import LOOPBACK, parse_addresses, ports_by_node
+from ..commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
@@ -107,6 +107,19 @@ class Layout(Placeholders):
             owners=layout.owners,
             here=str(cluster.here),
         )
+
+    def declared_ports(self, node: str) -> list[int]:
+        """Return the ports that `addresses` gives to a node, or none if its program is told its `{port}`."""
+        command = self.commands[node]
+        texts = [*command.words, *command.environment.values(), *self._cluster.files_of(self.servers[node]).values()]
+        if self._cluster.port is not None or any(str(self.port(node)) in text for text in texts):
+            return []
+        owners = parse_addresses(self._addresses, self.servers)
+        return sorted({port for (_, port), owner in owners.items() if owner == node})
+
+    def is_awaited_port(self, node: str, port: int) -> bool:
+        """Return whether a node counts as started once it listens on this port."""
+        return port == self.port(node) or any(each in {port, ALL_PORTS} for each in self.declared_ports(node))
 
     def host(self, node: str, /) -> str:
         return LOOPBACK if self._shares_localhost else address_of(node)

@@ -33,6 +33,25 @@ def ask(call, server):
 
 SERVICE = Service.from_command("python server.py {{node}} {{port}} {{n1.host}}", ask, port=5000, nodes=2, {options})
 """
+FIXED_PORT_SERVER = """
+import itertools, socket, sys, time
+
+time.sleep(0.5)
+listener = socket.create_server(("", int(sys.argv[1])))
+for number in itertools.count(1):
+    with listener.accept()[0] as connection:
+        connection.sendall(str(number).encode())
+"""
+FIXED_PORT_DESCRIPTION = """
+import socket
+from upheld import Service
+
+def ask(_):
+    with socket.create_connection(("{host}", 6000)) as connection:
+        return int(connection.recv(10))
+
+SERVICE = Service.from_command("python server.py {port}", ask, nodes=1, addresses={{"{address}": "n1"}}, setup=ask)
+"""
 BAD_OPTION = "if node == 'n2': print('unknown option'); sys.exit(2)"
 DIAL_FIRST = "if node == 'n2' and socket.socket().connect_ex((first_host, 5000)): sys.exit(1)"
 WITH_READY = "ready=lambda server: True"
@@ -125,6 +144,31 @@ def test_the_actions_that_never_succeed_are_listed(start):
 def test_a_node_may_exit_for_a_while(start, runs, prelude):
     assert start(prelude, f"{WITH_READY}, time_scale=1") is None
     assert any(note.time > 5 * SECOND for note in runs[-1].evidence.trace.of_kind("crash"))
+
+
+@pytest.mark.parametrize(
+    ("port", "address", "problem"),
+    [
+        ("6000", "db:6000", ""),
+        ("6000", "localhost:6000", ""),
+        ("6000", "db", ""),
+        ("6001", "db:6000", "nothing listens on what `addresses` gives to n1"),
+        ("6000 {port}", "db:6000", "nothing listens on the {port} of n1"),
+    ],
+)
+def test_setup_waits_for_the_declared_address_of_a_node_that_is_not_told_its_port(tmp_path, port, address, problem):
+    (tmp_path / "server.py").write_text(FIXED_PORT_SERVER)
+    description = FIXED_PORT_DESCRIPTION.format(port=port, address=address, host=address.partition(":")[0])
+    (tmp_path / "fixed.py").write_text(description)
+
+    def read():
+        with SimulatedCluster(str(tmp_path / "fixed.py")) as cluster:
+            return cluster.call("get", "x", at="n1")
+
+    if problem:
+        assert problem in error_of(lambda *_: read(), "", "")
+    else:
+        assert read() == 2  # `setup` was the first to connect
 
 
 def test_a_setup_that_waits_in_vain_names_the_node(start):
