@@ -53,6 +53,18 @@ class PrintedLine(NamedTuple):
         """Search the text. As a tuple, the line would contain no word, so `"ERROR" not in line` would always hold."""
         return part in self.text
 
+    def __eq__(self, other: object) -> bool:
+        """Refuse a string. No line would equal it, so `"ERROR" not in run.output` would always hold."""
+        if isinstance(other, str):
+            raise TypeError("a printed line is not a string; compare its `text`, or use `run.printed`")
+        return tuple.__eq__(self, other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return tuple.__hash__(self)
+
 
 class ObservedRun:
     """The argument of a service's `always` and `eventually`. No crash or partition removes anything from it.

@@ -187,6 +187,16 @@ def _is_assertion(statement: ast.stmt, failures: Collection[str]) -> TypeGuard[a
     return isinstance(statement, ast.Assert) and not isinstance(statement.test, ast.Constant)
 
 
+def _explain_always_true(test: ast.expr) -> str:
+    """Return why a condition is true whatever its values are, and what to write instead, or "" if it may be false."""
+    match test:
+        case ast.GeneratorExp():
+            return "a generator is always true; use all()"
+        case ast.Tuple(elts=items) | ast.List(elts=items) if any(not isinstance(each, ast.Starred) for each in items):
+            return f"this {type(test).__name__.lower()} is always true; remove the brackets around it"
+    return ""
+
+
 @cache
 def _map_assertions(code: CodeType, failures: tuple[str, ...]) -> dict[int, str]:
     """Return the name of an assertion for the offset of each instruction of its condition."""
@@ -198,8 +208,8 @@ def _map_assertions(code: CodeType, failures: tuple[str, ...]) -> dict[int, str]
         for test in tests:
             if (test.lineno, test.col_offset) <= start < (test.end_lineno or 0, test.end_col_offset or 0):
                 location = f"{Path(code.co_filename).name}:{test.lineno}"
-                if isinstance(test, ast.GeneratorExp):
-                    LINK.end("refused", f"{location}: a generator is always true; use all()")
+                if problem := _explain_always_true(test):
+                    LINK.end("refused", f"{location}: {problem}")
                 names[instruction.offset] = f"the assertion at {location}"
     return names
 

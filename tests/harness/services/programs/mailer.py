@@ -214,6 +214,10 @@ def asserts_a_generator(run):
     assert (call.ok for call in run.calls)
 
 
+def asserts_a_list(run):
+    assert [not run.calls, "a message"]
+
+
 def fails_like_a_test(run):
     import pytest
 
@@ -358,6 +362,10 @@ SUBCLASS = describe(always=partial(checks_in_another_file, "raises_a_subclass", 
 SUBCLASS_SKIPPED = describe(always=partial(checks_in_another_file, "raises_a_subclass", "send"))
 RAISE_IN_HANDLER = describe(always=partial(checks_in_another_file, "parses", "call"))
 OWN_FAILED = describe(always=raises_failed)
+LITERAL = describe(always=asserts_a_list)
+STRING_IN_OUTPUT = describe(always=lambda run: "posted 1" not in run.output)
+STRING_UNEQUAL = describe(always=lambda run: all(line != "posted 1" for line in run.output))
+LINE_IN_OUTPUT = describe(always=lambda run: run.output[-1] in set(run.output) and run.output[-1] in run.output)
 HALF_LINE = Service(
     lambda _: print_in_two_parts(),
     nodes=1,
