@@ -201,16 +201,17 @@ def _explain_always_true(test: ast.expr) -> str:
 def _map_assertions(code: CodeType, failures: tuple[str, ...]) -> dict[int, str]:
     """Return the name of an assertion for the offset of each instruction of its condition."""
     tests = [each.test for each in _parse_statements(code.co_filename) if _is_assertion(each, failures)]
+    lines = {line for _, _, line in code.co_lines()}  # a constant condition has a line, but no instruction
+    for test in tests:
+        if test.lineno in lines and (problem := _explain_always_true(test)):
+            LINK.end("refused", f"{Path(code.co_filename).name}:{test.lineno}: {problem}")
     names = {}
     for instruction in dis.Bytecode(code):
         position = instruction.positions
         start = (position.lineno or 0, position.col_offset or 0) if position else (0, 0)
         for test in tests:
             if (test.lineno, test.col_offset) <= start < (test.end_lineno or 0, test.end_col_offset or 0):
-                location = f"{Path(code.co_filename).name}:{test.lineno}"
-                if problem := _explain_always_true(test):
-                    LINK.end("refused", f"{location}: {problem}")
-                names[instruction.offset] = f"the assertion at {location}"
+                names[instruction.offset] = f"the assertion at {Path(code.co_filename).name}:{test.lineno}"
     return names
 
 

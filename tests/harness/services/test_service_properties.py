@@ -17,6 +17,16 @@ pytestmark = pytest.mark.linux("runs simulated services")
 
 FILE = Path(__file__).resolve().parent / "programs" / "mailer.py"
 LOST_LINE = 1 + FILE.read_text().partition("# lost")[0].count("\n")
+ASSERTS_A_TUPLE = """
+import time
+from upheld import Service
+
+def check(run):
+    assert run.faults_ended > 0
+    assert ({condition}, "a message")
+
+SERVICE = Service(lambda _: time.sleep(1000), nodes=1, faults="pause", always=check)
+"""
 
 
 @pytest.fixture
@@ -208,6 +218,16 @@ def test_verdicts(run, name, status, text):
     assert result.status == status, result.out + result.err
     assert text in words(result.out + result.err)
     assert "Traceback" not in result.err
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore::SyntaxWarning")
+@pytest.mark.parametrize("condition", ["not run.calls", "False"])
+def test_a_tuple_of_a_condition_and_a_message_is_refused(upheld, condition):
+    Path(f"tuple_{len(condition)}.py").write_text(ASSERTS_A_TUPLE.format(condition=condition))
+    result = upheld("run", f"tuple_{len(condition)}.py", "--executor", "inline", "--runs", "1")
+    assert result.status == 2
+    assert ".py:7: this tuple is always true" in words(result.err)
 
 
 @pytest.mark.slow
