@@ -5,15 +5,17 @@ As in `upheld live`, the nodes seem to share localhost, unless they all have the
 
 from __future__ import annotations
 
+import re
 import shlex
+from collections import defaultdict
 from collections.abc import Sequence
-from functools import partial
+from functools import cached_property, partial
 from itertools import count, dropwhile
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from ...histories.errors import UsageError
-from ..commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
+from ..commands.addresses import LOOPBACK, parse_addresses, ports_by_node
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
@@ -108,18 +110,17 @@ class Layout(Placeholders):
             here=str(cluster.here),
         )
 
-    def declared_ports(self, node: str) -> list[int]:
-        """Return the ports that `addresses` gives to a node, or none if its program is told its `{port}`."""
-        command = self.commands[node]
-        texts = [*command.words, *command.environment.values(), *self._cluster.files_of(self.servers[node]).values()]
-        if self._cluster.port is not None or any(str(self.port(node)) in text for text in texts):
-            return []
-        owners = parse_addresses(self._addresses, self.servers)
-        return sorted({port for (_, port), owner in owners.items() if owner == node})
+    @cached_property
+    def awaited_ports(self) -> dict[str, set[int]]:
+        """The ports that each node must open before the cluster is formed. `ALL_PORTS` stands for any one port.
 
-    def is_awaited_port(self, node: str, port: int) -> bool:
-        """Return whether a node counts as started once it listens on this port."""
-        return port == self.port(node) or any(each in {port, ALL_PORTS} for each in self.declared_ports(node))
+        A node's `{port}` is enough. If its program cannot know that number, they are the ports of its `addresses`.
+        """
+        declared: defaultdict[str, set[int]] = defaultdict(set)
+        for (_, port), node in parse_addresses(self._addresses, self.servers).items():
+            if not self._knows_port(node):
+                declared[node].add(port)
+        return {node: declared[node] or {self.port(node)} for node in self.servers}
 
     def host(self, node: str, /) -> str:
         return LOOPBACK if self._shares_localhost else address_of(node)
@@ -137,6 +138,11 @@ class Layout(Placeholders):
 
     def folder(self, node: str, /) -> str:
         return str(self._root / node / node)
+
+    def _knows_port(self, node: str) -> bool:
+        command = self.commands[node]
+        texts = [*command.words, *command.environment.values(), *self._cluster.files_of(self.servers[node]).values()]
+        return self._cluster.port is not None or str(self.port(node)) in re.findall(r"\d+", " ".join(texts))
 
     def _assign(self, node: str, label: str, port: int) -> None:
         self._ports[node, label] = port

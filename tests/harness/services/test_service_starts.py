@@ -36,10 +36,12 @@ SERVICE = Service.from_command("python server.py {{node}} {{port}} {{n1.host}}",
 FIXED_PORT_SERVER = """
 import itertools, socket, sys, time
 
-time.sleep(0.5)
-listener = socket.create_server(("", int(sys.argv[1])))
+listeners = []
+for port in sys.argv[1].split(","):
+    time.sleep(0.5)
+    listeners.append(socket.create_server(("", int(port))))
 for number in itertools.count(1):
-    with listener.accept()[0] as connection:
+    with listeners[-1].accept()[0] as connection:
         connection.sendall(str(number).encode())
 """
 FIXED_PORT_DESCRIPTION = """
@@ -50,7 +52,7 @@ def ask(_):
     with socket.create_connection(("{host}", 6000)) as connection:
         return int(connection.recv(10))
 
-SERVICE = Service.from_command("python server.py {port}", ask, nodes=1, addresses={{"{address}": "n1"}}, setup=ask)
+SERVICE = Service.from_command("python server.py {arguments}", ask, nodes=1, addresses={owners}, setup=ask)
 """
 BAD_OPTION = "if node == 'n2': print('unknown option'); sys.exit(2)"
 DIAL_FIRST = "if node == 'n2' and socket.socket().connect_ex((first_host, 5000)): sys.exit(1)"
@@ -147,18 +149,21 @@ def test_a_node_may_exit_for_a_while(start, runs, prelude):
 
 
 @pytest.mark.parametrize(
-    ("port", "address", "problem"),
+    ("arguments", "addresses", "problem"),
     [
-        ("6000", "db:6000", ""),
-        ("6000", "localhost:6000", ""),
-        ("6000", "db", ""),
-        ("6001", "db:6000", "nothing listens on what `addresses` gives to n1"),
-        ("6000 {port}", "db:6000", "nothing listens on the {port} of n1"),
+        ("6000", ["db:6000"], ""),
+        ("6000", ["localhost:6000"], ""),
+        ("6000", ["db"], ""),
+        ("6000 --size=1200010", ["db:6000"], ""),
+        ("9100,6000", ["db:6000", "db:9100"], ""),
+        ("6001", ["db:6000"], "n1 must listen on 6000, which `addresses` gives to it"),
+        ("6000 {port}", ["db:6000"], "nothing listens on the {port} of n1"),
     ],
 )
-def test_setup_waits_for_the_declared_address_of_a_node_that_is_not_told_its_port(tmp_path, port, address, problem):
+def test_setup_waits_for_the_addresses_of_a_node_without_a_port(tmp_path, arguments, addresses, problem):
+    host = addresses[0].partition(":")[0]
+    description = FIXED_PORT_DESCRIPTION.format(arguments=arguments, owners=dict.fromkeys(addresses, "n1"), host=host)
     (tmp_path / "server.py").write_text(FIXED_PORT_SERVER)
-    description = FIXED_PORT_DESCRIPTION.format(port=port, address=address, host=address.partition(":")[0])
     (tmp_path / "fixed.py").write_text(description)
 
     def read():
