@@ -27,7 +27,7 @@ PR_SET_CHILD_SUBREAPER = 36
 RATIO_MAX = 1.1
 
 CHECKOUT = Path(__file__).resolve().parents[1]
-INPUTS = ("tests/races/bounded_caches.py", "benchmarks/lib/synced_kv.py", "examples/servers/kv.py")
+INPUTS = ("tests/external/races/bounded_caches.py", "benchmarks/lib/synced_kv.py", "examples/servers/kv.py")
 CASES = {
     "stress": "stress bounded_caches.py:locked_map",
     "stress-kv": "stress bounded_caches.py:locked_map --model kv",

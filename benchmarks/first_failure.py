@@ -5,7 +5,7 @@
 OTHER is the `upheld` command of another install, or a commit, which is then installed in a temporary folder.
 
 The subjects are the planted bugs of the lab Raft in `lib/lab_raft`, under `conform raft -x`, and two services of
-`tests/services/cases`, under `run`. Each command has one worker, seed 0 and an empty store. A lab is built beforehand.
+`tests/external/services/cases`, under `run`. Each command has one worker, seed 0 and an empty store. A lab is built beforehand.
 
 announced   The CPU seconds of all processes when standard error first names a run in the store.
 end         The CPU seconds of all processes when the command ends.
@@ -39,7 +39,7 @@ sys.path += [str(BENCHMARKS), str(BENCHMARKS / "lib")]
 import install  # noqa: E402
 from lab_raft import BUGS, write_lab  # noqa: E402
 
-CASES = BENCHMARKS.parent / "tests/services/cases"
+CASES = BENCHMARKS.parent / "tests/external/services/cases"
 SERVICES = ("ledger.py:BLIND_RETRY", "leased_cache.py:WALL_CLOCK")
 STORE = "measured-runs"
 POLL_S = 0.5

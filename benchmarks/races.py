@@ -1,4 +1,4 @@
-"""Compare the time to the first failure of `stress` and frontrun on the published bugs of `tests/races`.
+"""Compare the time to the first failure of `stress` and frontrun on the published bugs of `tests/external/races`.
 
     python benchmarks/races.py [--seeds 5] [--limit 20] [--verbose] [PACKAGE...]
     python benchmarks/races.py --jobs-ratio [--seeds 5] [--runs 20000]
@@ -30,13 +30,13 @@ from timeit import timeit
 
 from upheld import stress
 
-sys.path.append(str(Path(__file__).parents[1] / "tests/races"))
+sys.path.append(str(Path(__file__).parents[1] / "tests/external/races"))
 
 from bugs import BUGS, CASES, Bug, TestResult, install, run_test
 
 FRONTRUN_VERSION = "0.7.0"
 FRONTRUN_CASES = Path(__file__).parent / "frontrun_cases"
-CACHES = Path(__file__).parents[1] / "tests/races/bounded_caches.py"
+CACHES = Path(__file__).parents[1] / "tests/external/races/bounded_caches.py"
 
 THREAD_STRATEGIES = {
     "dpor": "reproduce_on_failure=0",

@@ -39,7 +39,7 @@ SMALL_SERVICE = CHECKOUT / "benchmarks/lib/synced_kv.py"
 SMALL_SERVER = CHECKOUT / "examples/servers/kv.py"
 REDIS_SERVICE = CHECKOUT / "examples/executables/redis_service.py"
 SHOP_SERVICE = CHECKOUT / "examples/postgres/shop_service.py"
-SHARDED_SERVICE = CHECKOUT / "tests/services/cases/aiohttp_shards.py"
+SHARDED_SERVICE = CHECKOUT / "tests/external/services/cases/aiohttp_shards.py"
 
 
 def application() -> web.Application:

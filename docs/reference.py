@@ -76,7 +76,7 @@ JSON_MODULES: Final = {
 
 JSON_START: Final = "With `--json`"
 
-PUBLIC_NAMES: Final = Path(__file__).resolve().parents[1] / "tests" / "promises" / "public.toml"
+PUBLIC_NAMES: Final = Path(__file__).resolve().parents[1] / "tests" / "stored" / "public.toml"
 """The list of public names. The Python API reference shows its table `documented`."""
 
 WIDE: Final = "---\nhide: [toc]\n---\n\n"

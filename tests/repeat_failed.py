@@ -21,7 +21,7 @@ import pytest
 REPEATS_MAX = 20
 """If more tests fail, that is not by chance, and none is repeated."""
 
-DETERMINISM_NAMES = re.compile(r"determinis|digest|replay|^tests/promises/")
+DETERMINISM_NAMES = re.compile(r"determinis|digest|replay|^tests/stored/")
 """A test whose path or name matches is a test of determinism. The others have the marker `determinism`."""
 
 REAL_SERVER_TESTS = "tests/harness/test_servers"

@@ -79,7 +79,7 @@ def test_dies():
     assert result.returncode == 1
     assert set(result.stdout.splitlines()[-5:]) == {
         FLAKY,
-        "FAILED, and not repeated because it tests determinism: tests/promises/test_saved.py::test_run",
+        "FAILED, and not repeated because it tests determinism: tests/stored/test_saved.py::test_run",
         "FAILED, and not repeated because it tests determinism: tests/test_it.py::test_marked",
         "FAILED, and not repeated because it tests determinism: tests/test_it.py::test_replays",
         "FAILED, and not repeated because its worker died: tests/test_it.py::test_dies",

@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        # The saved runs of services in tests/promises replay exactly only on the release that recorded them.
+        # The saved runs of services in tests/stored replay exactly only on the release that recorded them.
         python: ["3.11.7", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
@@ -83,7 +83,7 @@ jobs:
       - run: python -m pip install .
       - run: upheld --version
       - run: upheld verify
-      - run: pytest -m "" tests/harness/test_stress.py -k without_the_gil
+      - run: pytest -m "" tests/harness/threads/test_stress.py -k without_the_gil
         if: runner.os == 'Linux'
 
   sdist:

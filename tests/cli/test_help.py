@@ -17,7 +17,7 @@ from upheld.cli.epilogs import EXAMPLES
 from upheld.cli.option_sections import EVERYDAY, long_name
 from upheld.platforms.links import write_link
 
-PROMISES = Path(__file__).resolve().parents[1] / "promises"
+STORED = Path(__file__).resolve().parents[1] / "stored"
 VERDICTS = {0, 1, 3}
 COMMANDS = list(app.commands)
 
@@ -49,18 +49,18 @@ LINES = [
 @pytest.fixture
 def mine(upheld: Callable[..., Any]) -> None:
     """What somebody has who tries the examples: histories, a system, and a run."""
-    shutil.copytree(PROMISES / "kept" / "store", "runs", symlinks=True)
-    shutil.copy(PROMISES / "programs" / "lamp.py", "my_system.py")
-    shutil.copy(PROMISES.parents[1] / "examples" / "servers" / "kv.py", "kv.py")
-    shutil.copy(PROMISES.parents[1] / "examples" / "suites" / "raft.py", "my_raft.py")
-    shutil.copy(PROMISES.parents[1] / "examples" / "suites" / "crdts.py", "adapters.py")
+    shutil.copytree(STORED / "kept" / "store", "runs", symlinks=True)
+    shutil.copy(STORED / "programs" / "lamp.py", "my_system.py")
+    shutil.copy(STORED.parents[1] / "examples" / "servers" / "kv.py", "kv.py")
+    shutil.copy(STORED.parents[1] / "examples" / "suites" / "raft.py", "my_raft.py")
+    shutil.copy(STORED.parents[1] / "examples" / "suites" / "crdts.py", "adapters.py")
     for name, page, title in (
         ("my_protocol.py", "model-checking.md", "lock.py"),
         ("my_map.py", "trace-validation.md", "elections.py"),
         ("node.jsonl", "trace-validation.md", "nodes.jsonl"),
         *((name, "model-based-testing.md", name) for name in ("bank.py", "driver.py", "serve.py")),
     ):
-        text = (PROMISES.parents[1] / "docs" / page).read_text()
+        text = (STORED.parents[1] / "docs" / page).read_text()
         Path(name).write_text(text.partition(f'title="{title}"\n')[2].partition("```")[0])
     write_link(Path("runs/latest"), Path("runs/raft-kv/reference+log-not-persisted-raft.durable-0"))
     Path("store").mkdir()

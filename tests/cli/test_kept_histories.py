@@ -17,7 +17,7 @@ from upheld.platforms import shell
 from upheld.specs.objects.registry import MODELS
 
 CELL = Path(__file__).resolve().parents[2] / "examples" / "cell.py"
-DOCUMENTED = CELL.parents[1] / "tests" / "promises" / "programs" / "documented"
+DOCUMENTED = CELL.parents[1] / "tests" / "stored" / "programs" / "documented"
 KEEP = ("--histories", "kept")
 EVERY_SEED = ("--keep-going", "--no-shrink")
 FORGETFUL = ("run", CELL, "--variant", "as-written", "--runs", 4, *EVERY_SEED)

@@ -19,7 +19,7 @@ from upheld.harness.servers.world import ClusterConfig, _encode_config
 
 Upheld = Callable[..., Any]
 ROOT = Path(__file__).parents[2]
-KEPT = ROOT / "tests" / "promises" / "kept"
+KEPT = ROOT / "tests" / "stored" / "kept"
 TALLY = """
 class Tally:
     count = 0

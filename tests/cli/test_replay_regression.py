@@ -34,7 +34,7 @@ from upheld.testing.regression import check_plan
 from upheld.testing.saved_failures import ReplayAll, SavedFailures
 
 Upheld = Callable[..., Any]
-PROGRAMS = Path(__file__).parents[1] / "promises" / "programs"
+PROGRAMS = Path(__file__).parents[1] / "stored" / "programs"
 
 SYSTEM = """
 from upheld import *

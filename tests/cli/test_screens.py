@@ -20,7 +20,7 @@ import pytest
 
 from upheld import cli
 
-LAMP = Path(__file__).resolve().parents[1] / "promises" / "programs" / "lamp.py"
+LAMP = Path(__file__).resolve().parents[1] / "stored" / "programs" / "lamp.py"
 WIDTHS = (80, 160)
 LINES_MAX = 40
 NUMBERED = re.compile(r"-[0-9a-f]{8,}\b")

@@ -14,7 +14,7 @@ from upheld.harness.plan import read_plan
 from upheld.harness.world import SavedRun
 
 SUBJECTS = Path(__file__).parent / "subjects" / "subjects_of_commands.py"
-SAVED = Path(__file__).parents[1] / "promises" / "kept" / "saved"
+SAVED = Path(__file__).parents[1] / "stored" / "kept" / "saved"
 
 
 def suggested(text):

@@ -1,4 +1,4 @@
-"""`upheld sql` and its client on SQLite. `tests/live/test_sql.py` tests the other databases."""
+"""`upheld sql` and its client on SQLite. `tests/external/live/test_sql.py` tests the other databases."""
 
 import json
 import re

@@ -13,7 +13,7 @@ from upheld import UsageError, stress
 from upheld.harness.threads.reporting.rows import Row, fold_loops
 from upheld.usercode.loading import load_object
 
-PROMISES = Path(__file__).parents[1] / "promises"
+STORED = Path(__file__).parents[1] / "stored"
 THREADS = """
 import threading
 
@@ -136,8 +136,8 @@ def test_a_regression_test_fails_until_the_race_is_fixed(code, edit, fix, model,
 
 @pytest.mark.long
 def test_a_plan_of_an_earlier_release_becomes_a_test(upheld):
-    shutil.copytree(PROMISES / "kept/store/stress", "runs/stress", copy_function=shutil.copy)
-    shutil.copytree(PROMISES / "programs/shop", "shop", copy_function=shutil.copy)
+    shutil.copytree(STORED / "kept/store/stress", "runs/stress", copy_function=shutil.copy)
+    shutil.copytree(STORED / "programs/shop", "shop", copy_function=shutil.copy)
     source = upheld("replay", "Hits-01571317", "shop/hits.py:Hits", "--as-test").out
     with pytest.raises(AssertionError, match="refuted"):
         run_test(source)

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.usefixtures("upheld")  # for its temporary working dire
 
 def save(name, verdicts, system="txn-si", module=""):
     """Save a run. Verdicts in a mapping are saved as earlier releases did, without `is_sometimes`."""
-    plan = json.loads(next((ROOT / "tests/promises/kept/saved/lamp").glob("reference+dark*/plan.json")).read_text())
+    plan = json.loads(next((ROOT / "tests/stored/kept/saved/lamp").glob("reference+dark*/plan.json")).read_text())
     files = {"plan.json": json.dumps(plan | {"system": system, "module": module}).encode()}
     history = parse("0 invoke read\n0 ok read 5")
     return STORE.write(system, name, files, world="simulator", history=history, verdicts=verdicts)

@@ -13,7 +13,7 @@ from upheld.conformance import CounterAdapter, CrdtAdapter
 from upheld.usercode.loading import load_object
 
 METHODS = "create value add remove write put insert delete run_transaction merge apply version export save load"
-PROMISES = (
+STORED = (
     "delivery duplicates transports restarts fresh_ids sparse_ids repeats grow_only policy multi_value no_interleaving"
     " index_unit characters"
 )
@@ -85,7 +85,7 @@ def describe(adapter):
         "protocol": 1,
         "methods": [*methods, "save", "load"],
         "mutants": [mutant.__name__ for mutant in adapter.mutants],
-        **{name: getattr(adapter, name) for name in PROMISES.split() if hasattr(adapter, name)},
+        **{name: getattr(adapter, name) for name in STORED.split() if hasattr(adapter, name)},
     }
 
 

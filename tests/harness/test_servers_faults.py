@@ -1,4 +1,4 @@
-"""Each fault has its effect on a real server. Those that need more than Linux are in `tests/live`."""
+"""Each fault has its effect on a real server. Those that need more than Linux are in `tests/external/live`."""
 
 import os
 import socket

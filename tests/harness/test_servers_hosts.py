@@ -1,4 +1,4 @@
-"""Nodes on other hosts, with `env` in place of ssh. `tests/live/test_ssh.py` uses real hosts and cuts their links."""
+"""Nodes on other hosts, with `env` in place of ssh. `tests/external/live/test_ssh.py` uses real hosts and cuts their links."""
 
 import os
 import shlex

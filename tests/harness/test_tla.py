@@ -1,4 +1,4 @@
-"""What running TLC needs that can be tested without it. `tests/mbt/test_tla_files.py` has the rest."""
+"""What running TLC needs that can be tested without it. `tests/external/mbt/test_tla_files.py` has the rest."""
 
 from __future__ import annotations
 

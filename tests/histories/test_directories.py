@@ -10,7 +10,7 @@ import pytest
 
 from upheld.histories.loading.directories import find_histories
 
-KEPT = Path(__file__).parents[1] / "promises" / "kept"
+KEPT = Path(__file__).parents[1] / "stored" / "kept"
 LOG = b"0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n"
 
 

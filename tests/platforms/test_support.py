@@ -17,7 +17,7 @@ from upheld import UsageError, cluster
 from upheld.harness import platform_support
 
 ROOT = Path(__file__).parents[2]
-PROMISES = ROOT / "tests" / "promises"
+STORED = ROOT / "tests" / "stored"
 SERVICE_RUN = "file-store-service/reference-file-store-service.linearizable-0"
 MAELSTROM_RUN = "maelstrom/unique-ids-0-4cd9e4f8"
 
@@ -45,11 +45,11 @@ def pretend(monkeypatch):
     ],
 )
 def test_a_command_is_refused_in_one_sentence(platform, command, message, pretend, upheld, tmp_path):
-    shutil.copytree(PROMISES / "programs" / "documented", tmp_path / "documented")
+    shutil.copytree(STORED / "programs" / "documented", tmp_path / "documented")
     (tmp_path / "main.go").write_text("package main")
     name, *arguments = command.split()
     pretend(platform)
-    result = upheld(name, *([PROMISES / "kept" / "saved" / arguments[0]] if name == "replay" else arguments))
+    result = upheld(name, *([STORED / "kept" / "saved" / arguments[0]] if name == "replay" else arguments))
     assert (result.status, result.out) == (2, "")
     assert re.fullmatch(f"upheld: {message}; run upheld in [^.]+", " ".join(result.err.split()))
     assert not (tmp_path / "runs").exists()

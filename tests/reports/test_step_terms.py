@@ -15,7 +15,7 @@ from upheld.reports.step_listing import listing_rows
 from upheld.reports.step_terms import reword_steps
 from upheld.reports.step_text import format_change
 
-KEPT = Path(__file__).parents[1] / "promises" / "kept" / "f4be5e64"
+KEPT = Path(__file__).parents[1] / "stored" / "kept" / "f4be5e64"
 
 
 def test_waits_are_numbered_only_if_they_overlap() -> None:

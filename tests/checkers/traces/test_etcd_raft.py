@@ -1,4 +1,4 @@
-"""Traces of etcd's Raft library: a short one written by hand, and those that tests/etcd_raft/recorder made."""
+"""Traces of etcd's Raft library: a short one written by hand, and those that tests/external/etcd-raft/recorder made."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from upheld.specs.maps.etcd_raft import MAP
 from upheld.specs.protocols import rules_of
 from upheld.specs.protocols.raft_members import RaftMembers
 
-RECORDER = Path(__file__).parents[2] / "etcd_raft"
+RECORDER = Path(__file__).parents[2] / "external" / "etcd-raft"
 RECORDED = ("pre-vote", "snapshot", "async")
 choose_changes = runpy.run_path(str(RECORDER / "changes.py"))["choose_changes"]
 

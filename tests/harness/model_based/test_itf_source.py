@@ -1,4 +1,4 @@
-"""ITF traces as sources. Quint wrote files/values.itf.json from tests/mbt/specs/values.qnt."""
+"""ITF traces as sources. Quint wrote files/values.itf.json from tests/external/mbt/specs/values.qnt."""
 
 from __future__ import annotations
 

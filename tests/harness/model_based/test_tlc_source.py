@@ -1,4 +1,4 @@
-"""TLC's state graphs as sources. The files are dumps of tests/mbt/specs/Values.tla.
+"""TLC's state graphs as sources. The files are dumps of tests/external/mbt/specs/Values.tla.
 
 TLC 2.15 ran with `-dump dot,actionlabels,colorize`, and TLC of 2026 with `-difftrace -dump dot,actionlabels,constrained`.
 """

@@ -1,4 +1,4 @@
-"""C code uses the simulated sockets. `tests/services/test_driver_services.py` tests real drivers."""
+"""C code uses the simulated sockets. `tests/external/services/test_driver_services.py` tests real drivers."""
 
 import platform
 
