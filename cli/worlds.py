@@ -71,7 +71,7 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
     )
     output.print_error(
         f"{path}: the replay differs from the saved run: digest {result.digest}, expected {result.expected}. "
-        f"The code has not changed; {SERVICE_ADVICE if result.run.plan.python else advice}."
+        f"The code has not changed; {SERVICE_ADVICE if result.run.is_service else advice}."
     )
     return Status.USAGE_ERROR
 

@@ -47,6 +47,7 @@ STEPS_FILE: Final = "steps.json"
 VERDICTS_FILE: Final = "verdicts.json"
 LIMITS_FILE: Final = "limits.json"
 ENTRY_POINT_GROUP: Final = "upheld.worlds"
+SERVICES_WORLD: Final = "services"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -366,6 +367,11 @@ class SavedRun:
         return self.folder / HISTORY_FILE
 
     @property
+    def is_service(self) -> bool:
+        """The `is_service` of the variant that ran."""
+        return self.world == SERVICES_WORLD
+
+    @property
     def was_killed(self) -> bool:
         """Whether the run was killed, so that it has only a plan and the limits that it exceeded."""
         return (self.folder / LIMITS_FILE).is_file()
@@ -432,7 +438,7 @@ def _infer_plan(path: Path) -> SavedPlan:
     if bytes(fields.get("program", b"null")) != b"null":
         return SavedPlan(path, "maelstrom")
     if bytes(fields.get("python", b"null")) != b"null":
-        return SavedPlan(path, "services")
+        return SavedPlan(path, SERVICES_WORLD)
     return SavedPlan(path, "exhaustive" if "schedule" in fields else "simulator")
 
 

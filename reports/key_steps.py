@@ -143,9 +143,9 @@ def explain_missing_steps(run: ReportInput, command: str) -> str:
         return run.steps.limitation
     if run.plan is None or run.is_live or run.plan.program:
         return ""
-    if run.plan.python and any(note.is_transport for note in run.trace):
+    if run.is_service and any(note.is_transport for note in run.trace):
         return ""  # A service has no steps, and a full trace takes their place.
-    missing = "traffic and output" if run.plan.python else "steps"
+    missing = "traffic and output" if run.is_service else "steps"
     following = f"`upheld {command} latest`"
     if any(each.get("is_witness") for each in run.claim_verdicts):  # `latest` may stay at a failure
         following = f"`upheld {command}` on the run that it names"

@@ -160,7 +160,7 @@ class ClusterSearch:
             return
         plan = cluster.plan
         assert plan.script is not None
-        if plan.python and not self._replays:
+        if cluster.system.variant(plan.variant).is_service and not self._replays:
             has_executables = describe_executables(cluster._found.origin)  # noqa: SLF001
             self._work.weights = EXECUTABLE_MACHINES if has_executables else SERVICE_MACHINES
         self._work.charge_events(plan, cluster.trace, plan.script.events)

@@ -43,20 +43,19 @@ def build_fault(
         nodes: All nodes of the cluster.
         variant: The implementation under test.
     """
-    is_service = variant.host is not None
-    if is_service and kind == POWER_LOSS:
+    if variant.is_service and kind == POWER_LOSS:
         raise UsageError(f'a power loss is a crash; write crash("n1", cause="{POWER_LOSS}")')
-    if kind == RESTART and not (is_service and variant.fault_kinds):
+    if kind == RESTART and not variant.is_service:
         raise UsageError(f"{ONLY_FOR_SERVICES}; use crash() and restart()")
     if not isinstance(kind, str) or kind not in ALL_FAULTS:
-        raise no_such("fault", str(kind), ALL_FAULTS if is_service else FAULTS)
-    if is_service and variant.fault_kinds and kind not in SUPPORTED:
+        raise no_such("fault", str(kind), ALL_FAULTS if variant.is_service else FAULTS)
+    if variant.is_service and variant.fault_kinds and kind not in SUPPORTED:
         variant.fault_kinds(kind)  # it raises an error that names the alternatives
     if kind == "service-partition" and not variant.services:
         raise UsageError(f"the fault {kind} needs a system with `services`; use a partition to separate nodes")
     reads = ALL_FAULTS[kind].reads
     accepted = [name.removesuffix("_ns") for name in reads if name not in {"nodes", "sides", "cause"}]
-    if is_service and "cause" in reads:
+    if variant.is_service and "cause" in reads:
         accepted.append("cause")
         given = {"cause": "kill", **given}
         if given["cause"] not in CRASH_CAUSES:
@@ -118,7 +117,7 @@ def _check_message_kinds(kinds: Sequence[str], variant: Variant) -> None:
     """Raise `UsageError` for a kind that no message class has, unless the kinds are known only at run time."""
     if not kinds or variant.layer:
         return
-    if variant.host is not None:
+    if variant.is_service:
         if unknown := set(kinds).difference(get_args(SegmentKind)):
             raise no_such("segment", min(unknown), get_args(SegmentKind))
         return

@@ -32,5 +32,5 @@ def plan_retries(plan: Plan, evidence: Evidence, registry: Registry) -> tuple[Pl
     phases = Phases(began_ns["heal"], began_ns["quiet"], began_ns["final"], plan.phases.end_ns)
     for verdict in check_script(plan, evidence, registry, [""]).verdicts.values():
         if isinstance(verdict, Undecided) and verdict.retries:
-            return extend_for(replace(plan, operations=(), phases=phases), verdict).operations
+            return extend_for(replace(plan, operations=(), phases=phases), verdict, is_service=True).operations
     return ()

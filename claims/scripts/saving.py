@@ -39,7 +39,7 @@ def save_script(plan: Plan, history: History, found: FoundSystem, store: Store) 
     assert plan.script is not None
     is_short = plan.script.events <= RECORDED_EVENTS_MAX
     # A service has no steps, which are costly to record, and only a full trace has its output.
-    is_recorded = is_short or plan.python is not None
+    is_recorded = is_short or found.system.variant(plan.variant).is_service
     run = run_plan(plan, found.system, trace="full" if is_recorded else "notes")
     if list(run.evidence.history) != list(history):
         raise NondeterministicRun(

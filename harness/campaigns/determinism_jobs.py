@@ -84,7 +84,7 @@ class DeterminismChecks:
         """Submit the required checks, unless that has been done."""
         handled = self._skipped.union(self._job_keys)
         groups = [each.group for name, each in self._required.items() if name not in handled]
-        groups = [each for each in groups if with_services or not each.measurer]
+        groups = [each for each in groups if with_services or not each.is_service]
         for at in range(0, len(groups), GROUPS_PER_CHECK):
             self._submit(groups[at : at + GROUPS_PER_CHECK])
 
@@ -98,7 +98,7 @@ class DeterminismChecks:
 
     def then_shrink(self, group: RunGroup, action: Callable[[], None]) -> None:
         """Start the checks, and call `action` when none is running. For a service, call it at once."""
-        if group.measurer:
+        if group.is_service:
             self._shrunk_services.add(group.origin)
             action()
             return

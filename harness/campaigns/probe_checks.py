@@ -79,7 +79,7 @@ def repeat_probe(
 def has_probes(group: RunGroup) -> bool:
     """Return whether the group tests a service, with the workload from which its probes take their operations."""
     first_workload = next(iter(group.system.variant(group.variant).workloads), None)
-    return group.measurer is not None and group.workload == first_workload
+    return group.is_service and group.workload == first_workload
 
 
 def _has_allowed_faults(group: RunGroup, run: Run) -> bool:

@@ -134,7 +134,7 @@ class ServiceReproduction(Reproduction):
         verdict = self.group.check(self.prop, run)
         traced = []
         if isinstance(verdict, Undecided) and verdict.until_ns:
-            traced.append(self.group.run(extend_for(run.plan, verdict), trace="full"))
+            traced.append(self.group.run(extend_for(run.plan, verdict, is_service=True), trace="full"))
         decided, _ = self.group.decide(self.prop, run, list(traced))
         failure = self.judge(decided)
         if failure is None:

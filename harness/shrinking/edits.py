@@ -123,7 +123,7 @@ def extend_until(plan: Plan, until_ns: int) -> Plan:
     return replace(later, phases=replace(phases, final_ns=phases.final_ns + extra_ns, end_ns=phases.end_ns + extra_ns))
 
 
-def extend_for(plan: Plan, verdict: Undecided) -> Plan:
+def extend_for(plan: Plan, verdict: Undecided, *, is_service: bool = False) -> Plan:
     """Return the longer plan that an undecided verdict asks for. Faults that last to the end of the run still do."""
     if verdict.timeout_ns and not verdict.retries:
         return _with_longer_timeouts(plan, verdict.timeout_ns)
@@ -141,9 +141,9 @@ def extend_for(plan: Plan, verdict: Undecided) -> Plan:
         )
         for number, each in enumerate(verdict.retries)
     )
-    if plan.python:
+    if is_service:
         retries = _with_pauses(retries, (plan.phases.quiet_ns - plan.phases.heal_ns) // PAUSES_PER_RECOVERY)
-    timeouts = 1 + len(retries) if plan.python else 2  # each retry of a service may have to time out
+    timeouts = 1 + len(retries) if is_service else 2  # each retry of a service may have to time out
     if verdict.gap_ns:
         timeouts += len(retries) // 3  # a long series shows enough once a third of it has timed out
         plan = replace(plan, settings={**plan.settings, "marks_conflicts": True})  # see `KeyValueClient`

@@ -33,7 +33,7 @@ NO_GO_LINES: Final = "Go lines are missing, because a second build of the node d
 
 def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> StepRecord | None:
     """Run the plan of `run` again, and return its steps. Return None if the nodes are processes."""
-    if run.plan.python or run.plan.program:
+    if run.is_service or run.plan.program:
         return None
     variant = system.variant(run.plan.variant, run.plan.mutants)
 

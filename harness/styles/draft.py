@@ -35,7 +35,7 @@ class Draft:
         has_fifo_links: Whether some link of this plan keeps the order of its messages.
         may_replay: Whether the nodes may get each other's old messages again.
         has_sparse_messages: Whether a node gets less than one message from its peers per timeout, but some.
-        is_read: The variant's `is_read`.
+        is_read, is_service: Those of the variant.
         has_user_workload: Whether the user's code planned the operations.
         has_independent_requests: The result of `has_independent_requests` for the workload.
         faults, operations: Those of the finished plan.
@@ -66,6 +66,7 @@ class Draft:
         messages = sum(calibration.kinds_among_nodes().values())
         self.has_sparse_messages = 0 < messages < outline.units * calibration.node_runs
         self.is_read = variant.is_read
+        self.is_service = variant.is_service
         self.has_user_workload = is_from_user(variant.workloads[plan.workload])
         self.has_independent_requests = has_independent_requests(variant.workloads[plan.workload])
         self.crashable = [node for node in self.nodes if "crash" in kinds and node not in variant.never_crash]
@@ -76,7 +77,8 @@ class Draft:
     def finish(self) -> Plan:
         """Return the plan, with its faults in order of start time."""
         faults = sorted(self.faults, key=lambda fault: fault.at_ns or 0)
-        return with_crash_causes(replace(self.plan, faults=tuple(faults), operations=tuple(self.operations)))
+        plan = replace(self.plan, faults=tuple(faults), operations=tuple(self.operations))
+        return with_crash_causes(plan, is_service=self.is_service)
 
     @property
     def clients(self) -> list[str]:
