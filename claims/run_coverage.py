@@ -169,21 +169,25 @@ class RunAccount:
         """Return the command that repeats a run, or "" if there is none. A varied plan needs all the seeds before it."""
         if not run.rules.follows_from_seed:
             return ""
-        group, by, seed = self.campaign.group, self.claim.by, run.seed
-        assert isinstance(by, Trials), f"{self.claim.id} must be tested by runs"
+        group, seed = self.campaign.group, run.seed
         first = self.campaign.seeds[0] if group.is_guided else seed
-        words = list_group_options(group, by)
+        words = list_run_words(self.claim, group, self.registry, is_for_claim=is_for_claim)
         seeds = ["--seed", str(first), "--runs", str(seed - first + 1)]
-        origin, claim_origin = (
-            self.registry.command_line_origin(by.system),
-            self.registry.origin_of_claim(self.claim.id),
-        )
-        if claim_origin.endswith(".py") and claim_origin != origin:  # `upheld run` loads only one file
-            start = ["verify", *map(display_path, filter(None, (claim_origin, origin)))]
-        else:
-            start = ["run", display_path(origin) if origin else by.system]
-            start += ["--claim", self.claim.id] if is_for_claim else []
-        return shell.join(["upheld", *start, *words, *seeds, *_list_limit_options(self.limits)])
+        return shell.join([*words, *seeds, *_list_limit_options(self.limits)])
+
+
+def list_run_words(claim: Claim, group: RunGroup, registry: Registry, *, is_for_claim: bool = True) -> list[str]:
+    """Return the command that tests a claim, or else its whole system, with the runs of a group."""
+    by = claim.by
+    assert isinstance(by, Trials), f"{claim.id} must be tested by runs"
+    origin = registry.command_line_origin(by.system)
+    claim_origin = registry.origin_of_claim(claim.id)
+    if claim_origin.endswith(".py") and claim_origin != origin:  # `upheld run` loads only one file
+        start = ["verify", *map(display_path, filter(None, (claim_origin, origin)))]
+    else:
+        start = ["run", display_path(origin) if origin else by.system]
+        start += ["--claim", claim.id] if is_for_claim else []
+    return ["upheld", *start, *list_group_options(group, by)]
 
 
 def _list_limit_options(limits: Limits) -> list[str]:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from ..checkers.verdict import Refuted, Undecided, Upheld, verdict_name
 from ..harness.campaigns.nearby import NearbyResult, explain_nearby, is_replay_name
+from ..harness.campaigns.outdated import Outdated, explain_outdated
 from ..harness.campaigns.store import Store, classify_run
 from ..harness.world import PLAN_FILES, ReplayOptions, SavedRun, load_world
 from ..histories.errors import UpheldError, UsageError
@@ -33,6 +34,7 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
         outcome: `upheld`, `refuted`, `undecided`, `error` or `skipped`.
         reason: The error, or why the run was skipped, or "".
         nearby: The result of the nearby search, or None if there was none or the world does not report one.
+        outdated: Why the absence of the failure is no pass, or None.
         is_witness: Whether the run was skipped as the witness of a *sometimes* claim.
     """
 
@@ -41,11 +43,12 @@ class FailureReplay(msgspec.Struct, frozen=True, kw_only=True):
     outcome: str
     reason: str = ""
     nearby: NearbyResult | None = None
+    outdated: Outdated | None = None
     is_witness: bool = False
 
     def __bool__(self) -> bool:
         __tracebackhide__ = True
-        return require_upheld(self.outcome, self.reason, *explain_nearby(self.nearby))
+        return require_upheld(self.outcome, self.reason, *explain_nearby(self.nearby), *explain_outdated(self.outdated))
 
 
 def verdict_of_replay(result: Any) -> str:
@@ -95,4 +98,5 @@ def _replay(entry: FailureReplay, run: SavedRun, options: ReplayOptions) -> Fail
             return _skip_witness(entry)  # an earlier release did not save the kind
         if result.differs:
             return replace(entry, outcome="error", reason="the run differs although the code is unchanged")
-    return replace(entry, outcome=verdict_of_replay(result), nearby=getattr(result, "nearby", None))
+    nearby = getattr(result, "nearby", None)
+    return replace(entry, outcome=verdict_of_replay(result), nearby=nearby, outdated=getattr(result, "outdated", None))

@@ -10,18 +10,22 @@ With `--json`, it prints:
   unchanged, `verdict` is never `upheld`.
 - `nearby`: a `NearbyResult` if the plan passed after an edit and similar plans were tried, and otherwise null. That
   search can make `verdict` refuted or undecided.
+- `outdated`: null, unless a change of upheld may be why the failure is gone. Then `verdict` is undecided, and this has
+  the `reason` and the command to `search` again, which is empty if a test found the failure.
 
 Some replays print other fields:
 
-- A run of `maelstrom`, `stress`, `live`, `sql` or `spec test` has those of that command. `maelstrom` adds `nearby`.
-- `--all` prints `store`, and `replays` with `run`, `folder`, `nearby` and `outcome`: a verdict, or `error` or `skipped`
-  with a `reason`. `is_witness` marks a skipped witness. Without failures, `verdict` is null and the status is 0.
+- A run of `maelstrom`, `stress`, `live`, `sql` or `spec test` has those of that command. `maelstrom` adds `nearby`
+  and `outdated`.
+- `--all` prints `store`, and `replays` with `run`, `folder`, `nearby`, `outdated` and `outcome`: a verdict, or `error` or
+  `skipped` with a `reason`. `is_witness` marks a skipped witness. Without failures, `verdict` is null and the status is 0.
 - `--as-test` prints `plan`, and the source of the `test`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 from time import sleep
@@ -61,25 +65,36 @@ def replay(
     debug_at: Annotated[
         str | None, Option(metavar="STEP", help="Stop in pdb at this step; in a service, at an event such as n1@1.25s.")
     ] = None,
+    accept: Annotated[
+        list[str] | None,
+        Option(metavar="outdated", help="Let a failure pass even if a change of upheld may be why it is gone."),
+    ] = None,
     store: StoreOption = STORE,
 ) -> Status:
     """Run a saved plan again and report whether it still fails.
 
     If the code has changed and the plan passes, nearby plans are searched for the same failure. Exits with 1 if a run
-    is refuted (for any variant), 0 if the failure no longer occurs, and 2 if the run differs although the code is
-    unchanged.
+    is refuted (for any variant), 0 if the failure no longer occurs, 2 if the run differs although the code is
+    unchanged, and 3 if the failure may be gone only because upheld has changed.
 
     A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
-    from ..harness.world import ReplayOptions, find_plan, load_world
+    from ..harness.campaigns.outdated import OUTDATED
+    from ..harness.world import SERVICES_WORLD, ReplayOptions, find_plan, load_world
+    from ..histories.acceptance import describe_unmatched
 
+    accept = accept or []
+    for note in describe_unmatched(accept, [OUTDATED], source="a replay has"):
+        output.control.notify(note)
+    warn = cache(output.print_error)  # --debug replays twice
+    options = ReplayOptions(store=store, warn=warn, control=output.control, exact=exact, accept=accept)
     if replays_all:
         if plan or as_test or debug or debug_at is not None:
             raise UsageError("--all takes no run, --as-test or --debug; choose the store with --store")
-        return _replay_all(output, store, exact=exact)
+        return _replay_all(output, options)
     plan = Path(resolve_run(str(plan or "latest"), store))
     saved = find_plan(plan)
-    is_service = saved.world == "services"
+    is_service = saved.world == SERVICES_WORLD
     is_debugged = debug or debug_at is not None
     if is_debugged and saved.world not in {"simulator", "exhaustive", "services"}:
         option = "--debug" if debug else "--debug-at"
@@ -88,9 +103,7 @@ def replay(
         )
     if as_test:
         return _print_test(output, saved.path, modules or [])
-    warn = cache(output.print_error)  # --debug replays twice
-    exact = exact or is_debugged
-    options = ReplayOptions(store=store, modules=modules or (), warn=warn, control=output.control, exact=exact)
+    options = replace(options, modules=modules or (), exact=exact or is_debugged)
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
     if is_service:
         return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
@@ -162,16 +175,15 @@ def _is_simulation_advancing() -> bool:
     return read_progress() != before
 
 
-def _replay_all(output: Output, store: Path, *, exact: bool) -> Status:
+def _replay_all(output: Output, options: ReplayOptions) -> Status:
     """Replay the failures of a store. A failure that cannot be replayed is a usage error, after the others have run."""
     from ..checkers.verdict import most_severe_name
     from ..claims.saved_failures import FailureReplay, replay_failures, require_store
-    from ..harness.world import ReplayOptions
     from ..reports.replays import render_replays
 
+    store = options.store
     if click.get_current_context().get_parameter_source("store") is not click.core.ParameterSource.DEFAULT:
         require_store(store)
-    options = ReplayOptions(store=store, warn=cache(output.print_error), control=output.control, exact=exact)
     replays: list[FailureReplay] = []
     with output.progress(f"replaying the failures in {store}") as line, output.control.stoppable():
         for each in replay_failures(options):

@@ -59,6 +59,7 @@ def _report_claims(output: Output, path: Path, result: ReplayResult) -> Status:
             "differs_at": result.differs_at,
             "claims": result.results,
             "nearby": result.nearby,
+            "outdated": result.outdated,
         },
     )
     if not result.differs:

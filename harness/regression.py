@@ -108,7 +108,6 @@ def write_test(run: SavedRun, modules: Sequence[str] = ()) -> str:
     if modules:
         name = with_saved_suffix(modules[0], plan.get("module", ""))
         plan["driver" if "steps" in plan else "module"] = origin_of_file(name) or name
-    plan.get("expect", {}).pop("source", None)  # the test outlives this version of the code
     plan = move_locations(plan, lambda path: str((run.folder / path).resolve()))
     root = project_root([path if path.is_dir() else path.parent for path in map(Path, locations_of(plan))], run.folder)
     plan = move_locations(plan, lambda path: relative_path(path, root))

@@ -30,8 +30,9 @@ from ..histories.trace import Trace
 from ..usercode.loading import load_object
 from ..usercode.stopping import RunControl
 from .modules import import_plugin, origin_of_file
+from .old_verdicts import infer_sometimes
 from .plan import Plan, read_plan
-from .witnesses import claim_verdict, infer_sometimes
+from .witnesses import claim_verdict
 
 __all__ = ["PlanRunner", "ReplayOptions", "SavedPlan", "SavedRun", "World", "find_plan", "load_world", "register_world"]
 
@@ -62,6 +63,7 @@ class ReplayOptions:
         exact: Whether to make only the saved run. Otherwise a saved failure that now passes is followed by a search of
             nearby plans, in the worlds that have one.
         saves_copy: Whether to save the run of the saved plan again. A nearby failure is always saved.
+        accept: The names of `--accept`. With `outdated`, a failure counts as gone even if a change of upheld may be why.
     """
 
     store: Path
@@ -70,6 +72,7 @@ class ReplayOptions:
     control: RunControl | None = None
     exact: bool = False
     saves_copy: bool = True
+    accept: Collection[str] = ()
 
     def saving(self) -> AbstractContextManager[None]:
         """Return the context in which a world saves the new run."""

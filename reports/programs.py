@@ -15,7 +15,7 @@ from ..histories.text import counted
 from ..platforms import shell
 from ..usercode.ownership import display_path
 from .faults import faults_in
-from .summaries import EXPLANATION_LINES_MAX, format_exact_reason, render_nearby, short_replay
+from .summaries import EXPLANATION_LINES_MAX, format_exact_reason, render_nearby, render_outdated, short_replay
 from .text import command_line, format_counts, indented, truncate, unwrapped
 from .verdicts import render_verdict
 
@@ -55,7 +55,7 @@ def describe_result(result: MaelstromResult) -> dict[str, Any]:
         "plan": str(result.folder / "plan.json") if result.folder else None,
         "history": str(result.folder / "history.jsonl") if result.folder else None,
         "replay": short_replay(result.folder) if result.folder else "",
-        **({"nearby": result.nearby} if run.plan.expect.anomaly else {}),
+        **({"nearby": result.nearby, "outdated": result.outdated} if run.plan.expect.anomaly else {}),
     }
 
 
@@ -70,13 +70,15 @@ def _notes(result: MaelstromResult) -> Iterator[str]:
         and not (checked.anomaly and result.repeats)
     ):
         yield "the saved failure did not occur this time"
-    if expected.digest and result.repeats is not None and not result.starts:  # shrinking changes the plan
+    if (
+        expected.digest and result.repeats is not None and not (result.starts or result.outdated)
+    ):  # shrinking changes the plan
         yield (
             "the same run as before"
             if result.repeats
             else "the run differs from the saved one: the program changed or is nondeterministic"
         )
-    elif result.repeats is False:
+    elif result.repeats is False and not result.outdated:
         yield "the same plan gave a different run: the program is nondeterministic, so a replay may differ"
     if checked.anomaly and "duplication" in checked.run.fired:
         yield "this run duplicates messages between nodes, which Maelstrom never does"
@@ -149,6 +151,7 @@ def render_result(result: MaelstromResult, verdict: Mapping[str, Any]) -> Render
         parts.append(indented(figures))
     if run.plan.expect.anomaly and not checked.anomaly:
         parts += render_nearby(result.nearby, run.plan)
+    parts += render_outdated(result.outdated)
     if result.folder is None:
         return Group(*parts)
     if result.original_folder:

@@ -24,7 +24,7 @@ from .model_based import render_spec_test
 from .programs import describe_result, render_result
 from .schedules import render_schedule_replay
 from .stress import render_stress_result
-from .summaries import format_nearby_counts, render_replay, short_replay
+from .summaries import format_nearby_counts, render_outdated, render_replay, short_replay
 from .text import WORD_WIDTH, Headed, command_line, indented, verdict_word
 from .verdicts import render_verdict
 
@@ -58,6 +58,7 @@ def render_replays(store: Path, replays: Sequence[FailureReplay]) -> RenderableT
         about = f"nearby: {format_nearby_counts(each.nearby)}" if each.nearby is not None else ""
         parts.append(Headed(Text.assemble(word, "  ", (escape(each.run), "bold")), about))
         parts += [indented([each.reason])] if each.reason else []
+        parts += render_outdated(each.outdated)
     failures = [each for each in replays if not each.is_witness]
     totals = ", ".join(f"{count:,} {outcome}" for outcome, count in Counter(each.outcome for each in failures).items())
     parts.append(Text(f"{counted(len(failures), 'saved failure')} in {display_path(store)}{totals and ': '}{totals}"))

@@ -23,6 +23,7 @@ from .summaries import (
     format_exact_reason,
     format_names,
     render_nearby,
+    render_outdated,
     render_show_hint,
     short_replay,
 )
@@ -80,6 +81,7 @@ def render_schedule_replay(replayed: ReplayResult, skipped: Sequence[int], *, in
             parts.append(indented(["This schedule no longer refutes it; `upheld exhaust` checks all schedules."]))
     if replayed.nearby is not None:
         parts += render_nearby(replayed.nearby, plan, can_shrink=False)
+    parts += render_outdated(replayed.outdated)
     title = Text("The saved schedule:" if replayed.nearby is not None else "The schedule:")
     is_refuted = any(row.verdict == "refuted" for row in replayed.results)
     hint = render_show_hint(replayed.folder, in_test=in_test) if is_refuted else []

@@ -96,18 +96,19 @@ class ReplayAll:
     def __init__(self, root: Path, store: Path) -> None:
         self._root, self._store = root, store
 
-    def __call__(self, store: Path | str | None = None, *, exact: bool = False) -> None:
+    def __call__(self, store: Path | str | None = None, *, exact: bool = False, accept: Collection[str] = ()) -> None:
         """Replay every failure in a store, and fail the test unless all pass. Skip it if there is none to replay.
 
         Args:
             store: The directory, relative to pytest's root directory. It must exist. Default: `--upheld-store`, or
                 else `runs`.
             exact: Whether to make only the saved runs, without searching nearby plans.
+            accept: With "outdated", a replay may pass although a change of upheld may be why its failure is gone.
         """
         folder = self._store if store is None else self._root / store
         if store is not None:
             require_store(folder)
-        replays = list(replay_failures(ReplayOptions(store=folder, exact=exact)))
+        replays = list(replay_failures(ReplayOptions(store=folder, exact=exact, accept=accept)))
         outcomes = {each.outcome for each in replays} - {"skipped"}
         text = render_text([render_replays(folder, replays)])
         if not outcomes:

@@ -43,23 +43,25 @@ LOCAL_STEP_ODDS: Final = (4, 16, 64)
 """While messages are in flight, one in this many steps of a longer schedule is a timer, an operation or a crash."""
 
 
-def search_near_schedule(
-    run: Run, system: System, origin: str, claims: Sequence[Claim], name: str, options: ReplayOptions
-) -> NearbyResult:
-    """Search for a schedule that refutes one of the claims, and save it as `name`."""
+def describe_problem(run: Run, system: System, origin: str, claims: Sequence[Claim], name: str) -> SearchProblem:
+    """Return the search for a schedule like that of the run which refutes one of the claims, and is saved as `name`."""
     assert isinstance(run.plan, ScheduledPlan), "the run must have a schedule"
-    plan = replace(run.plan, claims=tuple(each.id for each in claims), expect=Expectation())
-    store, control = Store(options.store), options.control or RunControl()
-    problem = SearchProblem(
+    return SearchProblem(
         system=system,
         origin=origin,
         scope="nearby",
-        plan=replace(plan, schedule=()),
-        bounds=_bounds_of(plan, run.messages),
+        plan=replace(run.plan, claims=tuple(each.id for each in claims), expect=Expectation(), schedule=()),
+        bounds=_bounds_of(run.plan, run.messages),
         claims=tuple(claims),
         left_out=(),
         run_name=name,
     )
+
+
+def search_near_schedule(problem: SearchProblem, schedule: tuple[Move, ...], options: ReplayOptions) -> NearbyResult:
+    """Search the schedules near this one."""
+    plan = replace(problem.plan, schedule=schedule)
+    store, control = Store(options.store), options.control or RunControl()
     seeds = _search_plans(problem, variations(plan, keeps_times=True), store, control)
     if seeds.verdict == "refuted":
         return seeds
@@ -79,7 +81,7 @@ def search_near_schedule(
         longer = _search_plans(problem, map(partial(_continue_randomly, problem, plan), count()), store, control)
         result = replace(longer, runs=seeds.runs + longer.runs, states=result.states, is_complete=result.is_complete)
     if result.verdict == "undecided":
-        return replace(result, reason=f"{result.reason}; to search all schedules: {_exhaust_command(problem)}")
+        return replace(result, reason=f"{result.reason}; to search all schedules: {exhaust_command(problem)}")
     return result
 
 
@@ -119,7 +121,8 @@ def _continue_randomly(problem: SearchProblem, plan: ScheduledPlan, number: int)
     return replace(plan, schedule=tuple(moves))
 
 
-def _exhaust_command(problem: SearchProblem) -> str:
+def exhaust_command(problem: SearchProblem) -> str:
+    """Return the command that searches all schedules of the problem."""
     plan, (source, suffix) = problem.plan, split_origin(problem.origin)
     system = plan.system if names_built_in(problem.origin) else display_path(source) + suffix
     limits = problem.all_bounds | {"clients": max(1, problem.all_bounds["clients"])}

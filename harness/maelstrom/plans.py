@@ -256,7 +256,13 @@ class Setup:
 
 
 def draw_original(plan: Plan, kind: type[Setup] = Setup) -> Plan | None:
-    """Draw the plan before shrinking again. Return None if the plan was saved without its options.
+    """Draw the plan before shrinking again. Return None if the plan was saved without its options."""
+    setup = read_setup(plan, kind)
+    return None if setup is None else setup.plan(plan.original_seed)
+
+
+def read_setup(plan: Plan, kind: type[Setup] = Setup) -> Setup | None:
+    """Return the options with which a saved plan was drawn, or None if it was saved without them.
 
     Raises:
         UsageError: The saved options are invalid.
@@ -265,10 +271,9 @@ def draw_original(plan: Plan, kind: type[Setup] = Setup) -> Plan | None:
         return None
     shared = {"workload": plan.workload, "program": plan.program, "settings": plan.settings | {"stall_ns": 0}}
     try:
-        setup = msgspec.convert(plan.expect.setup | shared, kind)
+        return msgspec.convert(plan.expect.setup | shared, kind)
     except msgspec.ValidationError as error:
         raise UsageError(f"invalid `expect.setup` in the plan: {error}; correct or remove it") from error
-    return setup.plan(plan.original_seed)
 
 
 def plan_final_operations(

@@ -32,6 +32,8 @@ from ..campaigns.nearby import (
     stretched,
     variations,
 )
+from ..campaigns.outdated import Outdated, explain_if_outdated, explain_outdated
+from ..campaigns.source import digest_program
 from ..campaigns.store import Store
 from ..campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
 from ..faults import FAULTS, disks
@@ -45,6 +47,7 @@ from ..shrinking.failure import recovery_ns
 from ..simulator.run import Run
 from ..simulator.triggers import Observer
 from ..world import ReplayOptions, Requirements, SavedRun, World
+from .command_line import search_command
 from .evidence import lacks_successes, measure_evidence, require_evidence, require_successes
 from .operations import final_read
 from .plans import Setup, draw_original, plan_final_operations, read_settings
@@ -73,6 +76,7 @@ class MaelstromResult:
         stop_reason: Why else shrinking stopped early, or "".
         original_folder: The folder of the failure before shrinking, or None if it was not shrunk.
         nearby: In a replay, the result of the search near a saved failure that now passes, if there was one.
+        outdated: In a replay, why the absence of the saved failure is no pass, or None.
     """
 
     checked: ProgramRun
@@ -87,16 +91,19 @@ class MaelstromResult:
     stop_reason: str = ""
     original_folder: Path | None = None
     nearby: NearbyResult | None = None
+    outdated: Outdated | None = None
 
     def __bool__(self) -> bool:
         __tracebackhide__ = True
         if self.verdict == verdict_name(self.checked.verdict):
             return bool(self.checked)
-        return require_upheld(self.verdict, *explain_nearby(self.nearby))
+        return require_upheld(self.verdict, *explain_nearby(self.nearby), *explain_outdated(self.outdated))
 
     @property
     def verdict(self) -> str:
         """The overall verdict of the run and of the nearby search."""
+        if self.outdated:
+            return "undecided"
         if self.nearby is None:
             return verdict_name(self.checked.verdict)
         if _may_need_more_time(self.checked):  # the search began with a longer run of the same plan
@@ -180,9 +187,15 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
                 folder = cls.save(checked, options.store, name_replay(checked.run.digest))
         failed, undecided = int(bool(checked.anomaly)), int(isinstance(checked.verdict, Undecided))
         result = MaelstromResult(checked, folder, failed_runs=failed, undecided_runs=undecided, repeats=repeats)
-        if options.exact or failed or not plan.expect.anomaly or program.time == "real":
+        if failed or not plan.expect.anomaly or program.time == "real":
             return result
-        return dataclasses.replace(result, nearby=cls._search_nearby(checked, name_nearby_run(path), options))
+        if not options.exact:
+            result = dataclasses.replace(result, nearby=cls._search_nearby(checked, name_nearby_run(path), options))
+        if result.verdict != "upheld" or plan.expect.digest in {"", checked.run.digest}:
+            return result
+        if reason := explain_if_outdated(plan.expect, digest_program(program), options.accept, changes):
+            return dataclasses.replace(result, outdated=Outdated(reason, search_command(checked.run.plan, program)))
+        return result
 
     @classmethod
     def _search_nearby(cls, exact: ProgramRun, name: str, options: ReplayOptions) -> NearbyResult:

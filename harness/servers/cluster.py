@@ -276,7 +276,6 @@ class ServerCluster:
         settings = LiveSettings(
             model=model if isinstance(model, str) else "",
             consistency=consistency,
-            causal_revision=1,
             left_out=skipped,
             accept=(accept,) if isinstance(accept, str) else tuple(accept),
             actions=chosen,

@@ -9,7 +9,6 @@ import msgspec
 from ...histories.durations import parse_duration
 from ...histories.errors import UsageError
 from ...impl.node import SECOND
-from ...specs.consistency.causal_name import upgrade_names
 from ..plan import Fault, Occurrence, Plan
 from .faults import FaultTargets
 
@@ -37,8 +36,7 @@ class LiveSettings(msgspec.Struct, frozen=True):
         hold_locks_ns: The time for which the workload holds some locks.
         initial: The initial value of the model.
         sessions: What a session lasts for: a `process`, which ends with an `info`, or a `client`.
-        probes: Whether extra clients read the latest writes back around faults. Plans of earlier releases have none.
-        causal_revision: 0 if `causal` stands for `causal.*`, as in plans of earlier releases.
+        probes: Whether extra clients read the latest writes back around faults.
     """
 
     model: str
@@ -53,17 +51,13 @@ class LiveSettings(msgspec.Struct, frozen=True):
     initial: Any = msgspec.UNSET
     sessions: Literal["process", "client"] = "process"
     probes: bool = False
-    causal_revision: Annotated[int, msgspec.Meta(ge=0, le=1)] = 0
 
 
 def settings_of(plan: Plan) -> LiveSettings:
     """Return the plan's settings, or raise `UsageError` if it is not a plan for real servers."""
     if plan.system != SYSTEM:
         raise UsageError(f"the plan is for {plan.system!r} in the simulator; run it with `upheld replay`")
-    settings = convert(plan.settings, LiveSettings, "invalid plan settings")
-    if settings.consistency and not settings.causal_revision:
-        return msgspec.structs.replace(settings, consistency=upgrade_names(settings.consistency))
-    return settings
+    return convert(plan.settings, LiveSettings, "invalid plan settings")
 
 
 def convert(value: Any, kind: type[T], what: str) -> T:

@@ -6,14 +6,13 @@ of all that it depends on. Only the standard library is overlaid, so a dependenc
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
 import sys
 import threading
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from hashlib import blake2b
 from itertools import count
@@ -24,17 +23,15 @@ from ....histories.errors import UsageError
 from ....histories.text import counted, escape
 from ....usercode.ownership import display_path
 from ....usercode.sources import read_source
-from .build import GoBuildError, build_hosted, read_go_variables, run_go
+from .build import GoBuildError, build_hosted, read_go_variables
 from .overlay import SERVER_TAG
 from .package import GoPackage
+from .sources import find_sources, list_packages
 
 WITHOUT_C: Final = {"CGO_ENABLED": "0"}
 VARIABLES: Final = ("GOVERSION", "GOOS", "GOARCH", "GOAMD64", "GOARM64", "GOEXPERIMENT", "GOFIPS140", "GOFLAGS")
 """The settings of the toolchain that change an executable."""
 
-SOURCE_FIELDS: Final = ("GoFiles", "SFiles", "HFiles", "SysoFiles", "EmbedFiles")
-FIELDS: Final = ("ImportPath", "Name", "Dir", "Standard", "DepOnly", "Module", "CgoFiles", *SOURCE_FIELDS)
-MODULE_FILES: Final = ("go.mod", "go.sum", "vendor/modules.txt")
 
 PROGRESS_INTERVAL_S: Final = 15
 
@@ -98,11 +95,11 @@ def _build_server(package: GoPackage) -> ServerBuild:
     system_calls = _read_system_calls(settings)
     if not package.tags and (given := re.findall(r"-tags=([\w.,]+)", settings["GOFLAGS"])):
         package = package._replace(tags=(given[-1],))  # our own -tags would override them
-    listed = _list_packages(package, WITHOUT_C)
+    listed = list_packages(package, WITHOUT_C)
     if [each["Name"] for each in listed if not each.get("DepOnly")] != ["main"]:
         raise UsageError(f"{_name_of(package)} is not a main package; name the one that has `func main`")
 
-    files = dict(_find_sources(listed, settings))
+    files = dict(find_sources(listed, settings))
     sources = {str(path): read_source(str(path)) for path in files.values()}
     inputs = (
         [settings[name] for name in VARIABLES],
@@ -125,17 +122,9 @@ def _name_of(package: GoPackage) -> str:
     return display_path(package.folder) if package.targets == (".",) else " ".join(package.targets)
 
 
-def _list_packages(package: GoPackage, environment: Mapping[str, str]) -> list[dict[str, Any]]:
-    """Return the package after all that it imports, without the standard library. Missing modules are downloaded."""
-    options = ("-deps", "-buildvcs=false", f"-json={','.join(FIELDS)}")
-    output = run_go(package, "list", *options, *package.arguments, environment=environment)
-    listed = json.loads("[" + output.replace("\n}\n{", "},{") + "]")  # it prints one object after another
-    return [each for each in listed if not each.get("Standard")]
-
-
 def _find_cgo_packages(package: GoPackage) -> list[str]:
     try:
-        return [each["ImportPath"] for each in _list_packages(package, {"CGO_ENABLED": "1"}) if each.get("CgoFiles")]
+        return [each["ImportPath"] for each in list_packages(package, {"CGO_ENABLED": "1"}) if each.get("CgoFiles")]
     except GoBuildError:
         return []
 
@@ -151,24 +140,6 @@ def _is_users(listed: Mapping[str, Any]) -> bool:
     if "Module" not in listed:  # single files, which are recognized by their package
         return False
     return not listed.get("DepOnly") or not _version_of(listed)
-
-
-def _find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, str]) -> Iterator[tuple[str, Path]]:
-    """Yield the files that the user can edit, each with a name that does not depend on its location."""
-    roots = {"": Path(settings["GOMOD"]).parent}
-    for each in listed:
-        folder = Path(each["Dir"])
-        if folder.is_relative_to(settings["GOMODCACHE"]):
-            continue
-        for field in SOURCE_FIELDS:
-            for name in each.get(field, ()):
-                yield f"{each['ImportPath']}/{name}", folder / name
-        if root := each.get("Module", {}).get("Dir"):
-            roots[each["Module"]["Path"]] = Path(root)
-    for module, root in roots.items():
-        yield from ((f"{module}/{name}", root / name) for name in MODULE_FILES if (root / name).is_file())
-    if Path(settings["GOWORK"]).is_file():
-        yield "go.work", Path(settings["GOWORK"])
 
 
 def _compile(package: GoPackage, sources: Mapping[str, bytes], packages: int) -> Path:
