@@ -9,7 +9,7 @@ import pytest
 from upheld import Anomaly, Refuted, Upheld, parse
 from upheld.claims.registry import open_registry
 from upheld.cli.resolving import PYTEST_LATEST, resolve_run
-from upheld.harness import witnesses
+from upheld.harness import old_verdicts
 from upheld.harness.campaigns.store import Store, classify_run
 from upheld.harness.witnesses import claim_verdict, describe_verdicts
 
@@ -123,7 +123,7 @@ def test_replay_all_skips_a_witness_whose_file_is_gone(upheld):
 @pytest.mark.slow
 def test_the_claims_of_earlier_releases_are_sometimes_claims():
     registry = open_registry()
-    for system, names in witnesses._EARLIER_BUILT_IN.items():
+    for system, names in old_verdicts._EARLIER_BUILT_IN.items():
         assert set(names) <= {each.id for each in registry.claims_of(system) if each.kind == "sometimes"}
 
 

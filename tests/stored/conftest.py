@@ -1,4 +1,4 @@
-"""What the promises share, importable by name."""
+"""What the tests of stored files share, importable by name."""
 
 import sys
 from pathlib import Path
@@ -6,4 +6,4 @@ from pathlib import Path
 import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
-pytest.register_assert_rewrite("server_runs")
+pytest.register_assert_rewrite("replays")

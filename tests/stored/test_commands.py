@@ -7,7 +7,6 @@ runs, and the results of a campaign.
 from __future__ import annotations
 
 import json
-import platform
 import re
 import shlex
 import shutil
@@ -17,7 +16,6 @@ from typing import Any
 
 import pytest
 from fields import broken, fields, has_place, read
-from server_runs import read_plan, replay
 
 from upheld.harness.programs.preload_time import library
 
@@ -52,13 +50,8 @@ FIELDS = read((HERE / "fields.txt").read_text())
 PRINTED = [line.split("  ", 1) for line in (HERE / "printed.txt").read_text().splitlines() if line[0] != "#"]
 """Pairs of a place and a command that must print it."""
 
-COMMIT_STORES = ("f4be5e64", "1305a544", "1305a544-go", "9e169eb2", "9e169eb2-go", "8af9597c", "8af9597c-c")
+COMMIT_STORES = ("f4be5e64", "1305a544", "1305a544-go", "9e169eb2", "9e169eb2-go", "8af9597c", "8af9597c-c", "7083c47c")
 """The stores in `kept/` that are named after the commit that saved them."""
-
-SCRIPT_RUN = "9e169eb2/pair/script-c437a68a"
-"""The plan of a script records its checks, and no anomaly."""
-
-SERVICE_SCRIPT_RUN = "8af9597c/journal-sessions-service/script-c04696cf501f"
 
 VARIANTS = {"replay": "--all", "run": "--no-shrink", "show": "--step", "spec": "--mutations"}
 """The option with which a command prints other fields."""
@@ -114,44 +107,3 @@ def name_of(command: str) -> str:
         world = json.loads(Path(rest[0], "world.json").read_text())["world"]
         return f"{name} {world if name == 'replay' else 'saved'}"
     return f"{name} {rest[0]}" if name in {"list", "spec"} else name
-
-
-@pytest.mark.sampled
-@pytest.mark.parametrize(
-    "folder_name",
-    [
-        pytest.param(
-            name, marks=marks_of(f"replay {name}", is_slow=bool(re.search("file.store|/log-as-|journal", name)))
-        )
-        # `test_go*.py` and `test_executables.py` replay the runs of compiled programs.
-        for store in ("f4be5e64", "1305a544", "9e169eb2", "8af9597c")
-        for path in sorted(HERE.glob(f"kept/{store}/*/*/plan.json"))
-        if (name := path.parent.relative_to(HERE / "kept").as_posix()) not in {SCRIPT_RUN, SERVICE_SCRIPT_RUN}
-    ],
-)
-def test_a_saved_run_replays_with_its_digest_and_anomaly(folder_name: str, upheld: Callable[..., Any]) -> None:
-    plan = json.loads(Path(folder_name, "plan.json").read_text())
-    if "python" in plan and plan["python"]["versions"]["python"] != platform.python_version():
-        pytest.skip("the run of a service depends on the version of Python")
-    replayed = json.loads(upheld("replay", folder_name, "--exact", "--json").out)
-    assert {claim["id"]: claim["anomaly"] for claim in replayed["claims"]} == plan["expect"]["anomaly"]
-    assert replayed["digest"] == plan["expect"]["digest"]
-
-
-def test_a_script_of_9e169eb2_replays_with_its_digest_and_check(upheld: Callable[..., Any]) -> None:
-    plan = json.loads(Path(SCRIPT_RUN, "plan.json").read_text())
-    replayed = json.loads(upheld("replay", SCRIPT_RUN, "--exact", "--json").out)
-    assert [claim["anomaly"] for claim in replayed["claims"]] == ["not-linearizable"]
-    assert replayed["digest"] == plan["expect"]["digest"]
-
-
-@pytest.mark.slow
-@pytest.mark.linux("simulates a service")
-@pytest.mark.parametrize("run", [SERVICE_SCRIPT_RUN])  # `folder` copies the store that the test's name contains
-def test_a_script_of_a_service_keeps_the_session_of_a_killed_client(run: str, upheld: Callable[..., Any]) -> None:
-    replayed = replay(Path(run), upheld)
-    assert [claim["anomaly"] for claim in replayed["claims"]] == ["session-guarantee-cycle"]
-    plan = read_plan(Path(run))
-    if plan["python"]["versions"]["python"] != platform.python_version():
-        pytest.skip("the run replays, but its digest depends on the version of Python")
-    assert replayed["digest"] == plan["expect"]["digest"]

@@ -1,6 +1,6 @@
 """The saved runs of two static C servers replay. One has threads, and the other forks.
 
-`commands.txt` opens and shows the same runs, which needs no compiler.
+`test_runs.py` opens and shows the same runs, which needs no compiler.
 """
 
 from __future__ import annotations
@@ -12,9 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from server_runs import anomalies_of, compare_with_plan, list_runs, read_plan, replay
+from replays import list_runs, replay
 
-from upheld.harness.campaigns.toolchain import find_origin_changes
 from upheld.harness.services import stub
 
 pytestmark = [
@@ -51,14 +50,5 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.parametrize("run", list_runs(STORE))
-def test_a_saved_run_replays_with_its_digest_and_anomaly(
-    run: str, project: Path, upheld: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("UPHELD_TRAP_CPUID", "0")  # the processor that made these runs could not trap it
-    plan = read_plan(project / run)
-    replayed = replay(project / run, upheld)
-    # The faults of these plans are far enough from the operations that any build has the same anomaly.
-    assert anomalies_of(replayed) == plan["expect"]["anomaly"]
-
-    origin = str((project / run / plan["module"]).resolve())
-    compare_with_plan(replayed, plan, find_origin_changes(plan["expect"]["toolchain"], origin))
+def test_a_saved_failure_is_still_refuted(run: str, project: Path, upheld: Callable[..., Any]) -> None:
+    assert replay(project / run, upheld)["verdict"] == "refuted"

@@ -1,6 +1,6 @@
 """Go nodes still build, and their saved runs replay. These tests belong to `tox -e go`.
 
-`commands.txt` opens and shows the same runs, which needs no Go.
+`test_runs.py` opens and shows the same runs, which needs no Go.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 from fields import broken, fields, read
+from replays import list_runs, replay
 
 from upheld.harness.programs.bridge.pool import forget_programs
 
@@ -26,7 +27,6 @@ pytestmark = [
 
 HERE = Path(__file__).parent
 STORE = HERE / "kept" / "1305a544-go"
-RUNS = sorted(path.parent.relative_to(STORE.parent).as_posix() for path in STORE.glob("*/*/plan.json"))
 
 
 @pytest.fixture(autouse=True)
@@ -35,14 +35,6 @@ def folder(tmp_path: Path) -> Iterator[None]:
     shutil.copytree(HERE / "programs" / "go", tmp_path / "go")
     yield
     forget_programs()
-
-
-def describe_toolchain() -> dict[str, Any]:
-    """Return what a Go run depends on besides its plan. The runtime chooses its hash function by the processor."""
-    command = ["go", "env", "-json", "GOVERSION", "GOARCH", "GOAMD64", "GOEXPERIMENT"]
-    toolchain = json.loads(subprocess.check_output(command))
-    models = re.findall(r"(?m)^model name\s*: (.+)", Path("/proc/cpuinfo").read_text())
-    return {**toolchain, "processors": sorted(set(models))}
 
 
 def test_a_node_that_uses_every_name_of_sim_is_upheld(upheld: Callable[..., Any]) -> None:
@@ -54,19 +46,9 @@ def test_a_node_that_uses_every_name_of_sim_is_upheld(upheld: Callable[..., Any]
     assert list(broken(read((HERE / "fields.txt").read_text()), fields([("conform", result)]))) == []
 
 
-@pytest.mark.parametrize("run", RUNS)
-def test_a_saved_run_replays_with_its_digest(run: str, upheld: Callable[..., Any]) -> None:
-    digest = json.loads(Path(run, "plan.json").read_text())["expect"]["digest"]
-    done = upheld("replay", run, "--exact", "--json")
-    assert done.status in {0, 1, 3}, done
-    replayed = json.loads(done.out)
-    assert replayed["expected"] == digest
-
-    original = json.loads((STORE / "toolchain.json").read_text())
-    if describe_toolchain() != original:
-        pytest.skip(f"the run replays, but its digest is compared only on {original}")
-    assert replayed["verdict"] == "refuted"
-    assert replayed["digest"] == digest
+@pytest.mark.parametrize("run", list_runs(STORE))
+def test_a_saved_failure_is_still_refuted(run: str, upheld: Callable[..., Any]) -> None:
+    assert replay(Path(run), upheld)["verdict"] == "refuted"
 
 
 @pytest.mark.parametrize(
@@ -88,7 +70,10 @@ def test_a_replay_names_a_changed_processor_and_does_not_blame_the_code(
     assert "was saved with" not in upheld("replay", path, "--exact").err
 
     plan = json.loads(path.read_text())
-    assert plan["expect"]["toolchain"]["GOVERSION"] == describe_toolchain()["GOVERSION"]
+    assert (
+        plan["expect"]["toolchain"]["GOVERSION"]
+        == subprocess.check_output(["go", "env", "GOVERSION"], text=True).strip()
+    )
     plan["expect"]["toolchain"]["processor"] = "Z80"
     plan["expect"]["digest"] = "0" * 32
     path.write_text(json.dumps(plan))
