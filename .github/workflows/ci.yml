@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        # The saved runs of services in tests/stored replay exactly only on the release that recorded them.
+        # The golden run of a service is compared only on the release that recorded it.
         python: ["3.11.7", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
