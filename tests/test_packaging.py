@@ -27,7 +27,7 @@ SHIPPED = {".py", ".pyi", ".jsonl", ".json", ".tla", ".cfg", ".html", ".css", ".
 def modules() -> list[Path]:
     """Every module of the package in the checkout."""
     inside = [path for folder in FOLDERS for path in (CHECKOUT / folder).rglob("*.py")]
-    return sorted([*inside, CHECKOUT / "__init__.py", CHECKOUT / "__main__.py", CHECKOUT / "aliases.py"])
+    return sorted([*inside, CHECKOUT / "__init__.py", CHECKOUT / "__main__.py"])
 
 
 @pytest.fixture(scope="module")

@@ -10,7 +10,7 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[1]
 WORKFLOWS = ROOT / ".github" / "workflows"
-NOT_RUN = {".pkg": "builds the wheel for the others", "laws": "is an alias of differential"}
+NOT_RUN = {".pkg": "builds the wheel for the others"}
 
 
 @pytest.mark.skipif(not WORKFLOWS.is_dir(), reason="the sdist has no workflows")

@@ -60,7 +60,7 @@ def test_it_keeps_few_operations_however_many_have_passed(model, format_, tmp_pa
         assert not any(map(follower.add_lines, (tmp_path / "long").read_bytes().splitlines(keepends=True)))
         verdict = follower.verdict()
         assert (verdict_name(verdict), verdict.operations, verdict.method) == ("upheld", 3_000, "online checking")
-        assert follower.kept < 200
+        assert follower.operations_in_memory < 200
 
 
 def test_it_stops_within_a_window_of_the_violation_and_tells_who_wrote_what_was_read() -> None:
@@ -77,7 +77,7 @@ def test_writes_alone_prove_nothing() -> None:
         for value in range(100):
             follower.add_lines(f"0 invoke write {value}\n0 ok write\n".encode())
         assert follower.verdict().is_vacuous
-        assert follower.kept < 40
+        assert follower.operations_in_memory < 40
 
 
 def test_a_broken_line_is_named_by_its_number_in_the_whole() -> None:

@@ -36,8 +36,7 @@ def package(tmp_path: Path) -> Path:
     copy, ignore = tmp_path / "upheld", shutil.ignore_patterns("*.so", "*.pyd", "target")
     for name in (*RUNTIME_PACKAGES, "native"):
         shutil.copytree(PACKAGE_PATH / name, copy / name, ignore=ignore)
-    for name in ("__init__.py", "aliases.py"):
-        shutil.copy(PACKAGE_PATH / name, copy)
+    shutil.copy(PACKAGE_PATH / "__init__.py", copy)
     return copy
 
 

@@ -97,7 +97,7 @@ SCREENS = {
     "list-mutants-of-one": "list mutants chat",
     "spec-list": "spec list",
     "spec-show": "spec show raft",
-    "spec-refuted": "spec explore two-phase --variant commits-early",
+    "spec-refuted": "spec explore two-phase --mutant commits-early",
     "spec-upheld": "spec explore paxos --bounds ballots=1",
     "overview": "--help",
 }

@@ -187,13 +187,13 @@ def test_a_named_claim_that_is_only_a_consequence_has_a_run_that_refutes_it(conf
 @pytest.mark.parametrize(
     ("failure", "pattern", "expected"),
     [
-        ("no_exceptions:NameError:ring.py:2", "no_exceptions:panic:ring.py:2", True),
-        ("no_exceptions:NameError:ring.py:3", "no_exceptions:panic:ring.py:2", False),
+        ("no_exceptions:NameError:ring.py:2", "no_exceptions:NameError:ring.py:2", True),
+        ("no_exceptions:NameError:ring.py:3", "no_exceptions:NameError:ring.py:2", False),
         ("no_exceptions:panic:ring.go:2", "no_exceptions:panic:*", True),
         ("no_exceptions:exit:ring", "no_exceptions:panic:*", False),
     ],
 )
-def test_an_older_id_that_calls_an_exception_a_panic_still_matches(failure, pattern, expected):
+def test_a_failure_is_known_by_its_id_or_by_a_pattern(failure, pattern, expected):
     violation = Violation("partitioning.no_exceptions", "exception", failure=failure)
     assert DistinctFailures([pattern]).is_known(violation) == expected
 
