@@ -21,7 +21,7 @@ class Option:
     """The settings of an option other than its type and default.
 
     Without `names`, the option is named after the parameter. If it has several long names, the help shows only the
-    first; the others are aliases that keep old command lines working. With a `unit`, the value is a duration such
+    first; the others are aliases that the manual lists. With a `unit`, the value is a duration such
     as `500ms`, which is converted to that unit; a bare number already has it.
     """
 
@@ -34,12 +34,11 @@ class Option:
         max: float | None = None,
         unit: str = "",
         envvar: str | None = None,
-        hidden: bool = False,
         autocompletion: Callable[[str], list[str]] | None = None,
     ) -> None:
         self._names = names
         self._bounds: tuple[Any, Any] = (min, max)
-        self._unit, self._hidden = unit, hidden
+        self._unit = unit
         self._settings: dict[str, Any] = {"help": help, "metavar": metavar, "envvar": envvar}
         if autocompletion:
             self._settings["shell_complete"] = lambda _context, _parameter, prefix: autocompletion(prefix)
@@ -67,7 +66,7 @@ class Option:
         flag = name.replace("_", "-")
         names = self._names or (f"--{flag}/--no-{flag}" if settings["type"] is bool else f"--{flag}",)
         settings |= {"is_flag": settings["type"] is bool or None, "show_default": settings.get("default") != ""}
-        return _AliasedOption([*names, name], multiple=is_list, show_envvar=True, hidden=self._hidden, **settings)
+        return _AliasedOption([*names, name], multiple=is_list, show_envvar=True, **settings)
 
 
 class Argument(Option):

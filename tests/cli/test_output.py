@@ -87,12 +87,12 @@ def test_every_command_has_the_options_that_all_have(name: str, upheld: Callable
     for option in ("--json", "--quiet", "--no-color", "--help"):
         assert option in result.out
     assert ("--seed" in result.out) == (name in {"verify", "run"})
-    assert upheld(name, "--seed", "7", "--help") == result
 
 
-def test_seed_is_accepted_everywhere_but_documented_only_if_it_is_used(upheld: Callable[..., Any]) -> None:
+def test_seed_is_accepted_only_if_it_is_used(upheld: Callable[..., Any]) -> None:
     seeded = upheld("explain", "G-single", "--seed", "7")
-    assert (seeded.status, seeded.out, seeded.err) == (0, upheld("explain", "G-single").out, "")
+    assert (seeded.status, seeded.out) == (2, "")
+    assert "--seed" in seeded.err
     assert "--seed" not in upheld("explain", "--help").out
     assert "--seed" in upheld("run", "--help").out
 
