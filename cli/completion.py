@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 import click
-from click.shell_completion import BashComplete, get_completion_class, split_arg_string
+from click.shell_completion import BashComplete, get_completion_class
 
 from ..histories.errors import no_such
 
@@ -26,21 +26,11 @@ complete -o default -F _upheld upheld
 """Unlike click's script, this one falls back to file names and works in the old bash that macOS ships."""
 
 
-def complete(app: click.Command, shell: str) -> tuple[str, bool]:
-    """Return the completions and a success flag, for our bash script or a script installed by typer."""
-    bash, typed = BashComplete(app, {}, "upheld", VARIABLE), os.environ.get("_TYPER_COMPLETE_ARGS", "")
-    preceding = split_arg_string(typed)[1:]
-    has_prefix = os.environ.get("_TYPER_COMPLETE_WORD_TO_COMPLETE", typed[-1:].strip())
-    prefix = preceding.pop() if preceding and has_prefix else ""
-    request = bash.get_completion_args() if shell == "bash" else (preceding, prefix)
-    completions = [item.value for item in bash.get_completions(*request) if item.type == "plain"]
-    if shell == "zsh":
-        return f"compadd -- {shlex.join(completions)}" if completions else "_files", True
-    if os.environ.get("_TYPER_COMPLETE_FISH_ACTION") == "is-args":
-        return "", bool(completions)
-    return "".join(
-        f"{completion}::: \n" if shell in _POWERSHELL else f"{completion}\n" for completion in completions
-    ), True
+def complete_bash(app: click.Command) -> str:
+    """Return the completions that our bash script asks for, one to a line."""
+    bash = BashComplete(app, {}, "upheld", VARIABLE)
+    completions = bash.get_completions(*bash.get_completion_args())
+    return "".join(f"{item.value}\n" for item in completions if item.type == "plain")
 
 
 def script(app: click.Command) -> str:

@@ -194,9 +194,8 @@ def test_completion_is_installed_once(shell, first, upheld, tmp_path, monkeypatc
 
 
 @pytest.mark.sampled
-@pytest.mark.parametrize(
-    ("shell", "told"), [("zsh", "compadd -- verify"), ("fish", "verify\n"), ("pwsh", "verify::: \n")]
-)
-def test_a_script_of_typer_that_somebody_has_installed_is_answered(shell, told, start) -> None:
-    asked = {"_TYPER_COMPLETE_ARGS": "upheld veri", "_UPHELD_COMPLETE": f"complete_{shell}"}
-    assert start(env={**os.environ, **asked}).communicate()[0].decode() == told
+@pytest.mark.parametrize(("shell", "word"), [("zsh", "1"), ("fish", "veri")])
+def test_the_script_of_another_shell_is_answered(shell, word, start) -> None:
+    request = {"COMP_WORDS": "upheld veri", "COMP_CWORD": word, "_UPHELD_COMPLETE": f"{shell}_complete"}
+    out, _ = start(env={**os.environ, **request}).communicate()
+    assert "verify" in out.decode()
