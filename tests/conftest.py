@@ -28,7 +28,7 @@ settings.register_profile(
 settings.register_profile(
     "long", max_examples=20_000, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
-PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", os.environ.get("UPHELD_LAWS", "small"))
+PROFILE = os.environ.setdefault("UPHELD_DIFFERENTIAL", "small")
 """The size of randomized tests: "small", "normal" or "long". With "small", the normal size is among the slow tests."""
 settings.load_profile("normal" if PROFILE == "small" else PROFILE)
 

@@ -11,7 +11,7 @@ from .backtracking import search_with_backtracking
 from .errors import MappingError
 from .fields import agrees
 from .lines import Event
-from .mapping import TraceMapping, get_expected_fields
+from .mapping import TraceMapping
 from .orders import LineOrder
 from .prepared import Entry, as_prepared
 from .progress import Progress
@@ -80,7 +80,8 @@ def try_entry(validator: Validator, entry: Entry) -> Validator:
 
 def verify_witness(mapping: TraceMapping, events: Iterable[Event], steps: Iterable[Iterable[SpecStep]]) -> bool:
     """Verify a witness without a search: replay the steps of each event from some initial state, and compare its fields."""
-    protocol, expected_fields = mapping.protocol, get_expected_fields(mapping)
+    protocol = mapping.protocol
+    expected_fields = mapping.expected_fields
     states: list[Any] = list(rules_of(protocol).initial_states)
     for event, event_steps in zip(events, steps, strict=True):
         for each in event_steps:
