@@ -49,6 +49,7 @@ NOT_IMPORTABLE: dict[str, tuple[str, str]] = {
 }
 """The marker and reason of each folder or module below `tests` that other platforms cannot even import."""
 
+sys.path.append(str(Path(__file__).parent / "lib"))
 sys.path.append(str(Path(__file__).parents[1] / "benchmarks" / "lib"))
 
 # The other conftest files import upheld before pytest parses its options. Workers and subprocesses inherit the variable.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import MS, outcome, trace
 
 from upheld.claims.replication.registers import PRICE, STOCK, check_bounded_staleness, check_regular_reads, registers
 from upheld.claims.replication.risks import behind_primary_at_heal, lagging_states
@@ -11,7 +12,6 @@ from upheld.histories.history import Header, History
 from upheld.histories.notation import parse
 from upheld.histories.trace import Trace
 from upheld.histories.values import Map
-from upheld.testing.traces import MS, outcome, trace
 
 
 def shop(text: str) -> History:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import MS, outcome, trace
 
 from upheld.claims.sharding.directory import check_available_with_majority, check_available_without_directory
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import Header
 from upheld.histories.notation import parse
 from upheld.histories.values import Map
-from upheld.testing.traces import MS, outcome, trace
 
 HEADER = Header(extra=Map({"settings": Map({"span_size": 1}), "client_timeout_ns": 50 * MS}))
 SILENCE = f"0 invoke get 2: time={10 * MS}\n0 info get 2: time={60 * MS}"

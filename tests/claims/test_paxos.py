@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import pytest
+from trace_tables import trace
 
 from upheld.checkers.verdict import Refuted, Upheld
 from upheld.claims.claim import Trials
@@ -20,7 +21,6 @@ from upheld.harness.swarm import generate_plan
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
-from upheld.testing.traces import trace
 
 DUEL = next(claim for claim in paxos.CLAIMS if claim.id == "paxos.duel")
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from trace_tables import outcome, trace
 
 from upheld.checkers.verdict import Upheld, Verdict
 from upheld.claims.groups import CORPUS, run_groups
@@ -20,7 +21,6 @@ from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.impl.node import MS, SECOND
-from upheld.testing.traces import outcome, trace
 
 REGISTRY = open_registry()
 

@@ -10,6 +10,7 @@ import naive_multi_paxos
 import naive_paxos
 import pytest
 from suite_checks import assert_upheld, claims_of, refutes
+from trace_tables import outcome, trace
 
 from upheld.checkers.consensus.paxos import ChosenByQuorum, PromisesKept
 from upheld.checkers.consensus.paxos_notes import (
@@ -28,7 +29,6 @@ from upheld.histories.history import Header, HistoryBuilder
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import freeze
 from upheld.impl.node import RecordingOutbox
-from upheld.testing.traces import outcome, trace
 from upheld.usercode.loading import load_object
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import cases, outcome, trace
 
 from upheld.checkers.consensus.agreement import Validity
 from upheld.checkers.consensus.commits import CommitByQuorum, CommitIndexMonotone, CommitsInOwnTerm
@@ -10,7 +11,6 @@ from upheld.checkers.consensus.durability import CommittedOnMajority
 from upheld.checkers.consensus.logs import LeaderAppendOnly, LeaderCompleteness, LogMatching
 from upheld.checkers.consensus.raft_property import RaftProperty
 from upheld.histories.trace import Note, Trace
-from upheld.testing.traces import cases, outcome, trace
 
 CLUSTER = ("n1", "n2", "n3")
 COMMITTED = "n1 leads 1; n1 appended 1 1 a; n2 appended 1 1 a; n1 committed 1 1;"

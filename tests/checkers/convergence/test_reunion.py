@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import MS, cases, outcome, trace
 
 from upheld.checkers.convergence.reconvergence import Reconverges
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
-from upheld.testing.traces import MS, cases, outcome, trace
 
 BOUND = 100 * MS
 JUDGE = Reconverges(bound=BOUND, period=BOUND)

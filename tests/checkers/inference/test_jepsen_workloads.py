@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
+from trace_tables import outcome
 
 from upheld import History, Refuted, Undecided, Upheld, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.inference.named_checkers import NAMED_CHECKERS
-from upheld.testing.traces import outcome
 
 
 def history(text: str) -> History:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from hypothesis import strategies as st
+from trace_tables import outcome
 
 from upheld.checkers.invariants import Invariant
 from upheld.checkers.operation_table import format_places
@@ -13,7 +14,6 @@ from upheld.checkers.verdict import Refuted, Verdict
 from upheld.histories.event import MISSING, Event, Kind, Operation
 from upheld.histories.history import History
 from upheld.histories.notation import render
-from upheld.testing.traces import outcome
 
 Request = tuple[str, Any, Any]
 """An action, its key and its argument."""

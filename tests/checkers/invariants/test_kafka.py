@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from trace_tables import outcome
 
 from upheld import Refuted, Upheld
 from upheld.checkers.assess import assess
@@ -15,7 +16,6 @@ from upheld.checkers.invariants import Logs
 from upheld.histories.event import Event, Kind
 from upheld.histories.history import History
 from upheld.histories.values import Map, freeze
-from upheld.testing.traces import outcome
 
 KEYS = (0, 1)
 

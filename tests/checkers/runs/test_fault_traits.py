@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import MS, trace
 
 from upheld import Event, Evidence, History, Kind, Linearizable, Register, Verdict, parse
 from upheld.checkers.consensus.paxos import ChosenByQuorum
@@ -20,7 +21,6 @@ from upheld.harness.servers import faults as servers
 from upheld.harness.services.plans.faults import SUPPORTED
 from upheld.histories.fault_traits import TRAITS
 from upheld.histories.values import Value
-from upheld.testing.traces import MS, trace
 
 
 def run(

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from hypothesis import given
 from hypothesis import strategies as st
+from trace_tables import MS, trace
 
 from upheld.checkers.runs.timeline import FOREVER, Partition, Period, Timeline
 from upheld.histories.event import Event, Kind
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.histories.values import Value
-from upheld.testing.traces import MS, trace
 
 CLUSTER = ("n1", "n2", "n3")
 BRIDGE = ("n1>n2", "n2>n1")

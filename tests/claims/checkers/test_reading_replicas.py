@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from trace_tables import MS, cases, outcome, trace
 
 from upheld.checkers.runs.load_balance import BalancedRequests
 from upheld.claims.replication.checkers.replica_reads import AvailableWithoutPrimary, ClientsSurvive, SearchMatchesGet
 from upheld.histories.evidence import Evidence
 from upheld.histories.history import History
 from upheld.histories.notation import parse
-from upheld.testing.traces import MS, cases, outcome, trace
 
 
 def history(text: str) -> History:

@@ -15,12 +15,13 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from ..checkers.verdict import Refuted, Verdict, verdict_name
-from ..histories.errors import UsageError
-from ..histories.trace import Note, Trace
-from ..histories.values import Value, freeze
+import pytest
 
-__all__ = ["MS", "cases", "explanation", "outcome", "trace"]
+from upheld.checkers.verdict import Refuted, Verdict, verdict_name
+from upheld.histories.errors import UsageError
+from upheld.histories.trace import Note, Trace
+from upheld.histories.values import Value, freeze
+
 MS = 1_000_000
 
 
@@ -60,8 +61,6 @@ def explanation(verdict: Verdict) -> str:
 
 def cases(*rows: tuple[str, str, str]) -> list[Any]:
     """Convert rows of (test id, trace text, expected outcome) to pytest parameters for `text` and `expected`."""
-    import pytest  # noqa: PLC0415  # pytest is an optional dependency
-
     return [pytest.param(text, expected, id=name) for name, text, expected in rows]
 
 
