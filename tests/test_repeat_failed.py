@@ -75,7 +75,7 @@ def test_dies():
     if is_first_attempt("dies"):
         os._exit(1)
 """
-    result = run({"test_it.py": tests, "promises/test_saved.py": "def test_run(): assert False"}, "-n", "1")
+    result = run({"test_it.py": tests, "stored/test_saved.py": "def test_run(): assert False"}, "-n", "1")
     assert result.returncode == 1
     assert set(result.stdout.splitlines()[-5:]) == {
         FLAKY,

@@ -162,7 +162,7 @@ def test_standard_input(windows: Any, options: tuple[str, ...]) -> None:
     "tests",
     [
         "test_corpus.py",
-        "windows/on_windows.py",
+        "external/windows/on_windows.py",
         "harness/model_based/test_python_driver.py",
         "harness/test_results_file.py",
         "harness/test_stop_file.py",
