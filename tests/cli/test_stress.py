@@ -12,7 +12,7 @@ import pytest
 
 from upheld.platforms import shell
 
-OBJECTS = Path(__file__).resolve().parents[1] / "harness" / "shared_objects.py"
+OBJECTS = Path(__file__).resolve().parents[1] / "harness" / "threads" / "shared_objects.py"
 
 
 @pytest.mark.slow
