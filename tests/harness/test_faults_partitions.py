@@ -122,7 +122,7 @@ def random_cut(pairs: Pairs, names: AbstractSet[str]) -> bool:
     return pairs < everybody(names)
 
 
-STORED: Final[Mapping[str, Callable[[Pairs, AbstractSet[str]], bool]]] = {
+PROMISES: Final[Mapping[str, Callable[[Pairs, AbstractSet[str]], bool]]] = {
     "one node": one_node,
     "halves": halves,
     "majority and minority": majority_and_minority,
@@ -135,14 +135,14 @@ CASES: Final = [(shape.name, size) for shape in SHAPES for size in range(max(2, 
 
 
 def test_every_shape_has_its_promise_here() -> None:
-    assert list(STORED) == list(BY_NAME)
+    assert list(PROMISES) == list(BY_NAME)
 
 
 @pytest.mark.parametrize("size", range(2, 8))
 def test_without_a_partition_everybody_hears_everybody_and_no_promise_is_kept(size: int) -> None:
     pairs, names = talking(size=size), set(names_of(size))
     assert pairs == everybody(names)
-    assert not any(promise(pairs, names) for name, promise in STORED.items() if size >= BY_NAME[name].nodes_min)
+    assert not any(promise(pairs, names) for name, promise in PROMISES.items() if size >= BY_NAME[name].nodes_min)
 
 
 @pytest.mark.sampled
@@ -150,7 +150,7 @@ def test_without_a_partition_everybody_hears_everybody_and_no_promise_is_kept(si
 def test_under_a_shape_those_can_talk_whom_it_lets_talk_and_no_others(name: str, size: int) -> None:
     for seed in range(6):
         pairs = talking(partition(drawn(BY_NAME[name], size, seed)), size=size)
-        assert STORED[name](pairs, set(names_of(size))), (seed, sorted(pairs))
+        assert PROMISES[name](pairs, set(names_of(size))), (seed, sorted(pairs))
 
 
 def test_the_shapes_are_listed_beside_the_kinds_of_fault_each_with_a_sentence() -> None:
