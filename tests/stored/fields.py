@@ -100,6 +100,11 @@ def read(text: str) -> dict[str, Field]:
     return found
 
 
+def write(found: Mapping[str, Field]) -> str:
+    """Return the lines that `read` converts to these fields."""
+    return "".join(f"{place}{field}\n" for place, field in sorted(found.items()))
+
+
 def broken(promised: Mapping[str, Field], now: Mapping[str, Field]) -> Iterator[str]:
     """What a program that relies on the promised fields would stumble over. More may be there, and be there more often.
 

@@ -10,7 +10,6 @@ from typing import Any, Final
 TABLES: Final = tomllib.loads(Path(__file__).with_name("public.toml").read_text(encoding="utf-8"))
 
 DOCUMENTED: Final = [f"{module}.{name}" for module, names in TABLES["documented"].items() for name in names]
-PUBLIC: Final = DOCUMENTED
 
 
 def resolve(name: str) -> Any:

@@ -10,12 +10,12 @@ import json
 import re
 import shlex
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from fields import broken, fields, has_place, read
+from fields import broken, fields, has_place, read, write
 
 from upheld.harness.programs.preload_time import library
 
@@ -69,15 +69,38 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.Fixt
     monkeypatch.delenv("PYTHONSAFEPATH", raising=False)  # a program imports its neighbors
 
 
+@pytest.fixture(scope="module")
+def check_fields(request: pytest.FixtureRequest) -> Iterator[Callable[[str, Any], None]]:
+    """Compare a command's JSON with `fields.txt`. With `--rewrite`, renew that file once all commands have passed."""
+    outputs: dict[str, tuple[str, Any]] = {}
+
+    def check(command: str, output: Any) -> None:
+        named = (name_of(command), output)
+        if request.config.getoption("--rewrite"):
+            outputs[command] = named
+        else:
+            assert not list(broken(FIELDS, fields([named])))
+
+    yield check
+    found = fields(outputs.values())
+    if outputs.keys() == {case.id for case in COMMANDS if "--json" in case.id}:
+        (HERE / "fields.txt").write_text(write(found), newline="\n")
+    else:
+        # Only the outputs of all commands together show which fields are always there.
+        assert not list(broken(FIELDS, found)), 'to renew fields.txt, all commands must pass with -m "" and without -n'
+
+
 @pytest.mark.sampled
 @pytest.mark.parametrize(("status", "command"), COMMANDS)
-def test_a_command_ends_as_it_did(status: str, command: str, upheld: Callable[..., Any]) -> None:
+def test_a_command_ends_as_it_did(
+    status: str, command: str, upheld: Callable[..., Any], check_fields: Callable[[str, Any], None]
+) -> None:
     done = upheld(*shlex.split(command))
     assert (done.status, "Traceback" in done.err) == (int(status), False), done
-    if "--json" in command and "--help" not in command:
+    if "--json" in command:
         output = json.loads(done.out)
-        assert not list(broken(FIELDS, fields([(name_of(command), output)])))
         assert [place for place, printer in PRINTED if printer == command and not has_place(output, place)] == []
+        check_fields(command, output)
 
 
 @pytest.mark.parametrize(

@@ -1,22 +1,38 @@
-"""The recorded options, entry points and pytest interface still exist. No command is run."""
+"""The options, entry points and pytest interface do not change unnoticed. No command is run."""
 
 from __future__ import annotations
 
 import inspect
 import tomllib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
+import click
 import pytest
 
 from upheld.claims.conformance.labs.options import parse_options
 from upheld.claims.registry import GROUP
+from upheld.cli import app
 from upheld.harness.world import ENTRY_POINT_GROUP
 from upheld.testing import pytest_plugin
 
 HERE = Path(__file__).parent
+
+
+def list_options(name: str, command: click.Command) -> Iterator[str]:
+    """Yield a line with the spellings of each option of a command and of its subcommands."""
+    for option in command.params:
+        if isinstance(option, click.Option) and not option.hidden:
+            yield " ".join([name, *option.opts, *option.secondary_opts])
+    for inner, subcommand in getattr(command, "commands", {}).items():
+        yield from list_options(f"{name} {inner}", subcommand)
+
+
+def test_the_commands_keep_their_options(golden: Callable[[str, str], None]) -> None:
+    """An option that disappears from the golden file needs an upgrade step in CHANGELOG.md."""
+    golden("options.txt", "".join(f"{line}\n" for line in sorted(list_options("upheld", app))))
 
 
 def test_the_lab_options_are_kept() -> None:
@@ -64,7 +80,6 @@ def test_the_pytest_options_are_kept() -> None:
     ],
 )
 def test_a_fixture_keeps_its_keywords(fixture: str, keywords: str, request: pytest.FixtureRequest) -> None:
-    """`names.txt` has the marker's keywords, and those that a fixture passes on to a function."""
     inspect.signature(request.getfixturevalue(fixture)).bind(**dict.fromkeys(keywords.split()))
 
 

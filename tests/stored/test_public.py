@@ -1,4 +1,4 @@
-"""`public.toml` agrees with the exports of the package, the promises in `names.txt`, the manual and the examples."""
+"""`public.toml` agrees with the exports of the package, the manual and the examples."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
-from surface import DOCUMENTED, PUBLIC, TABLES
+from surface import DOCUMENTED, TABLES
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -62,4 +62,4 @@ def test_every_export_is_documented(module: str) -> None:
 
 
 def test_no_name_is_listed_twice() -> None:
-    assert sorted(PUBLIC) == sorted(set(PUBLIC))
+    assert sorted(DOCUMENTED) == sorted(set(DOCUMENTED))

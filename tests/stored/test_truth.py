@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from surface import PUBLIC, resolve
+from surface import DOCUMENTED, resolve
 
 from upheld import Anomaly, Refuted, RefutedError, Undecided, UndecidedError, Upheld, Verdict
 from upheld.checkers.consistency import ModelVerdict
@@ -57,7 +57,7 @@ def reachable_classes() -> Iterator[type]:
     """Yield the public classes, and those that fields and return types lead to."""
     stack: list[Any] = [pydoc.locate(f"upheld.{name}") for name in COMMAND_RESULTS]
     assert None not in stack
-    stack += [resolve(name) for name in PUBLIC]
+    stack += [resolve(name) for name in DOCUMENTED]
     seen = set()
     while stack:
         found = stack.pop()
