@@ -148,6 +148,21 @@ def send(out):
     out.send("n2", log_cores.EXAMPLE.Vote(1))
 
 
+@pytest.mark.parametrize("to", ["n9", 2])
+def test_a_send_to_a_wrong_address_is_located_at_the_line_of_the_core(to):
+    class Misaddressing(LogCore):
+        def on_restore(self, saved):
+            pass
+
+        def on_start(self, out):
+            out.report(**EMPTY)
+            out.send(to, log_cores.EXAMPLE.Vote(1))
+
+    system, _ = build("tested", Implementation(Misaddressing))
+    run = run_plan(Plan(system="tested", phases=Phases(*[MS] * 4)), system)
+    assert run.errors[0].location == f"test_log_interface.py:{Misaddressing.on_start.__code__.co_firstlineno + 2}"
+
+
 TWO = {"term": 1, "entries": [(1, None), (1, None)]}
 DROP_SECOND = {"first_index": 2, "entries": []}
 STALE = {"snapshot": (1, 1, ""), "entries": []}

@@ -1,9 +1,9 @@
-"""An effect that waits for a sync, and fails then, is located at the user's call."""
+"""An invalid effect raises at the user's call, even if it would have to wait for a sync."""
 
 import pytest
 
 from upheld import Budget, Plan, Request, System, Variant, run_plan
-from upheld.harness.plan import Phases
+from upheld.harness.plan import Disk, Phases
 from upheld.histories.errors import UsageError
 from upheld.impl.node import SECOND
 from upheld.impl.sequential import SequentialClient
@@ -20,21 +20,22 @@ def run_after_sync(action):
 
     variant = Variant(nodes=Node, client=SequentialClient, workloads={})
     system = System(name="faulty", variants={"reference": variant}, budget=Budget())
-    return run_plan(Plan(system="faulty", nodes=1, phases=Phases(SECOND, SECOND, SECOND, SECOND)), system)
+    phases = Phases(SECOND, SECOND, SECOND, SECOND)
+    return run_plan(Plan(system="faulty", nodes=1, disks={"*": Disk(sync_ns=1_000)}, phases=phases), system)
 
 
 @pytest.mark.parametrize(
-    ("action", "label"),
+    "action",
     [
-        pytest.param(lambda out: out.send(Request(1), "n1"), "network.py:62", id="swapped"),
-        pytest.param(lambda out: out.send("n9", Request(1)), "network.py:62", id="unknown"),
-        pytest.param(lambda out: out.send([], Request(1)), "incarnation.py:Incarnation.send", id="unhashable"),
+        pytest.param(lambda out: out.send(Request(1), "n1"), id="swapped"),
+        pytest.param(lambda out: out.send("n9", Request(1)), id="unknown"),
+        pytest.param(lambda out: out.send([], Request(1)), id="unhashable"),
     ],
 )
-def test_a_wrong_address_names_the_call_and_keeps_its_crash_note(action, label):
+def test_a_wrong_address_crashes_the_node_at_the_call(action):
     run = run_after_sync(action)
     assert run.errors[0].location == f"test_call_sites.py:{action.__code__.co_firstlineno}"
-    assert run.evidence.trace.of_kind("crash")[0].fact("why").endswith(label)
+    assert run.evidence.trace.of_kind("crash")[0].time == 0
 
 
 @pytest.mark.parametrize(

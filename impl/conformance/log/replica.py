@@ -7,7 +7,6 @@ from functools import partial
 
 from msgspec import UNSET
 
-from ...call_sites import LocatedEffect
 from ...node import Context, Message, NodeId, Outbox
 from .disk import LogDisk
 from .observer import Observer
@@ -64,10 +63,11 @@ class Replica:
         self.sends += 1
         if not self.disk:
             self.observer.observe_send()
-        send: Callable[[], None] = partial(out.send, to, message)
-        if not (to in self._peers and isinstance(message, Message)):
-            send = LocatedEffect(send)
-        self.after_reports(send)
+        may_have_joined = self.observer.members is not UNSET and isinstance(to, str)
+        if isinstance(message, Message) and (to in self._peers or may_have_joined):
+            self.after_reports(partial(out.send, to, message))
+        else:
+            out.send(to, message)  # it raises, while the core's line is still on the stack
 
     def after_reports(self, effect: Callable[[], None]) -> None:
         """Perform an effect. If upheld saves the state, wait for the step's end, since a later report may need a sync."""
