@@ -13,10 +13,10 @@ from typing import Final
 import numpy as np
 
 from ..histories.columnar.columns import ABSENT, NO_TIME
-from ..histories.event import PHASES, RETRIES, Event, Missing, Operation
+from ..histories.event import NOTHING, PHASES, RETRIES, Event, Missing, Operation
 from ..histories.history import History
 from ..histories.text import escape
-from ..histories.trace import format_cause
+from ..histories.trace import format_cause, format_direction
 from .abbreviation import abbreviate
 from .fault_pairing import PairedFault, is_fault_event, pair_faults
 from .operation_table import align, format_places
@@ -82,11 +82,12 @@ def _format_fault(event: Event) -> str:
 
 
 def format_selection(event: Event) -> str:
-    """Return a suffix that names the cause of a crash or the only kinds of message that a fault affects, or ""."""
+    """Return a suffix that names the cause of a crash or the only messages that a fault affects, or ""."""
     if cause := format_cause(event.extra):
         return cause
     kinds = event.extra.get("messages")
-    return f", only {' and '.join(map(str, kinds))} messages" if isinstance(kinds, tuple) and kinds else ""
+    only = f", only {' and '.join(map(str, kinds))} messages" if isinstance(kinds, tuple) and kinds else ""
+    return format_direction(event.extra) + only
 
 
 def _without_repeats(rows: Sequence[int], history: History) -> list[int]:
@@ -98,8 +99,13 @@ def _without_repeats(rows: Sequence[int], history: History) -> list[int]:
         history.columns.values,
     )
 
+    def direction_of(row: int) -> str:
+        return format_direction(history.columns.extras.get(int(history.columns.index[row]), NOTHING))
+
     def is_repeated(row: int, following: int) -> bool:
         says_no_more = value[row] in {ABSENT, value[following]} or values[value[row]] is None
+        if direction_of(row) != direction_of(following):
+            return False
         return bool(says_no_more and action[row] == action[following] and node[row] == node[following])
 
     return [row for at, row in enumerate(rows) if at + 1 == len(rows) or not is_repeated(row, rows[at + 1])]

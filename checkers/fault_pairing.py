@@ -106,7 +106,8 @@ def _select_by_target(end: Event, faults: list[PairedFault]) -> list[PairedFault
     """Return those of the faults that `end` is about, which is all of them unless its value identifies some."""
     if end.action.startswith("undo-") and isinstance(end.value, str | tuple):
         for fault in faults:
-            if fault.begin.value == end.value and fault.begin.extra.get("messages") == end.extra.get("messages"):
+            is_alike = all(fault.begin.extra.get(name) == end.extra.get(name) for name in ("messages", "one_way"))
+            if fault.begin.value == end.value and is_alike:
                 return [fault]
     nodes = _listed_nodes(end)
     if not any(nodes & _listed_nodes(fault.begin) for fault in faults):

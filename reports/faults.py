@@ -21,7 +21,7 @@ class ShownFault:
         value: Its target, as recorded in the history.
         begin: The index of the event that started it.
         end: The index of the event that ended it, or None.
-        selection: A suffix that names the kinds of message that it affects, or "".
+        selection: A suffix that names the direction or the kinds of message that it affects, or "".
         lasts: Whether it lasts until the end of the history. Any other fault without an end has only a start.
     """
 

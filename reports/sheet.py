@@ -9,6 +9,7 @@ from rich.text import Text
 
 from ..histories.event import PHASES, Event, Missing
 from ..histories.text import counted, escape
+from ..histories.trace import format_direction
 from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
 from .text import truncate
@@ -169,4 +170,5 @@ def _format_spanning_event(event: Event) -> str:
     kind = event.action.removeprefix("undo-").removeprefix("stop-")
     if event.action in RESTARTS:
         return escape(f"═ {kind} ends: {ShownFault('restart', value, event.index).name}")
-    return escape(f"═ {ShownFault(kind, value, event.index).name}" + (" ends" if kind != event.action else ""))
+    name = ShownFault(kind, value, event.index, selection=format_direction(event.extra)).name
+    return escape(f"═ {name}" + (" ends" if kind != event.action else ""))

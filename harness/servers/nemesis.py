@@ -9,7 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final
 
-from ...histories.event import Kind
+from ...histories.event import NOTHING, Kind
+from ...histories.values import Map
 from ...impl.node import MS
 from ..plan import Fault
 from ..simulator.nemesis import fault_targets
@@ -134,7 +135,7 @@ class Nemesis:
     def begin(self, planned: Fault, fault: Fault, *, follows_write: bool = False) -> int:
         """Inject `fault`, which is `planned` with its targets resolved, and return its index in `faults`."""
         number, injected = len(self.faults), self._add(planned, fault)
-        self._recorder.event("nemesis", Kind.INFO, fault.fault, value=fault_targets(fault))
+        self._record(fault.fault, fault)
         self._active[number] = self._targets.begin(fault)
         injected.in_force_ns, injected.follows_write = (self._now_ns(), 0), follows_write
         self._on_begin()
@@ -147,4 +148,8 @@ class Nemesis:
         injected.effect = self._active.pop(number)()
         injected.end_ns, fault = self._now_ns(), injected.fault
         if fault.fault != "clock-step":
-            self._recorder.event("nemesis", Kind.INFO, f"undo-{fault.fault}", value=fault_targets(fault))
+            self._record(f"undo-{fault.fault}", fault)
+
+    def _record(self, action: str, fault: Fault) -> None:
+        extra = Map({"one_way": True}) if fault.one_way else NOTHING
+        self._recorder.event("nemesis", Kind.INFO, action, value=fault_targets(fault), extra=extra)

@@ -13,6 +13,7 @@ from ...checkers.verdict import Verdict
 from ...histories.event import Kind, Process
 from ...histories.history import HistoryBuilder
 from ...histories.steps import Step, StepRecord
+from ...histories.trace import format_direction
 from ...impl.node import Context
 from ..plan import Plan
 from ..programs.bridge.inspection import EffectStacks, Inspection
@@ -78,6 +79,7 @@ class _LinkedHistory(HistoryBuilder):
             targets = fields["value"]
             is_one_node = len(targets) == 1 and isinstance(targets[0], str) and ">" not in targets[0]
             detail = " | ".join(map(", ".join, targets)) if tuple in map(type, targets) else ", ".join(targets)
+            detail += format_direction(fields["extra"])
             step = self._recorder.add(targets[0] if is_one_node else "", "fault", action, detail=detail)
         self._recorder.add_event(step, is_linked=process != "phases")
         return super().add(process, kind, action, **fields)

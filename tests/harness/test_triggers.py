@@ -86,6 +86,17 @@ def test_reports_name_the_kinds_of_message() -> None:
     assert faults_in(history.of("nemesis"))[0].name.endswith("only gossip messages")
 
 
+def test_reports_tell_a_one_way_partition_from_a_complete_one_with_the_same_sides() -> None:
+    complete = Fault(fault="partition", at_ns=0, sides=(("n1",), ("n2",)), undo_after_ns=9 * MS)
+    one_way = Fault(fault="partition", at_ns=1, sides=complete.sides, undo_after_ns=5 * MS, one_way=True)
+    plan = toys.plan_of(complete, one_way, operations=[PlannedOperation(0, MS, "add", argument=1)])
+    history = run_plan(plan, toys.COUNTERS).evidence.history
+    outer, inner = faults_in(history.of("nemesis"))
+    assert (outer.name, inner.name) == ("partition n1 | n2", "partition n1 | n2 (one way)")
+    assert inner.end < outer.end
+    assert ["(one way)" in line for line in format_faults(history.operations, history)[1:3]] == [False, True]
+
+
 def test_the_leader_on_the_last_side_is_on_no_other() -> None:
     cut = Fault(fault="partition", at_ns=0, sides=(("n1", "n2"), (LEADER,)), one_way=True)
     assert next(iter(run_plan(toys.plan_of(cut), toys.COUNTERS).evidence.history.of("nemesis"))).value == (

@@ -117,6 +117,11 @@ def test_the_band_is_darker_where_more_faults_are_in_force(drawn: Callable[..., 
     assert [line[7:9] for line in drawn(HistoryTimeline(parse(text))).splitlines()[1:]] == ["░░", "▒▒", "░░", "  "]
 
 
+def test_a_one_way_partition_is_marked(drawn: Callable[..., Any]) -> None:
+    history = parse('nemesis info partition [["n1"],["n2"]] one_way=true')
+    assert "partition n1 | n2 (one way)" in drawn(HistoryTimeline(history))
+
+
 VIEWS = {
     "a process": (View(processes=("1",)), [1, 4, 6, 7, 8]),
     "a session, with all its processes": (View(processes=("0",)), [0, 2, 3, 5, 6]),

@@ -5,7 +5,7 @@ from zlib import crc32
 
 import pytest
 
-from upheld import Fault, History, Plan
+from upheld import History, Plan
 from upheld.histories.event import Kind
 from upheld.histories.history import HistoryBuilder
 from upheld.histories.trace import FRAMING, PROTOBUF, Note, Trace
@@ -64,11 +64,10 @@ def test_retransmissions_are_folded():
 
 def test_a_one_way_partition_is_marked():
     sides = ("n1",), ("n2",)
-    faults = tuple(Fault(fault="partition", sides=sides, at_ns=at_ns, one_way=not at_ns) for at_ns in (0, 1))
     history = HistoryBuilder()
-    for fault in faults:
-        history.add("nemesis", Kind.INFO, "partition", value=sides, time=fault.at_ns)
-    account = build_account(Plan(system="x", faults=faults), history.build(), Trace([]), ())
+    history.add("nemesis", Kind.INFO, "partition", value=sides, time=0, extra=Map({"one_way": True}))
+    history.add("nemesis", Kind.INFO, "partition", value=sides, time=1)
+    account = build_account(Plan(system="x"), history.build(), Trace([]), ())
     assert [each.text for each in account] == ["fault: partition n1 | n2 (one way)", "fault: partition n1 | n2"]
 
 
