@@ -8,6 +8,7 @@ import mmap
 import os
 import shutil
 import signal
+import socket
 import sqlite3
 import sys
 import tempfile
@@ -155,6 +156,12 @@ def synchronous():
 
 def create_in_c(name):
     ctypes.CDLL(None).creat(name.encode(), 0o600)
+
+
+def bind_socket():
+    path = os.path.join(tempfile.gettempdir(), "control")
+    socket.socket(socket.AF_UNIX).bind(path)
+    assert os.path.exists(path)
 
 
 def database(name="db", synchronous="full"):
