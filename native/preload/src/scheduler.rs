@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::collections::VecDeque;
 use std::ptr::null_mut;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed, Ordering::SeqCst};
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed, Ordering::SeqCst};
 
 use crate::libc::{errno, fail, waitid, PollFd, FUTEX_PRIVATE, FUTEX_WAIT, FUTEX_WAKE, SYS_FUTEX};
 use crate::simulator;
@@ -17,8 +17,6 @@ const SPINS_REPEAT_MAX: u32 = 3;
 /// The number of clock readings and lock operations in one turn after which a thread counts as polling.
 const POLLS_MAX: u32 = 10_000;
 
-/// Whether a polling thread gives way. Plans of revision 0 were saved without that.
-pub static PREEMPTS: AtomicBool = AtomicBool::new(false);
 static POLLS: AtomicU32 = AtomicU32::new(0);
 
 #[derive(Clone, Copy, PartialEq, Default)]
@@ -172,7 +170,7 @@ pub unsafe fn retire() {
 
 /// Counts a call that a polling loop makes. After too many, the thread sleeps briefly, so that others and input get in.
 pub unsafe fn count_poll() {
-    if PREEMPTS.load(Relaxed) && POLLS.fetch_add(1, Relaxed) >= POLLS_MAX {
+    if POLLS.fetch_add(1, Relaxed) >= POLLS_MAX {
         wait(0, &mut [], time::after(time::MICROSECOND));
     }
 }

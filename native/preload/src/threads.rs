@@ -26,7 +26,6 @@ pub unsafe extern "C" fn initialize() {
     }
     let Some(seed) = simulator::connect() else { return };
     random::seed(seed);
-    scheduler::PREEMPTS.store(std::env::var_os("UPHELD_PREEMPT").is_some(), Relaxed);
     pthread_atfork(0, 0, scheduler::leave);
     pthread_key_create(KEY.as_ptr(), end);
     let me = Box::into_raw(Box::default());
