@@ -52,16 +52,11 @@ class ClockFunction(NamedTuple):
     reads_clock: Callable[..., bool] = lambda *_, **__: True
 
 
-def clock_functions(*, second: float = 1e9, is_utc: bool = False) -> Iterator[ClockFunction]:
-    """Yield the clock functions of this platform.
-
-    Args:
-        second: The divisor that converts nanoseconds. An int and a float round differently, which saved runs can show.
-        is_utc: Whether local time is UTC, regardless of the machine's time zone.
-    """
+def clock_functions(*, is_utc: bool = False) -> Iterator[ClockFunction]:
+    """Yield the clock functions of this platform. With `is_utc`, local time is UTC in any time zone."""
 
     def wall(source: TimeSource) -> float:
-        return source.wall_ns() / second
+        return source.wall_ns() / 1e9
 
     def gettime_ns(source: TimeSource, clock: int) -> int:
         return source.wall_ns() if clock in _WALL_CLOCKS else source.monotonic_ns()
@@ -78,9 +73,9 @@ def clock_functions(*, second: float = 1e9, is_utc: bool = False) -> Iterator[Cl
     readers: dict[str, Function] = {
         "time": wall,
         "time_ns": lambda source: source.wall_ns(),
-        **dict.fromkeys(_MONOTONIC, lambda source: source.monotonic_ns() / second),
+        **dict.fromkeys(_MONOTONIC, lambda source: source.monotonic_ns() / 1e9),
         **{f"{name}_ns": lambda source: source.monotonic_ns() for name in _MONOTONIC},
-        "clock_gettime": lambda source, clock: gettime_ns(source, clock) / second,
+        "clock_gettime": lambda source, clock: gettime_ns(source, clock) / 1e9,
         "clock_gettime_ns": gettime_ns,
     }
     for name, read in readers.items():

@@ -24,7 +24,7 @@ from functools import partial
 from random import Random
 from typing import Any, Final, TypeAlias
 
-from ...impl.node import SECOND, Clock
+from ...impl.node import Clock
 from ...usercode.clocks import ClockFunction, clock_functions
 
 
@@ -90,7 +90,7 @@ STEPS: Final = "timers; a handler is one atomic step"
 # --- clocks
 
 
-CLOCKS: Final = tuple(clock_functions(second=SECOND, is_utc=True))
+CLOCKS: Final = tuple(clock_functions(is_utc=True))
 
 
 def guarded_clock(clock: ClockFunction) -> Guarded:

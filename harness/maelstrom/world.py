@@ -41,7 +41,7 @@ from ..plan import Phases, Plan, read_plan
 from ..programs.command import check_platform
 from ..programs.go.build import forget_builds
 from ..programs.memory import find_out_of_memory
-from ..programs.protocol import SAVED_LOCATIONS
+from ..programs.protocol import VIOLATIONS
 from ..programs.time_control import UncontrolledTime, time_mode_name
 from ..shrinking.failure import recovery_ns
 from ..simulator.run import Run
@@ -55,7 +55,7 @@ from .runs import ProgramRun, run_program, save_run
 from .search import Search
 from .workloads import workload_named
 
-SERVICE_ANOMALIES: Final = frozenset({*SAVED_LOCATIONS, "unavailable"})
+SERVICE_ANOMALIES: Final = frozenset({*VIOLATIONS, "unavailable"})
 """The violations of the protocol and of availability, which no workload's checker is needed for."""
 
 

@@ -12,14 +12,8 @@ from ...impl.node import Message
 
 QUOTED_MAX: Final = 120
 
-SAVED_LOCATIONS: Final = {
-    "node-exited": "child.py:133",
-    "not-started": "node.py:57",
-    "unknown-destination": "node.py:100",
-    "malformed-reply": "node.py:109",
-    "malformed-message": "protocol.py:82",
-}
-"""What the crash note of each violation gives as its location. The digests of saved runs depend on these texts."""
+VIOLATIONS: Final = ("node-exited", "not-started", "unknown-destination", "malformed-reply", "malformed-message")
+"""The values of `Misbehaviour.how`."""
 
 
 class Misbehaviour(Exception):
@@ -27,7 +21,7 @@ class Misbehaviour(Exception):
 
     def __init__(self, how: str, what: str) -> None:
         super().__init__(what)
-        self.how, self._upheld_location = how, SAVED_LOCATIONS[how]
+        self.how = how
 
 
 class Body(Message, frozen=True):

@@ -146,7 +146,6 @@ def extend_for(plan: Plan, verdict: Undecided, *, is_service: bool = False) -> P
     timeouts = 1 + len(retries) if is_service else 2  # each retry of a service may have to time out
     if verdict.gap_ns:
         timeouts += len(retries) // 3  # a long series shows enough once a third of it has timed out
-        plan = replace(plan, settings={**plan.settings, "marks_conflicts": True})  # see `KeyValueClient`
     phases, end_ns = plan.phases, max(plan.phases.end_ns, retries[-1].at_ns + timeouts * verdict.timeout_ns + 1)
     lasts = phases.heal_ns >= phases.end_ns
     phases = Phases(end_ns, end_ns, end_ns, end_ns) if lasts else replace(phases, end_ns=end_ns)

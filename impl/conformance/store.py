@@ -75,8 +75,6 @@ class KeyValueClient:
         self._nodes = list(context.peers)
         self._retry_ns: int = context.settings.get("retry_ns", RETRY_NS)
         self._retries_writes = retries_writes
-        # The history has no error codes. Marking conflicts in every run would change the digests of saved ones.
-        self._marks_conflicts: bool = context.settings.get("marks_conflicts", False)
         self._target = context.rng.choice(self._nodes)
         self._invocation: Invocation | None = None
         self._msg_id = 0
@@ -113,8 +111,8 @@ class KeyValueClient:
             out.complete("ok", self.result(invocation, message.value))
         elif isinstance(message, Error):
             may_have_copy = self._retries_writes and invocation.action != "get"
-            is_marked = self._marks_conflicts and message.code == Error.TXN_CONFLICT
-            text = f"conflict: {message.text}" if is_marked else message.text
+            # The history has no error codes, and the checker of calm periods excuses a conflict by this word.
+            text = f"conflict: {message.text}" if message.code == Error.TXN_CONFLICT else message.text
             out.complete("fail" if message.definite and not may_have_copy else "info", text)
         else:
             raise TypeError(f"{sender} replied with {type(message).__name__}; expected Result, Redirect or Error")

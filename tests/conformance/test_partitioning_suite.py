@@ -108,7 +108,7 @@ def test_an_exception_has_its_type_and_the_crash_note_of_saved_runs():
     run = run_plan(generate_plan(system, workload="changes", profile="calm", seed=0), system)
     (error,) = run.errors
     assert (error.type, error.message) == ("IndexError", "tuple index out of range")
-    assert next(iter(run.evidence.trace.of_kind("crash"))).facts == (f"panic at {error.location}",)
+    assert next(iter(run.evidence.trace.of_kind("crash"))).facts == (error.site,)
 
 
 @pytest.mark.slow
