@@ -2,6 +2,8 @@
 
 A history with a plan beside it is that of the plan's run; any other one was written down or recorded for a model. One in
 a folder `consistency` says in its header what it expects for models of the lattice: `"expect":{"causal.weak":"upheld"}`.
+
+After an intended change of the simulator, `pytest -m "" --rewrite` renews the digests and histories of the kept plans.
 """
 
 from __future__ import annotations
@@ -11,7 +13,7 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
-from stored_results.corpus import history_path_of
+from stored_results.corpus import history_path_of, renew_entry
 
 import upheld
 from upheld.checkers.assess import check_linearizability
@@ -83,7 +85,11 @@ def test_a_history_says_where_it_came_from_and_for_which_model_it_is(path: Path)
 @pytest.mark.sampled
 @pytest.mark.parametrize("path", PLANS, ids=name_of)
 @pytest.mark.determinism
-def test_a_kept_plan_gives_the_same_run_with_the_same_anomaly(path: Path, registry: Registry) -> None:
+def test_a_kept_plan_gives_the_same_run_with_the_same_anomaly(
+    path: Path, registry: Registry, request: pytest.FixtureRequest
+) -> None:
+    if request.config.getoption("--rewrite"):
+        renew_entry(path, replay(path, registry).run)
     replayed = replay(path, registry)
     run, plan = replayed.run, replayed.run.plan
     assert replayed.digest == replayed.expected != ""
