@@ -159,9 +159,9 @@ def create_in_c(name):
 
 
 def bind_socket():
-    path = os.path.join(tempfile.gettempdir(), "control")
-    socket.socket(socket.AF_UNIX).bind(path)
-    assert os.path.exists(path)
+    path = Path(tempfile.gettempdir(), "control")
+    socket.socket(socket.AF_UNIX).bind(str(path))
+    assert path.exists()
 
 
 def database(name="db", synchronous="full"):
