@@ -26,15 +26,10 @@ def consistency_ids(names: str) -> str:
     return ",".join(required_models(names))
 
 
-def check_consistency(model: str, default: str | None, history: History, consistency: str | None) -> Verdict:
-    """Check a history of `model` against the models in `consistency`, or in `default` if that is None.
-
-    Transactions are strictly serializable if they are linearizable as operations on a single object.
-    """
-    requested = consistency or default
-    if requested and model != "list-append":
-        requested = requested.replace(STRICT, "linearizable")
-    return assess(history, model=model, consistency=requested).verdict
+def check_registers(history: History, consistency: str | None) -> Verdict:
+    """Check a history of `lin-kv`. For its single operations, strict serializability is linearizability."""
+    requested = consistency and consistency.replace(STRICT, "linearizable")
+    return assess(history, model="cas-register", consistency=requested).verdict
 
 
 def check_delivery(add: str, history: History) -> Verdict:

@@ -49,9 +49,6 @@ Duration: TypeAlias = Annotated[int, msgspec.Meta(ge=0, le=2**62)]
 class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     """The `settings` of a Maelstrom plan: the broadcast topology, and the properties to check.
 
-    `model` names the model of a transaction workload. A `txn-rw-register` plan without it was saved when the
-    linearizability search checked that workload, and is still checked that way so that its anomaly keeps its name.
-
     Attributes:
         needs_majority: Whether a cluster that stops serving is refuted, even if only a majority of its nodes is up.
         is_search: Whether this is one of the short runs of a search. Network faults then affect only links between nodes.
@@ -61,7 +58,6 @@ class MaelstromSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     topology: str = "grid"
     availability: float = 0.0
     consistency: str | None = None
-    model: str | None = None
     accept: tuple[str, ...] = ()
     needs_majority: bool = False
     is_search: bool = False
@@ -82,8 +78,8 @@ def read_settings(plan: Plan) -> MaelstromSettings:
         raise no_such("topology", settings.topology, TOPOLOGIES)
     if settings.consistency and not workload_named(plan.workload).has_models:
         raise UsageError(f"{plan.workload} has its own checker; --consistency-models is for lin-kv and transactions")
-    if settings.model not in {None, workload_named(plan.workload).model}:
-        raise UsageError(f"invalid plan settings: {plan.workload} does not use the model {settings.model!r}; remove it")
+    if workload_named(plan.workload).model and not settings.consistency:
+        return replace(settings, consistency=STRICT)
     return settings
 
 
@@ -156,7 +152,7 @@ class Setup:
         if self.workload == "echo" and not settings.availability and are_nodes_up:
             settings = replace(settings, availability=1.0)  # Maelstrom requires a reply to every echo
         if model:
-            settings = replace(settings, model=model, consistency=settings.consistency or STRICT)
+            settings = replace(settings, consistency=settings.consistency or STRICT)
         fields: dict[str, Any] = msgspec.to_builtins(settings)
         return fields
 

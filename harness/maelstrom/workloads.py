@@ -9,8 +9,7 @@ from typing import Any, Final
 
 from ...checkers.convergence.quiescence import Quiescence
 from ...checkers.invariants import Echo, FinalSums, Logs, UniqueIds
-from ...checkers.isolation.levels import STRICT
-from ...checkers.maelstrom import check_consistency, check_delivery
+from ...checkers.maelstrom import check_delivery, check_registers
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import no_such
 from ...histories.history import History
@@ -26,17 +25,17 @@ class MaelstromWorkload:
     Attributes:
         generator: Generates the operations until the time limit.
         client: Creates the client that performs them.
-        check: Checks a history, given the requested consistency models.
+        check: Checks a history, given the requested consistency models. It is None if there is a `model`.
         final: Given all earlier operations, returns the final operations for each node after recovery.
         converges: Whether the verdict depends on those final operations.
         has_models: Whether `--consistency-models` applies.
         timeout_ns: The client timeout.
-        model: The model of a transaction workload. If a plan names it, the isolation checker replaces `check`.
+        model: The model of a transaction workload, which the isolation checker decides.
     """
 
     generator: Callable[[operations.KeyPool], Iterator[Invocation]]
     client: Callable[[ClientGroup, Context], RpcClient]
-    check: Callable[[History, str | None], Verdict]
+    check: Callable[[History, str | None], Verdict] | None = None
     final: Callable[[Sequence[Invocation]], list[Invocation]] | None = None
     converges: bool = False
     has_models: bool = False
@@ -69,10 +68,9 @@ def _counter(delta_min: int) -> MaelstromWorkload:
     return _converging(partial(operations.deltas, delta_min), client, _check_counter)
 
 
-def _transactions(write: str, model: str, former_model: str) -> MaelstromWorkload:
+def _transactions(write: str, model: str) -> MaelstromWorkload:
     client = partial(TxnClient, reads_lists=write == "append")
-    check = partial(check_consistency, former_model, STRICT)
-    return MaelstromWorkload(partial(operations.transactions, write), client, check, has_models=True, model=model)
+    return MaelstromWorkload(partial(operations.transactions, write), client, has_models=True, model=model)
 
 
 WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
@@ -93,12 +91,12 @@ WORKLOADS: Final[Mapping[str, MaelstromWorkload]] = {
     "lin-kv": MaelstromWorkload(
         operations.registers,
         LinKvClient,
-        partial(check_consistency, "cas-register", None),
+        check_registers,
         has_models=True,
         timeout_ns=SECOND,
     ),
-    "txn-list-append": _transactions("append", "list-append", former_model="list-append"),
-    "txn-rw-register": _transactions("w", "rw-register", former_model="multi-register"),
+    "txn-list-append": _transactions("append", "list-append"),
+    "txn-rw-register": _transactions("w", "rw-register"),
     "kafka": MaelstromWorkload(
         operations.logs,
         KafkaClient,

@@ -222,13 +222,14 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     @classmethod
     def requirements(cls, run: SavedRun, history: History, /) -> Requirements:
         plan = read_plan(run.plan_file)
-        settings, check = read_settings(plan), workload_named(plan.workload).check
+        settings, workload = read_settings(plan), workload_named(plan.workload)
+        check = workload.check
         return Requirements(
             history=history,
-            model=settings.model,
+            model=workload.model,
             consistency=settings.consistency,
             accept=settings.accept,
-            checkers={} if settings.model else {plan.workload: lambda each: check(each, settings.consistency)},
+            checkers={} if check is None else {plan.workload: lambda each: check(each, settings.consistency)},
             is_exact=False,  # the run also checked the protocol, and may have been cut off
         )
 
