@@ -11,7 +11,6 @@ from ..linux.process import PROCESS
 from ..linux.system import PROCESSORS
 from ..network.descriptors import os_error
 from ..seccomp import PR_SET_NO_NEW_PRIVS, PR_SET_PDEATHSIG
-from .clocks import SLEEP_MIN_NS
 from .frames import WORD
 from .signals import SIGNAL_MAX
 from .tasks import INIT_ID, TASKS
@@ -28,7 +27,7 @@ NAME_BYTES_MAX: Final = 15
 SETTINGS: Final = (
     (4, 3, 1),  # PR_SET_DUMPABLE
     (8, 7, 0),  # PR_SET_KEEPCAPS
-    (29, 30, SLEEP_MIN_NS),  # PR_SET_TIMERSLACK
+    (29, 30, 50_000),  # PR_SET_TIMERSLACK, in nanoseconds
     (PR_SET_NO_NEW_PRIVS, 39, 0),
     (41, 42, 0),  # PR_SET_THP_DISABLE
 )
