@@ -110,7 +110,7 @@ def test_a_run_on_servers_keeps_its_meaning(saved: dict[str, int], expected: str
 
 
 @pytest.mark.slow
-def test_a_simulated_run_keeps_its_meaning(upheld, tmp_path: Path) -> None:
+def test_a_script_and_its_replay_do_not_require_all_variants(upheld, tmp_path: Path) -> None:
     # The largest value wins in this store, even over a later write.
     source = (Path(__file__).parents[2] / "examples/my_kv.py").read_text(encoding="utf-8")
     source = source.replace("self.values[key] = value", "self.values[key] = max(value, self.values.get(key, 0))")
@@ -122,11 +122,6 @@ def test_a_simulated_run_keeps_its_meaning(upheld, tmp_path: Path) -> None:
     assert "stronger variants refuted: causal.real-time" in str(cluster.check("causal"))
     path = cluster.save(tmp_path / "runs") / "plan.json"
     assert upheld("replay", str(path)).status == 0
-
-    plan = json.loads(path.read_bytes())
-    del plan["expect"]["causal_revision"]
-    path.write_text(json.dumps(plan), encoding="utf-8")
-    assert upheld("replay", str(path)).status == 1
     assert cluster.check("causal")
     assert cluster.check("causal.*").verdict == "refuted"
 

@@ -474,6 +474,7 @@ def test_the_header_tells_settings_that_the_plan_leaves_to_the_system() -> None:
         ({"faults": (Fault(fault="flood", at_ns=0),)}, "no fault 'flood'"),
         ({"faults": (Fault(fault="crash"),)}, "exactly one of"),
         ({"faults": (Fault(fault="crash", at_ns=-1),)}, "negative time"),
+        ({"faults": (Fault(fault="crash", at_ns=0, cause="kill"),)}, "only the crash of a service can"),
         ({"faults": (Fault(fault="crash", at_ns=0, nodes=("n3",)),)}, "targets unknown node 'n3'"),
         ({"faults": (Fault(fault="crash", on=Occurrence("n3", "send")),)}, "targets unknown node 'n3'"),
         (

@@ -46,8 +46,7 @@ def run(*calls, faults=(), timeout_s=100):
         for index, (action, argument) in enumerate(calls)
     )
     phases = Phases(*[(10 * len(calls) - 8) * SECOND] * 3, 1_000 * SECOND)
-    fields = {"nodes": 1, "client_timeout_ns": timeout_s * SECOND, "phases": phases}
-    fields["python"] = Interpreter()
+    fields = {"nodes": 1, "client_timeout_ns": timeout_s * SECOND, "phases": phases, "python": Interpreter()}
     plan = Plan(system=system.name, module=str(CASE), operations=operations, faults=faults, **fields)
     return run_plan(plan, system, trace="notes")
 

@@ -17,6 +17,8 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 
+PORT = 8080
+
 
 def sync(name):
     descriptor = os.open(name, os.O_RDONLY)
@@ -218,6 +220,11 @@ def observe():
     )
 
 
+def receive():
+    with socket.create_server(("", PORT)) as listener, listener.accept()[0] as connection:
+        connection.recv(1)
+
+
 def end():
     if __name__ == "__main__":
         os.kill(os.getpid(), signal.SIGKILL)
@@ -234,7 +241,12 @@ def start(machine):
             (globals().get(name) or getattr(os, name.removeprefix("os.")))(*arguments)
 
 
-SERVICE = SimpleNamespace(start=start, connect=None, perform=None, definite=())
+def perform(_, call):
+    with socket.create_connection((call.node, PORT)) as connection:
+        connection.sendall(b".")
+
+
+SERVICE = SimpleNamespace(start=start, connect=None, perform=perform, definite=())
 
 if __name__ == "__main__":
     globals()[sys.argv[1]]()
