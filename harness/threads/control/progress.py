@@ -66,7 +66,7 @@ class Progress:
     """
 
     def __init__(self, baseline: Baseline, spin_steps: int) -> None:
-        self._baseline, self.spin_steps = baseline, spin_steps
+        self._baseline, self._spin_steps = baseline, spin_steps
         self._stall_steps, self._thread = STALL_TURNS * spin_steps, 0
         self.restart()
 
@@ -80,7 +80,7 @@ class Progress:
         """Note that an operation has completed. Its steps since another thread last ran were work, and not spinning."""
         if is_alone and not self.has_yielded:
             self._baseline.longest = max(self._baseline.longest, self._steps)
-        elif has_own_thread and not self._end and self._steps - self._switched_at > self.spin_steps:
+        elif has_own_thread and not self._end and self._steps - self._switched_at > self._spin_steps:
             self._baseline.longest = max(self._baseline.longest, self._steps - self._switched_at)
         self.restart()
 
@@ -97,7 +97,7 @@ class Progress:
         self._turn_start, self._turn_places = self._steps, set()
 
     def is_spinning(self) -> bool:
-        return self._steps - self._turn_start >= self.spin_steps
+        return self._steps - self._turn_start >= self._spin_steps
 
     def is_endless(self, clock: Clock | None) -> bool:
         """Return whether the run hangs. First, `clock` jumps ahead once, in case a loop waits for a distant deadline."""
