@@ -11,15 +11,11 @@ from ..programs.go.servers import ServerBuild
 from ..programs.go.virtual_time import ENVIRONMENT
 from .fixed_layout import EXECUTABLE
 from .processes import ForkServer
-from .program_files import find_symbols
 from .runtime.link import Boot
 from .server_process import ServerProcess, login_variables, with_fixed_paths
 
 RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": "single", "GOMAXPROCS": "1"}
 """A command cannot change these. The runtime collects garbage only between steps, unless the heap reaches the limit."""
-
-CLOCK_SYMBOLS: Final = (b"runtime.faketime", b"runtime.upheld")
-SIGNAL_SYMBOLS: Final = (b"runtime.sig", b"runtime.allgs", b"os/signal.loop")
 
 
 def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
@@ -47,6 +43,4 @@ class GoMachineProcess(ServerProcess):
         boot.server_runtime = "go"
         boot.go_modules = build.modules
         boot.go_system_calls = build.system_calls
-        boot.go_clock_addresses = find_symbols(build.executable, CLOCK_SYMBOLS)
-        boot.go_signal_addresses = find_symbols(build.executable, SIGNAL_SYMBOLS)
         super().__init__(server, boot, build.executable, CommandLine(environment, command.words))

@@ -5,9 +5,6 @@ from __future__ import annotations
 import os
 import re
 import struct
-from functools import cache
-from mmap import ACCESS_READ, mmap
-from pathlib import Path
 from typing import Final, NamedTuple
 
 HEADER_BYTES: Final = 256
@@ -27,7 +24,6 @@ ET_DYN: Final = 3
 PT_LOAD: Final = 1
 PT_INTERP: Final = 3
 PT_GNU_STACK: Final = 0x6474E551
-SHT_SYMTAB: Final = 2
 PROTECTIONS: Final = {1: 4, 2: 2, 4: 1}
 """The `PROT_` bit for each flag of a segment: executable, writable and readable."""
 
@@ -43,20 +39,6 @@ def parse_shebang(header: bytes) -> list[str]:
     interpreter = match[1]
     argument = match[2].rstrip(b" \t")
     return [os.fsdecode(word) for word in (interpreter, argument) if word]
-
-
-@cache
-def find_symbols(executable: Path, symbols: tuple[bytes, ...]) -> tuple[int, ...]:
-    """Return the addresses of symbols in a 64-bit ELF file for any processor. That of a missing one is 0."""
-    with executable.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as elf:
-        table, entry_bytes, entries = struct.unpack_from("=40xQ10xHH", elf)
-        sections = [struct.unpack_from("=4xI16xQQI", elf, table + index * entry_bytes) for index in range(entries)]
-        _, start, size, names_index = next(each for each in sections if each[0] == SHT_SYMTAB)
-        _, names_start, names_size, _ = sections[names_index]
-        names = elf[names_start : names_start + names_size]
-        address_by_name_offset = dict(struct.iter_unpack("=I4xQ8x", elf[start : start + size]))
-    offsets = [names.find(b"\0%b\0" % name) for name in symbols]
-    return tuple(0 if offset < 0 else address_by_name_offset[offset + 1] for offset in offsets)
 
 
 class Segment(NamedTuple):

@@ -1,4 +1,4 @@
-// This file is added to Go's package runtime for plans that interleave goroutines (see overlay.py).
+// This file is added to Go's package runtime (see overlay.py).
 //
 // A race needs two goroutines that can run, and a switch between them at the right operation. For the first, the
 // program often stalls for a moment when a message arrives, so that the messages and timers of that moment are handled
@@ -20,9 +20,10 @@ const (
 var upheldSwitching struct {
 	start   int64               // the time of the first input
 	periods [upheldKinds]uint32 // the mean number of operations between two switches; 0 before the second input
+	holds   int                 // goroutines do not switch while this is positive
 }
 
-// upheldIdleOrStall replaces upheldIdle.
+// upheldIdleOrStall calls upheldIdle for the scheduler of a Maelstrom node, and may stall if a message has arrived.
 func upheldIdleOrStall(nextTimer int64) (*g, bool) {
 	unread := upheld.tail - upheld.head
 	gp, looksAgain := upheldIdle(nextTimer)
@@ -37,11 +38,15 @@ func upheldIdleOrStall(nextTimer int64) (*g, bool) {
 			upheldSetClocks(upheldReceive())
 		}
 	}
+	upheldDrawPeriods()
+	return nil, looksAgain
+}
+
+func upheldDrawPeriods() {
 	choices := [...]uint32{2, 2, 16, 1024}
 	for kind := range upheldSwitching.periods {
 		upheldSwitching.periods[kind] = choices[cheaprandn(uint32(len(choices)))]
 	}
-	return nil, looksAgain
 }
 
 // upheldSwitch may let other goroutines run, unless Go's own scheduler could not preempt this one here.
@@ -49,7 +54,10 @@ func upheldIdleOrStall(nextTimer int64) (*g, bool) {
 //go:linkname upheldSwitch sync/atomic.UpheldSwitch
 func upheldSwitch(kind int) {
 	gp, period := getg(), upheldSwitching.periods[kind]
-	if period == 0 || gp != gp.m.curg || gp.m.p == 0 || !canPreemptM(gp.m) || cheaprandn(period) != 0 {
+	if period == 0 || upheldSwitching.holds > 0 {
+		return
+	}
+	if gp != gp.m.curg || gp.m.p == 0 || !canPreemptM(gp.m) || cheaprandn(period) != 0 {
 		return
 	}
 	// Some pauses are long, so that another goroutine can get far ahead.

@@ -1,7 +1,7 @@
 // This file is added to Go's package syscall on macOS (see overlay.py).
 //
-// The driver of package sim makes three system calls that the scheduler must not notice. On macOS they have to go
-// through the C library, which only this package can call in that way. The results are those of RawSyscall.
+// It has the functions of linux.go. On macOS their system calls have to go through the C library, which only this
+// package can call without the scheduler's notice.
 
 package syscall
 

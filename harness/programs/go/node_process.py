@@ -29,7 +29,7 @@ IDLE_ANSWER_BYTES_MAX: Final = 64
 
 
 class NodeProcess(LineProcess):
-    """A process on the hosting runtime.
+    """A process on the runtime `NODE` of `overlay`.
 
     Args:
         wall_offset_ns: What to add to the simulator's wall clock.

@@ -38,14 +38,10 @@ func typehash(t *_type, value unsafe.Pointer, hash uintptr) uintptr {
 }
 
 // upheldStableAddress turns an address in the executable into an offset. Addresses in the heap follow the seed already.
-// Types and globals are each counted from their own start, because the twin has more code before them (see build.py).
 func upheldStableAddress(address uintptr) uintptr {
 	module := &firstmoduledata
-	if module.types <= address && address < module.etypes {
-		return address - module.types
-	}
 	if module.text <= address && address < module.end {
-		return address - module.noptrdata
+		return address - module.text
 	}
 	return address
 }

@@ -1,4 +1,4 @@
-//go:build upheld_server && !go1.26
+//go:build !go1.26
 
 package runtime
 

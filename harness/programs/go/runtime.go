@@ -78,6 +78,7 @@ func upheldStart() {
 	mono, wall := upheldReceive()
 	upheld.monoOffset = faketime - mono
 	upheldSetClocks(mono, wall)
+	upheldSwitching.start = upheld.stepStart
 	faketime += int64(upheld.seed % upheldStartMaxNs)
 }
 

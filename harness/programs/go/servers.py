@@ -1,4 +1,4 @@
-"""Builds an unmodified server on the hosting runtime, and keeps the executable for later commands and for workers.
+"""Builds an unmodified server on the patched runtime, and keeps the executable for later commands and for workers.
 
 Go caches compiled packages, but linking a large server takes seconds. An executable is therefore stored under a digest
 of all that it depends on. Only the standard library is overlaid, so a dependency builds in the module cache as it is.
@@ -25,7 +25,7 @@ from ....histories.text import counted, escape
 from ....usercode.ownership import display_path
 from ....usercode.sources import read_source
 from .build import GoBuildError, build_hosted, read_go_variables, run_go
-from .overlay import SERVER_TAG
+from .overlay import SERVER
 from .package import GoPackage
 
 WITHOUT_C: Final = {"CGO_ENABLED": "0"}
@@ -96,8 +96,6 @@ def _showing_progress(package: GoPackage) -> Iterator[None]:
 def _build_server(package: GoPackage) -> ServerBuild:
     settings = read_go_variables(package, ("GOROOT", "GOMOD", "GOWORK", "GOMODCACHE", *VARIABLES))
     system_calls = _read_system_calls(settings)
-    if not package.tags and (given := re.findall(r"-tags=([\w.,]+)", settings["GOFLAGS"])):
-        package = package._replace(tags=(given[-1],))  # our own -tags would override them
     listed = _list_packages(package, WITHOUT_C)
     if [each["Name"] for each in listed if not each.get("DepOnly")] != ["main"]:
         raise UsageError(f"{_name_of(package)} is not a main package; name the one that has `func main`")
@@ -173,7 +171,7 @@ def _find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, st
 
 def _compile(package: GoPackage, sources: Mapping[str, bytes], packages: int) -> Path:
     sys.stderr.write(f"Building {escape(_name_of(package))} for the simulator ({counted(packages, 'package')})\n")
-    executable = build_hosted(package._replace(tags=(*package.tags, SERVER_TAG)), {}, WITHOUT_C)
+    executable = build_hosted(package, SERVER, {}, WITHOUT_C)
     for file, source in sources.items():
         if Path(file).read_bytes() != source:
             raise UsageError(f"{display_path(file)} has changed since the test began; start again")

@@ -1,5 +1,3 @@
-//go:build upheld_server
-
 // This file is added to Go's package runtime for unmodified servers (see overlay.py).
 //
 // A simulated machine acts as the server's operating system (see services/runtime/go). The runtime sends it the number
@@ -12,9 +10,6 @@ import (
 	"internal/stringslite"
 	"unsafe"
 )
-
-// UpheldServes enables the patches for servers.
-const UpheldServes = true
 
 // The requests other than system calls. services/runtime/linux/process.py describes them.
 const (
@@ -34,6 +29,7 @@ const (
 	upheldReplyBlock
 	upheldReplyExecute
 	upheldReplyStacks
+	upheldReplySignal
 )
 
 const (
@@ -52,8 +48,9 @@ const (
 type upheldArguments [6]uintptr
 
 var upheldServer struct {
-	driver  guintptr
-	request struct {
+	driver         guintptr
+	signalReceiver guintptr // set while the goroutine of os/signal waits
+	request        struct {
 		number    uintptr
 		goroutine guintptr
 		arguments upheldArguments
@@ -68,8 +65,8 @@ var upheldServer struct {
 	skipsLibrary bool // whether the steps of the standard library do not count toward the stall
 }
 
-// upheldAsk sends a request and returns its result. Before that, the machine may ask for real system calls or stacks.
-// It is nosplit because the arguments may be addresses on the stack.
+// upheldAsk sends a request and returns its result. Before that, the machine may ask for real system calls or stacks,
+// or send a signal. It is nosplit because the arguments may be addresses on the stack.
 //
 //go:nosplit
 func upheldAsk(number uintptr, arguments *upheldArguments) uintptr {
@@ -88,6 +85,8 @@ func upheldAsk(number uintptr, arguments *upheldArguments) uintptr {
 			request.arguments[0], _, request.arguments[1] = upheldRealSyscall(v[0], v[1], v[2], v[3], v[4], v[5], v[6])
 		case upheldReplyStacks:
 			request.arguments[0] = upheldWriteStacks(v[0] != 0)
+		case upheldReplySignal:
+			request.arguments[0], request.arguments[1] = upheldQueueSignal(uint32(v[0]))
 		default:
 			return v[0]
 		}
@@ -107,6 +106,26 @@ func upheldWriteStacks(all bool) uintptr {
 	length := len(gp.writebuf)
 	gp.writebuf = nil
 	return uintptr(length)
+}
+
+// upheldQueueSignal gives a signal to an idle server. It returns the goroutine that the machine must wake, or 0.
+// isUnhandled is 1 if the program neither ignores the signal nor has asked for it.
+func upheldQueueSignal(signal uint32) (receiver, isUnhandled uintptr) {
+	if signal_ignored(signal) {
+		return 0, 0
+	}
+	if !sigsend(signal) {
+		return 0, 1
+	}
+	receiver = uintptr(upheldServer.signalReceiver)
+	upheldServer.signalReceiver = 0
+	return receiver, 0
+}
+
+// upheldWaitForSignal parks the goroutine of os/signal, which would otherwise block a thread.
+func upheldWaitForSignal() {
+	upheldServer.signalReceiver.set(getg())
+	gopark(nil, nil, waitReasonIOWait, traceBlockNet, 1)
 }
 
 // UpheldSyscall replaces the system calls of package syscall, which those of golang.org/x/sys also pass through.
@@ -199,7 +218,13 @@ func upheldStall(ns int64) (hasSlept bool) {
 
 // upheldStartServer runs before any package outside the runtime is initialized.
 func upheldStartServer() {
-	upheldAsk(upheldRequestBoot, &upheldArguments{uintptr(unsafe.Pointer(&upheldInput))})
+	monoOffset := upheldAsk(upheldRequestBoot, &upheldArguments{uintptr(unsafe.Pointer(&upheldInput))})
+	// The monotonic clock becomes that of the machine, and the wall clock stays as it is.
+	shift := int64(monoOffset) - upheld.monoOffset
+	faketime += shift
+	upheld.stepStart += shift
+	upheld.monoOffset += shift
+	upheld.wallOffset -= shift
 	go upheldDriveServer()
 }
 

@@ -63,8 +63,8 @@ def test_a_package_is_refused(package, file, text, message):
 
 
 def test_a_toolchain_that_a_patch_does_not_fit_is_refused(package, monkeypatch):
-    patches = (*overlay.HOSTING.patches, overlay.Patch("runtime/proc.go", "func absent() {", ""))
-    monkeypatch.setattr(build, "HOSTING", overlay.HOSTING._replace(patches=patches))
+    patches = (*overlay.SERVER.patches, overlay.Patch("runtime/proc.go", "func absent() {", ""))
+    monkeypatch.setattr(servers, "SERVER", overlay.SERVER._replace(patches=patches))
     with pytest.raises(UsageError, match=r"cannot patch the runtime of go1.*proc.go differs"):
         servers.build_server(package)
 

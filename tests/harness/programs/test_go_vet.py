@@ -1,6 +1,6 @@
 """Runs `go vet` on the Go code that needs no download. These tests belong to `tox -e vet`.
 
-Most of that code compiles only with the patched standard library, so the tests use the fullest overlay.
+Most of that code compiles only with the patched standard library, so the tests use an overlay.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 from upheld.harness.programs.go.build import _link_with_host
-from upheld.harness.programs.go.overlay import INSPECTING, PORTS, SERVER_TAG, write_overlay
+from upheld.harness.programs.go.overlay import MAELSTROM, NODE, PORTS, SERVER, Runtime, write_overlay
 
 pytestmark = [
     pytest.mark.long,  # the first run compiles the standard library
@@ -44,10 +44,9 @@ def vet(tmp_path_factory: pytest.TempPathFactory) -> Vet:
     environment = os.environ | {"GOROOT": str(goroot), "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}
 
     def run(
-        directory: Path, *arguments: str, added: str | None = None, system: str = "linux"
+        directory: Path, *arguments: str, added: str | None = None, system: str = "linux", runtime: Runtime = NODE
     ) -> subprocess.CompletedProcess[str]:
         files = {goroot / "src" / "upheld" / "sim" / "added.go": added} if added else {}
-        runtime = INSPECTING.extend(PORTS[system]) if system in PORTS else INSPECTING
         overlay = write_overlay(goroot, folder, runtime, files)
         command = ["go", "vet", "-trimpath", f"-overlay={overlay}", *arguments]
         return subprocess.run(
@@ -57,20 +56,20 @@ def vet(tmp_path_factory: pytest.TempPathFactory) -> Vet:
     return run
 
 
-def test_the_packages_that_upheld_adds_files_to(vet: Vet, tmp_path: Path) -> None:
-    packages = sorted({str(PurePosixPath(name).parent) for name in INSPECTING.added})
-    done = vet(tmp_path, *packages)
+@pytest.mark.parametrize("runtime", [MAELSTROM, NODE, SERVER], ids=["maelstrom", "node", "server"])
+def test_the_packages_that_upheld_adds_files_to(vet: Vet, tmp_path: Path, runtime: Runtime) -> None:
+    packages = sorted({str(PurePosixPath(name).parent) for name in runtime.added})
+    done = vet(tmp_path, *packages, runtime=runtime)
     assert done.returncode == 0, done.stderr
 
 
-def test_the_runtime_for_servers(vet: Vet, tmp_path: Path) -> None:
-    # Go skips this check in its own library, but only if it is given no flag such as -tags.
-    done = vet(tmp_path, f"-tags={SERVER_TAG}", "-unsafeptr=false", "runtime")
+def test_the_host(vet: Vet, tmp_path: Path) -> None:
+    done = vet(tmp_path, "upheld/sim")
     assert done.returncode == 0, done.stderr
 
 
 def test_the_runtime_for_macos(vet: Vet, tmp_path: Path) -> None:
-    done = vet(tmp_path, "runtime", "syscall", "upheld/sim", system="darwin")
+    done = vet(tmp_path, "runtime", "syscall", "upheld/sim", system="darwin", runtime=NODE.extend(PORTS["darwin"]))
     assert done.returncode == 0, done.stderr
 
 
