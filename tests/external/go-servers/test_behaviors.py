@@ -141,6 +141,10 @@ RAW_CALLS = {
     "mremap": f"""
         {MAPPED}; call mremap memory 6 3 1; result-is memory -> true; call mremap memory 3 3 64 -> EINVAL
     """,
+    "a map keeps the lock of its file": """
+        save a x; open f a O_RDWR; open g a O_RDWR; lock f F_OFD_SETLK F_WRLCK 0; mmap f 1 PROT_READ MAP_SHARED
+        close f; lock g F_OFD_SETLK F_WRLCK 0 -> EAGAIN; munmap; lock g F_OFD_SETLK F_WRLCK 0
+    """,
     "unknown advice": f"{MAPPED}; call madvise memory 6 MADV_RANDOM; call madvise memory 6 999 -> EINVAL",
     "errors of msync": f"""
         {MAPPED}; call msync memory 6 MS_SYNC; call msync memory 6 64 -> EINVAL; call msync 1 1 MS_SYNC -> EINVAL

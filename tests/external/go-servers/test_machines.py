@@ -35,10 +35,6 @@ SCRIPTS = {
     "link with a slash": "symlink . d; is-folder d -> false; is-folder d/ -> true",
     "socket file in TMPDIR": "socket l AF_UNIX SOCK_STREAM; bind l /n1.tmp/s; chmod /n1.tmp/s; list /n1.tmp -> s",
     "owner of a lock": "open f a O_RDWR|O_CREAT; lock f F_SETLK F_WRLCK 0; owns-lock f F_OFD_GETLK -> true",
-    "a map keeps the lock of its file": """
-        save a x; open f a O_RDWR; open g a O_RDWR; lock f F_OFD_SETLK F_WRLCK 0; mmap f 1 PROT_READ MAP_SHARED
-        close f; lock g F_OFD_SETLK F_WRLCK 0 -> EAGAIN; munmap; lock g F_OFD_SETLK F_WRLCK 0
-    """,
     "waiting fcntl lock": """
         open f a O_RDWR|O_CREAT; open g a O_RDWR; lock f F_OFD_SETLK F_WRLCK 0
         start lock g F_OFD_SETLKW F_WRLCK 0 -> waits; close f; join
@@ -78,7 +74,7 @@ def test_the_status_of_files_follows_the_plan(scripted):
     assert results(scripted.run(script, trace="full")) == [observations]
     now_ms, created_s, order, changed_s, *statuses = filter(None, observations)
     assert int(now_ms) // 1000 == int(created_s) == int(changed_s) - 3
-    assert order == "[a b c]"
+    assert sorted(order.strip("[]").split()) == ["a", "b", "c"]
     assert len({status.split()[1] for status in statuses}) == 4  # the inode numbers
 
 

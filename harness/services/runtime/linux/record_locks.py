@@ -1,4 +1,4 @@
-"""An executable's locks on ranges of files. Real locks would all belong to the machine, whichever process took them."""
+"""A server's locks on ranges of files. Real locks would all belong to the machine, whichever process took them."""
 
 from __future__ import annotations
 
