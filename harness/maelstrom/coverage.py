@@ -18,6 +18,7 @@ from ...histories.values import identity, to_json
 from ..fault_names import split_faults
 from ..faults.nodes import CRASHES
 from ..plan import Plan
+from ..programs.go.package import find_package
 from ..simulator.run import Run
 from .plans import LOCAL_LINK, NEMESES, read_settings
 
@@ -88,7 +89,7 @@ def with_search_gaps(
 
 def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:
     assert plan.program is not None
-    is_virtual_go = plan.program.time == "says" and plan.program.interleaves
+    is_virtual_go = plan.program.time == "says" and find_package(plan.program) is not None
     if is_virtual_go:
         yield "data-races"
         if not read_settings(plan).is_search and all(each.client < plan.nodes for each in plan.operations):

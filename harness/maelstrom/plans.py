@@ -18,6 +18,7 @@ from ..faults.generator import sort_nodes
 from ..faults.partitions import SHAPES
 from ..plan import LEADER, Delay, Expectation, Fault, Link, Phases, Plan, PlannedOperation, Program
 from ..programs.go.bursts import in_bursts
+from ..programs.go.package import find_package
 from ..programs.node import GREETING_NS
 from ..randomness import SeededRng, stream
 from ..shrinking.edits import map_times, rename_nodes
@@ -180,7 +181,7 @@ class Setup:
         generator = workload.generator(KeyPool(self.keys, rng))
         invocations = list(zip(self._times(rng), generator, strict=False))
         operations = [plan_operation(rng.below(clients), at_ns, each, nodes) for at_ns, each in invocations]
-        if self.program.interleaves:
+        if find_package(self.program):
             operations = in_bursts(operations, SeededRng(stream(seed, "bursts")))
         final_invocations = workload.final([each for _, each in invocations]) if workload.final else []
         final_ns = self.limit_ns + (self.recovery_ns if final_invocations else 0)
