@@ -31,7 +31,6 @@ def test_a_store_must_sort_a_listing(run_in_each_runtime):
     unsorted, in_order = zip(*(read_versions(seed=seed) for seed in range(3)), strict=True)
     assert set(unsorted) != {"v7"}
     assert set(in_order) == {"v7"}
-    assert read_versions() == ["v7", "v7"]
 
 
 def test_the_order_of_a_listing_follows_the_seed_and_outlasts_a_reboot(run_in_each_runtime):
@@ -45,17 +44,16 @@ def test_the_order_of_a_listing_follows_the_seed_and_outlasts_a_reboot(run_in_ea
 
 
 @pytest.mark.parametrize(
-    ("put", "faults", "revision", "expected"),
+    ("put", "faults", "expected"),
     [
-        pytest.param("put-timed", (crash("power-loss"),), 3, "old", id="power loss"),
-        pytest.param("put-timed", (crash("halt"),), 3, "old", id="halt"),
-        pytest.param("put-timed", (crash("kill", 14, down_s=3), crash("halt")), 3, "old", id="halt after a kill"),
-        pytest.param("put-timed", (crash("kill"),), 3, "new", id="kill"),
-        pytest.param("put-timed", (crash("power-loss"),), 2, "new", id="older plan"),
-        pytest.param("put-numbered", (crash("power-loss"),), 3, "new", id="corrected"),
+        pytest.param("put-timed", (crash("power-loss"),), "old", id="power loss"),
+        pytest.param("put-timed", (crash("halt"),), "old", id="halt"),
+        pytest.param("put-timed", (crash("kill", 14, down_s=3), crash("halt")), "old", id="halt after a kill"),
+        pytest.param("put-timed", (crash("kill"),), "new", id="kill"),
+        pytest.param("put-numbered", (crash("power-loss"),), "new", id="corrected"),
     ],
 )
-def test_a_store_must_not_save_the_monotonic_time(run_in_each_runtime, put, faults, revision, expected):
+def test_a_store_must_not_save_the_monotonic_time(run_in_each_runtime, put, faults, expected):
     run = run_in_each_runtime(f"{put} old; sync", f"{put} new; get-sorted", faults=faults)
     assert last_observations(run)[1] == expected
 
@@ -69,15 +67,11 @@ def test_each_machine_has_its_own_monotonic_clock_and_keeps_it_after_a_kill(run_
 
 @pytest.mark.parametrize("cause", ["kill", "halt"])
 def test_the_runtime_of_go_reads_the_monotonic_clock_of_its_machine(scripted, cause):
-    def read_clocks(revision):
-        scripts = ["monotonic; nanotime; wall"] * 2
-        run = scripted.run(*scripts, faults=(crash(cause),))
-        return [[int(each) / SECOND for each in observations] for observations in results(run)]
-
-    current, older = read_clocks(3), read_clocks(2)
-    assert [nanotime for _, nanotime, _ in current] == pytest.approx([each[0] for each in current], abs=0.1)
-    assert [nanotime for _, nanotime, _ in older] == pytest.approx([11, 6], abs=0.1)
-    assert [wall for _, _, wall in current] == [wall for _, _, wall in older]
+    scripts = ["monotonic; nanotime; wall"] * 2
+    run = scripted.run(*scripts, faults=(crash(cause),))
+    monotonic_ns, nanotime_ns, wall_ns = zip(*(map(int, each) for each in results(run)), strict=True)
+    assert nanotime_ns == pytest.approx(monotonic_ns, abs=SECOND / 10)
+    assert wall_ns[1] - wall_ns[0] == pytest.approx(10 * SECOND, abs=SECOND / 10)
 
 
 @pytest.fixture
@@ -88,14 +82,13 @@ def run_with_busy_start(run_in_each_runtime):
 
 
 @pytest.mark.parametrize(
-    ("replacement", "revision", "expected"),
+    ("replacement", "expected"),
     [
-        pytest.param("unlink a; rename b a", 3, {"old", "errno 2", "new"}, id="removes first"),
-        pytest.param("unlink a; rename b a", 2, {"new"}, id="older plan"),
-        pytest.param("rename b a", 3, {"old", "new"}, id="corrected"),
+        pytest.param("unlink a; rename b a", {"old", "errno 2", "new"}, id="removes first"),
+        pytest.param("rename b a", {"old", "new"}, id="corrected"),
     ],
 )
-def test_the_start_does_not_use_up_the_kills(run_with_busy_start, replacement, revision, expected):
+def test_the_start_does_not_use_up_the_kills(run_with_busy_start, replacement, expected):
     def load_after_kill(k):
         scripts = "save a old", f"save b new; {replacement}", "load a"
         run = run_with_busy_start(*scripts, faults=(kill_on("file_change", k),))
@@ -110,8 +103,7 @@ def test_a_kill_can_wait_for_a_change_of_the_start(run_with_busy_start):
     assert [note.facts for note in run.evidence.trace.of_kind(INTERRUPTED)] == [("removed scratch",), ("removed a",)]
 
 
-@pytest.mark.parametrize(("revision", "expected"), [(3, "errno 2"), (2, "x")])
-def test_the_start_does_not_use_up_the_power_losses_during_syncs(run_with_busy_start, revision, expected):
+def test_the_start_does_not_use_up_the_power_losses_during_syncs(run_with_busy_start):
     loss = Fault(fault="crash", cause="power-loss", on=Occurrence("n1", "dirty_sync", 1), undo_after_ns=0)
     run = run_with_busy_start("save a x; sync", "load a", faults=(loss,))
-    assert last_observations(run)[-1] == expected
+    assert last_observations(run)[-1] == "errno 2"

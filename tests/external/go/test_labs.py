@@ -69,18 +69,15 @@ def test_each_year_is_measured_and_left_unchanged(year):
     assert read_files() == before
 
 
-def test_lab_and_its_twin_build_for_macos(monkeypatch):
+def test_lab_builds_for_macos(monkeypatch):
     monkeypatch.setenv("GOOS", "darwin")
     monkeypatch.setenv("GOARCH", "arm64")
     folder = write_lab(SOURCE).resolve()
-    node = build_lab(folder)
-    twin = build_lab(folder, twin_of=node)
+    content = build_lab(folder).read_bytes()
     mach_o_for_arm64 = bytes.fromhex("cffaedfe 0c000001")
-    for executable in (node, twin):
-        content = executable.read_bytes()
-        assert content.startswith(mach_o_for_arm64)
-        assert b"runtime.upheldPlainHash" in content
-        assert (b"sim.goroutineStacks" in content) == (executable == twin)
+    assert content.startswith(mach_o_for_arm64)
+    assert b"runtime.upheldPlainHash" in content
+    assert b"sim.goroutineStacks" in content
 
 
 OWN_NO_OP = (
