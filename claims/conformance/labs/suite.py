@@ -86,7 +86,7 @@ def build_for_lab(build: Callable[[Implementation], Built], core: Implementation
                 "service_delay_ns": lambda rng: rng.choice((0, timeouts["heartbeat_ns"] // 10)),
                 # Some bugs need snapshots at different indices, and others at the same index.
                 INDEPENDENT_SNAPSHOTS: lambda rng: rng.choice((False, True)),
-                # A default setting would also change the plans that were saved without it.
+                # As default settings, these would precede the drawn ones, and change the digest of each plan.
                 **{name: partial(_constant, value) for name, value in measured.clocks.items()},
             },
             features=("snapshots",) if _has_snapshots(missing) else (),
