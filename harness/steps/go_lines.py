@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from ...histories.steps import Effect, Function, Line, Selection, SentMessage, Step, StepRecord
 from ..programs.bridge.executable import Executable
-from ..programs.bridge.inspection import EffectStacks, Inspection
+from ..programs.bridge.inspection import EffectStacks
 from ..programs.go.tracebacks import Frame, Stack, select_users
 
 REPORTER: Final = "/upheld_reporter.go"
@@ -78,9 +78,9 @@ def _ends_declaration(text: str) -> bool:
 
 
 class GoSteps:
-    """Follows the calls of the nodes in one run. They get lines if `inspection` has the stacks."""
+    """Follows the calls of the nodes in one run, and gives their effects the lines that `inspection` finds."""
 
-    def __init__(self, executable: Executable, inspection: Inspection) -> None:
+    def __init__(self, executable: Executable, inspection: EffectStacks) -> None:
         assert executable.package is not None
         self.functions = GoFunctions(executable.package.folder)
         self._inspection = inspection
@@ -100,16 +100,13 @@ class GoSteps:
             effect.line = self.functions.find_handler(message_kind.removesuffix("Reply"))
 
     def _take_stack(self, effect: Effect) -> Stack:
-        if not isinstance(self._inspection, EffectStacks):
-            return ()
         stacks = self._inspection.stacks[(effect.kind,) if effect.kind == "sync" else (effect.kind, effect.name)]
         stack = stacks.popleft() if stacks else ()
         return () if any(frame.file.endswith(REPORTER) for frame in stack) else stack
 
     def finish_call(self, step: Step) -> None:
         """Note whether a call of a node has held its message, or handled those that were held."""
-        if isinstance(self._inspection, EffectStacks):
-            self._inspection.stacks.clear()
+        self._inspection.stacks.clear()
         holding = self._holding[step.node]
         count = self._inspection.held.get(step.node, 0)
         if step.kind == "start":

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from collections.abc import Mapping
 from functools import partial
-from typing import Any, Final
-
-from msgspec.structs import replace
+from typing import Any
 
 from ...checkers.verdict import Verdict
 from ...histories.event import Kind, Process
@@ -15,7 +13,7 @@ from ...histories.history import HistoryBuilder
 from ...histories.steps import Step, StepRecord
 from ...impl.node import Context
 from ..plan import Plan
-from ..programs.bridge.inspection import EffectStacks, Inspection
+from ..programs.bridge.inspection import EffectStacks
 from ..simulator.disk import NodeDisk
 from ..simulator.incarnation import Incarnation
 from ..simulator.kernel import Kernel
@@ -27,8 +25,6 @@ from ..system import System
 from .go_lines import GoSteps
 from .recorder import Breakpoint, RecordedCode, Recorder, printable
 from .rerun import record_by_rerun
-
-NO_GO_LINES: Final = "Go lines are missing, because a second build of the node did not repeat the run."
 
 
 def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> StepRecord | None:
@@ -43,16 +39,9 @@ def record_steps(run: Run, system: System, verdicts: Mapping[str, Verdict]) -> S
     connection = find_goroutine_connection(variant)
     if connection is None:
         return record_with(Recorder(variant))
-
-    def record_go(inspection: Inspection) -> StepRecord:
-        with connection.inspecting(inspection):
-            return record_with(Recorder(variant, go=GoSteps(connection.executable, inspection)))
-
-    record = record_go(EffectStacks())
-    if record.steps:
-        return record
-    record = record_go(Inspection())
-    return replace(record, limitation=f"{record.limitation} {NO_GO_LINES}".lstrip()) if record.steps else record
+    inspection = EffectStacks()
+    with connection.inspecting(inspection):
+        return record_with(Recorder(variant, go=GoSteps(connection.executable, inspection)))
 
 
 def run_to_step(plan: Plan, system: System, stop: Breakpoint) -> Run:

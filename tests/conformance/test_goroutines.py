@@ -24,7 +24,7 @@ from upheld.harness.programs.go.tracebacks import Frame, Goroutine, find_traceba
 from upheld.harness.services.diagnostics import WAITING, describe_waiting
 from upheld.harness.simulator.run import run_plan
 from upheld.harness.steps.blocked import format_waits
-from upheld.harness.steps.simulated import NO_GO_LINES, record_steps
+from upheld.harness.steps.simulated import record_steps
 from upheld.impl.node import MS, SECOND
 from upheld.reports.step_text import format_step
 
@@ -241,14 +241,6 @@ class TestBuiltNodes:
                 assert index in {step.message, *step.other_messages}
                 assert message.kind != "Write" or any(effect.kind == "send" for effect in step.effects)
 
-    def test_steps_are_recorded_without_lines_if_the_second_build_differs(self):
-        system = load()
-        run = run_plan(Plan(system=system.name, phases=Phases(*[SECOND] * 4)), system)
-        edit(LOOP, 'sim.Note("edited")\n' + LOOP)
-        record = record_steps(run, system, {})
-        assert record.steps
-        assert record.limitation == NO_GO_LINES
-
     def test_liveness_failure_lists_blocked_goroutines(self, upheld):
         where = edit(HANDLER, HANDLER + " mutex.Lock(); mutex.Lock()")
         result = upheld(*CONFORM, "--faults=calm", "--nodes=3", "--runs=1", "-x")
@@ -353,7 +345,7 @@ class TestPositionIndependentNodes:
         if len(list(Path().glob("loaded-at-*"))) == 1:
             pytest.skip("this system does not randomize addresses")
 
-    def test_twin_repeats_the_run(self):
+    def test_queries_for_stacks_do_not_change_the_run(self):
         system = load("./gob_node")
         run = run_plan(Plan(system=system.name, phases=Phases(*[MS] * 4)), system)
         record = record_steps(run, system, {})
