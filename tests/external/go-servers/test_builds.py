@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from upheld import UsageError
-from upheld.harness.programs.go import build, overlay, servers
+from upheld.harness.programs.go import overlay, servers
 from upheld.harness.programs.go.package import GoPackage
 
 pytestmark = [pytest.mark.long, pytest.mark.linux("builds for the simulator")]
