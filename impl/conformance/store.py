@@ -111,8 +111,10 @@ class KeyValueClient:
             out.complete("ok", self.result(invocation, message.value))
         elif isinstance(message, Error):
             may_have_copy = self._retries_writes and invocation.action != "get"
-            # The history has no error codes, and the checker of calm periods excuses a conflict by this word.
-            text = f"conflict: {message.text}" if message.code == Error.TXN_CONFLICT else message.text
+            text = message.text
+            if message.code == Error.TXN_CONFLICT:
+                # The history has no error codes, and the checker of calm periods excuses a conflict by this word.
+                text = f"conflict: {text}" if text else "conflict"
             out.complete("fail" if message.definite and not may_have_copy else "info", text)
         else:
             raise TypeError(f"{sender} replied with {type(message).__name__}; expected Result, Redirect or Error")

@@ -9,11 +9,12 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from upheld import Consistent, Header, History, Map, Plan, Refuted, SimulatedCluster, Undecided, Upheld, parse
+from upheld import Consistent, Header, History, Map, Refuted, SimulatedCluster, Undecided, Upheld, parse
 from upheld.checkers.assess import assess
 from upheld.checkers.assessment import Question, with_required_consistency
 from upheld.checkers.maelstrom import consistency_ids
 from upheld.checkers.verdict import verdict_name
+from upheld.harness.plan import parse_plan
 from upheld.harness.servers.plans import SYSTEM, settings_of
 
 SEQUENTIAL = "0 write x: 1; 1 write x: 2; 1 read x: 1"
@@ -104,7 +105,8 @@ def test_the_output_names_the_refuted_variants(upheld) -> None:
 
 @pytest.mark.parametrize(("saved", "expected"), [({}, "causal.*"), ({"causal_revision": 1}, "causal")])
 def test_a_run_on_servers_keeps_its_meaning(saved: dict[str, int], expected: str) -> None:
-    plan = Plan(system=SYSTEM, settings={"model": "kv", "consistency": "causal", **saved})
+    settings = {"model": "kv", "consistency": "causal", **saved}
+    plan = parse_plan(json.dumps({"upheld": 1, "system": SYSTEM, "settings": settings}).encode())
     header = Header(extra=Map({"required_consistency": "causal", **saved}))
     assert settings_of(plan).consistency == with_required_consistency(Question(), header).consistency == expected
 

@@ -204,6 +204,7 @@ PROGRAM_FIELDS = {"command": ["./node"], "time": "preload"}
         pytest.param({"python": {}, "disk_revision": 2, "machine_revision": 3}, {}, True, id="service"),
         pytest.param({"program": PROGRAM_FIELDS}, {}, True, id="earlier Maelstrom"),
         pytest.param({"program": {**PROGRAM_FIELDS, "revision": 1}}, {}, False, id="latest Maelstrom"),
+        pytest.param({"program": {**PROGRAM_FIELDS, "revision": 1, "time": "says"}}, {}, True, id="possibly Go"),
     ],
 )
 def test_a_run_of_format_1_is_outdated_if_its_world_has_changed(fields, toolchain, is_outdated):

@@ -72,4 +72,4 @@ def test_a_failure_that_was_saved_before_its_seed_was_slowed_stays_valid() -> No
     system, _ = suite_named("crdt-register").build("library", LIBRARIES.MillisecondRegister)
     group = RunGroup(system=system, properties=(), workload="rounds", variant="reference", profile="storm")
     assert "clock_slowdown" in group.plan(SLOWED_SEED).settings
-    assert group.digest_drawn(SLOWED_SEED, "storm", None) == "a47367a980dd68ed"
+    assert group.digest_drawn(SLOWED_SEED, "storm", None, plan_format=1) == "a47367a980dd68ed"

@@ -66,8 +66,8 @@ def test_the_client_rejects_a_result_with_other_steps(result):
 def test_an_abort_after_faults_is_explained_as_such():
     found = verdicts(SUITE, TWO_PHASE, range(6), mutant="cannot-upgrade-locks", only="commits_uncontended")
     assert {verdict.anomaly.explanation[0] for _, verdict in found if isinstance(verdict, Refuted)} == {
-        "A transaction that ran alone and without faults did not commit (it was aborted):",
-        "A transaction that ran alone after the recovery from faults did not commit (it was aborted):",
+        "A transaction that ran alone and without faults did not commit (conflict):",
+        "A transaction that ran alone after the recovery from faults did not commit (conflict):",
     }
 
 

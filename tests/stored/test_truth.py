@@ -123,7 +123,7 @@ def test_only_an_upheld_result_is_true(result_types: list[type], verdict: Verdic
         result.result = SimpleNamespace(verdict=verdict)
         result.verdict = name if fields_of(kind).get("verdict") == "str" else verdict
         result.results = result.claims
-        result.nearby = result.replay = result.differs = None
+        result.nearby = result.outdated = result.replay = result.differs = None
         result.deciding = {"a.b": verdict}
         result.because = "why"
         result.checked = result.replayed = ModelVerdict(verdict, "")
