@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from platform import python_version
 
 from msgspec.structs import replace
 
 from ..harness.campaigns.outdated import Outdated, explain_if_outdated
-from ..harness.campaigns.source import digest_origin
-from ..harness.campaigns.toolchain import find_origin_changes
-from ..harness.plan import PREPARED_FOLDERS, Plan
-from ..harness.services.host import ServiceHost
-from ..harness.services.versions import names_file
+from ..harness.campaigns.source import ExecutableHost, digest_own_code
+from ..harness.campaigns.toolchain import has_platform_changed
+from ..harness.plan import Plan
+from ..harness.services.versions import BESIDE_DESCRIPTION
 from ..platforms import shell
 from .claim import Trials
 from .nearby import group_of
@@ -23,20 +23,20 @@ from .run_coverage import list_run_words
 def mark_if_outdated(
     result: ReplayResult, registry: Registry, accept: Collection[str], search: Callable[[], str]
 ) -> ReplayResult:
-    """Return the result, undecided if it may pass only by accident. `search` returns the command that searches again."""
+    """Return the result of an exact replay, marked if it must not pass. `search` returns the command that searches again."""
     plan = result.run.plan
-    if result.verdict != "upheld" or result.expected in {"", result.digest} or result.witnessed:
+    if result.verdict == "refuted" or result.witnessed or result.expected in {"", result.digest}:
         return result
     origin = registry.origin_of(plan.system)
-    toolchain_changes = find_origin_changes(plan.expect.toolchain, origin)
+    has_other_platform = has_platform_changed(plan.expect.toolchain, origin)
     host = registry.system(plan.system).variant(plan.variant).host
-    if plan.python and isinstance(host, ServiceHost) and not plan.expect.is_outdated:
-        # The prepared folders follow from the code, so a change of them says nothing more.
-        versions = {name: each for name, each in plan.python.versions.items() if name != PREPARED_FOLDERS}
-        if host.describe_code_changes({name: each for name, each in versions.items() if names_file(name)}):
-            return result  # an executable loads other code than it did
-        toolchain_changes += host.describe_code_changes(versions)
-    reason = explain_if_outdated(plan.expect, digest_origin(origin), accept, toolchain_changes)
+    if plan.python and isinstance(host, ExecutableHost):
+        versions = plan.python.versions
+        loaded = {name: digest for name, digest in versions.items() if name.startswith(BESIDE_DESCRIPTION)}
+        if host.describe_code_changes(loaded):
+            return result  # an executable has loaded these files of the user's
+        has_other_platform |= versions.get("python", python_version()) != python_version()
+    reason = explain_if_outdated(plan.expect, digest_own_code(origin), accept, has_other_platform=has_other_platform)
     return replace(result, outdated=Outdated(reason, search())) if reason else result
 
 

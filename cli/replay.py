@@ -80,7 +80,7 @@ def replay(
     A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
     """
     from ..harness.campaigns.outdated import OUTDATED
-    from ..harness.world import SERVICES_WORLD, ReplayOptions, find_plan, load_world
+    from ..harness.world import ReplayOptions, find_plan, load_world
     from ..histories.acceptance import describe_unmatched
 
     accept = accept or []
@@ -94,7 +94,7 @@ def replay(
         return _replay_all(output, options)
     plan = Path(resolve_run(str(plan or "latest"), store))
     saved = find_plan(plan)
-    is_service = saved.world == SERVICES_WORLD
+    is_service = saved.world == "services"
     is_debugged = debug or debug_at is not None
     if is_debugged and saved.world not in {"simulator", "exhaustive", "services"}:
         option = "--debug" if debug else "--debug-at"

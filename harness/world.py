@@ -29,7 +29,7 @@ from ..histories.text import escape
 from ..histories.trace import Trace
 from ..usercode.loading import load_object
 from ..usercode.stopping import RunControl
-from .modules import import_plugin, origin_of_file
+from .modules import import_plugin, names_service, origin_of_file
 from .old_verdicts import infer_sometimes
 from .plan import Plan, read_plan
 from .witnesses import claim_verdict
@@ -48,7 +48,6 @@ STEPS_FILE: Final = "steps.json"
 VERDICTS_FILE: Final = "verdicts.json"
 LIMITS_FILE: Final = "limits.json"
 ENTRY_POINT_GROUP: Final = "upheld.worlds"
-SERVICES_WORLD: Final = "services"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -372,7 +371,7 @@ class SavedRun:
     @property
     def is_service(self) -> bool:
         """The `is_service` of the variant that ran."""
-        return self.world == SERVICES_WORLD
+        return self.world == "services"
 
     @property
     def was_killed(self) -> bool:
@@ -440,8 +439,9 @@ def _infer_plan(path: Path) -> SavedPlan:
         fields = {}  # the simulator's plan reader reports the error
     if bytes(fields.get("program", b"null")) != b"null":
         return SavedPlan(path, "maelstrom")
-    if bytes(fields.get("python", b"null")) != b"null":
-        return SavedPlan(path, SERVICES_WORLD)
+    module = bytes(fields.get("module", b"")).decode(errors="replace").strip('"')
+    if bytes(fields.get("python", b"null")) != b"null" or names_service(module):
+        return SavedPlan(path, "services")
     return SavedPlan(path, "exhaustive" if "schedule" in fields else "simulator")
 
 

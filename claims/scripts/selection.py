@@ -15,7 +15,6 @@ from ..claim import Claim, Trials, ids_matching
 from ..conformance.exceptions import exception_claim
 from ..registry import Registry
 from .arguments import campaign_settings
-from .services import planner_of
 
 
 def select_claims(name: str, plan: Plan, registry: Registry) -> list[Claim]:
@@ -56,7 +55,7 @@ def suggest_claims(plan: Plan, registry: Registry) -> list[str]:
 def _allows_usual_faults(claim: Claim, plan: Plan, system: System) -> bool:
     by = claim.by
     assert isinstance(by, Trials)
-    if by.faults == "storm" or planner_of(system):
+    if by.faults == "storm" or system.variant(plan.variant).is_service:
         return True
     # A claim with its own workload or with fewer faults assumes something, such as a node that stays reachable.
     main_workload = next(iter(system.variant(plan.variant).workloads), "")

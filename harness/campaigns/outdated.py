@@ -6,17 +6,18 @@ run too, so a difference alone shows nothing. The digest of the user's code tell
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from typing import Final
 
 import msgspec
 
 from ...histories.acceptance import Gap, is_accepted
 from ..plan import Expectation
-from .source import CodeDigests
+from .source import runtime_digest
 
 OUTDATED: Final[Gap] = ("run", "outdated")
 
+UNKNOWN_CODE: Final = "upheld has changed since the run was saved, and cannot tell whether your code has"
 ACCEPT_ADVICE: Final = (
     'If you have fixed it, accept the replay with `--accept outdated`, or `accept="outdated"` in a test.'
 )
@@ -35,27 +36,27 @@ class Outdated(msgspec.Struct, frozen=True):
 
 
 def explain_if_outdated(
-    expect: Expectation, current: CodeDigests, accept: Collection[str], toolchain_changes: Sequence[str]
+    expect: Expectation, own_code: str, accept: Collection[str], *, has_other_platform: bool
 ) -> str:
     """Return why a replay that differs from a saved failure is no evidence of a fix, or "" if it may be.
 
     Args:
         expect: What the saved plan expects.
-        current: The digests of the code that has just run.
+        own_code: The digest of the user's code that has just run.
         accept: The names that the user accepts.
-        toolchain_changes: The changes of Python, Go or the processor.
+        has_other_platform: Whether the version of Python or Go, or the processor, has changed.
     """
     if is_accepted(*OUTDATED, accept):
         return ""
     if expect.is_outdated:
-        return "upheld has changed since the run was saved, and cannot tell whether your code has"
-    if expect.code != current.code:
+        return UNKNOWN_CODE
+    if expect.code != own_code:
         return ""
-    if toolchain_changes:
-        return "the toolchain has changed since the run was saved, and your code has not"
-    if expect.source != current.source:
+    if expect.runtime != runtime_digest():
         return "upheld has changed since the run was saved, and your code has not"
-    return ""  # The code is nondeterministic, or a file that the digests do not cover has changed.
+    if has_other_platform:
+        return "Python, Go or the processor has changed since the run was saved, and your code has not"
+    return ""  # The fix may be in a library, an installed program or a file that the digest does not cover.
 
 
 def explain_outdated(outdated: Outdated | None) -> tuple[str, ...]:

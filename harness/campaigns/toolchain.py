@@ -63,6 +63,12 @@ def find_origin_changes(saved: Mapping[str, str], origin: str) -> list[str]:
     return _list_changes(saved, describe_origin_toolchain(origin)) if saved else []
 
 
+def has_platform_changed(saved: Mapping[str, str], origin: str) -> bool:
+    """Return whether an entry of `describe_origin_toolchain` other than the digest of a file has changed."""
+    names = (*GO_VARIABLES, "processor", "cpuid")
+    return bool(find_origin_changes({name: saved[name] for name in names if name in saved}, origin))
+
+
 def _list_changes(saved: Mapping[str, str], current: Mapping[str, str]) -> list[str]:
     return [
         f"{name} {saved[name] or 'unset'} (now {value or 'unset'})"

@@ -14,7 +14,7 @@ from .plans import Setup, read_settings, read_setup
 def search_command(plan: Plan, program: Program) -> str:
     """Return the command for a plan and its program, which has an absolute `home`."""
     settings = read_settings(plan)
-    default = Setup(workload=plan.workload, program=program)
+    default = Setup(workload=plan.workload, program=Program(program.command, program.time))
     setup = read_setup(plan) or Setup(workload=plan.workload, program=program, nodes=plan.nodes, settings=settings)
     options = _list_options(setup).items() - _list_options(default).items()
     words = ["upheld", "maelstrom", "-w", plan.workload, "--bin", shell.join(program.command)]
@@ -48,4 +48,7 @@ def _list_options(setup: Setup) -> dict[str, str]:
         "--topology": settings.topology,
         "--availability": "majority" if settings.needs_majority else f"{settings.availability:g}",
         "--consistency-models": settings.consistency or "",
+        "--accept": ",".join(settings.accept),
+        "--step-timeout": f"{setup.program.patience_s:g}",
+        "--events-max": str(setup.program.events_max),
     }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from functools import partial
 from itertools import chain
@@ -33,7 +33,7 @@ from ..campaigns.nearby import (
     variations,
 )
 from ..campaigns.outdated import Outdated, explain_if_outdated, explain_outdated
-from ..campaigns.source import digest_program
+from ..campaigns.source import digest_own_program
 from ..campaigns.store import Store
 from ..campaigns.toolchain import explain_toolchain_changes, find_toolchain_changes
 from ..faults import FAULTS, disks
@@ -181,21 +181,17 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
         if changes := find_toolchain_changes(plan.expect.toolchain, program):
             options.warn(explain_toolchain_changes(changes, is_different=not repeats))
             repeats = repeats or None  # A difference says nothing about the program.
+        outdated = _find_outdated(checked, options.accept, has_other_platform=bool(changes))
         folder = path.parent
-        if options.saves_copy:
+        if options.saves_copy and not outdated:  # the copy would be listed as a pass
             with options.saving():
                 folder = cls.save(checked, options.store, name_replay(checked.run.digest))
         failed, undecided = int(bool(checked.anomaly)), int(isinstance(checked.verdict, Undecided))
         result = MaelstromResult(checked, folder, failed_runs=failed, undecided_runs=undecided, repeats=repeats)
-        if failed or not plan.expect.anomaly or program.time == "real":
-            return result
-        if not options.exact:
-            result = dataclasses.replace(result, nearby=cls._search_nearby(checked, name_nearby_run(path), options))
-        if result.verdict != "upheld" or plan.expect.digest in {"", checked.run.digest}:
-            return result
-        if reason := explain_if_outdated(plan.expect, digest_program(program), options.accept, changes):
-            return dataclasses.replace(result, outdated=Outdated(reason, search_command(checked.run.plan, program)))
-        return result
+        if options.exact or failed or not plan.expect.anomaly or program.time == "real":
+            return dataclasses.replace(result, outdated=outdated)
+        nearby = cls._search_nearby(checked, name_nearby_run(path), options)
+        return dataclasses.replace(result, nearby=nearby, outdated=None if nearby.verdict == "refuted" else outdated)
 
     @classmethod
     def _search_nearby(cls, exact: ProgramRun, name: str, options: ReplayOptions) -> NearbyResult:
@@ -232,6 +228,16 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
             checkers={} if check is None else {plan.workload: lambda each: check(each, settings.consistency)},
             is_exact=False,  # the run also checked the protocol, and may have been cut off
         )
+
+
+def _find_outdated(checked: ProgramRun, accept: Collection[str], *, has_other_platform: bool) -> Outdated | None:
+    """Return why the exact replay of a saved failure must not pass, or None."""
+    plan, program = checked.run.plan, checked.program
+    if checked.anomaly or not plan.expect.anomaly or plan.expect.digest in {"", checked.run.digest}:
+        return None
+    own_code = digest_own_program(program)
+    reason = explain_if_outdated(plan.expect, own_code, accept, has_other_platform=has_other_platform)
+    return Outdated(reason, search_command(plan, program)) if reason else None
 
 
 def _may_need_more_time(checked: ProgramRun) -> bool:

@@ -30,11 +30,6 @@ def identify_code(file: Path, here: Path) -> tuple[str, str]:
     return name, _digest_code(file)
 
 
-def names_file(name: str) -> bool:
-    """Return whether this is a name from `identify_code`, and not that of Python or of a library."""
-    return name.startswith(("/", BESIDE_DESCRIPTION))
-
-
 def _digest_code(file: Path) -> str:
     return _digest_once(file, stamp_of(file))
 

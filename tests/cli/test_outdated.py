@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import runpy
 import shlex
+import shutil
 import sys
 from pathlib import Path
 
@@ -15,12 +16,11 @@ import pytest
 
 from upheld import SimulatedCluster
 from upheld.claims import nearby
-from upheld.harness.campaigns import source
+from upheld.harness.campaigns import outdated, source
 from upheld.harness.campaigns.nearby import SearchBudget
 from upheld.harness.campaigns.outdated import explain_if_outdated
-from upheld.harness.campaigns.source import CodeDigests
 from upheld.harness.maelstrom import world as maelstrom
-from upheld.harness.plan import Expectation, parse_plan
+from upheld.harness.plan import Expectation, Program, parse_plan
 from upheld.platforms import shell
 from upheld.testing.regression import check_plan
 from upheld.testing.saved_failures import ReplayAll
@@ -79,7 +79,7 @@ COMMANDS = {
     "exhaustive": ["exhaust", "lazy.py"],
     "maelstrom": [
         *("maelstrom", "-w", "unique-ids", "--bin", shlex.join([sys.executable, "lazy.py"])),
-        *("--nodes", "1", "--time-limit", "1", "--rate", "20"),
+        *("--nodes", "a", "--time-limit", "1", "--rate", "20"),
     ],
 }
 MAELSTROM = pytest.param("maelstrom", marks=[pytest.mark.slow, pytest.mark.linux("runs a node in virtual time")])
@@ -105,7 +105,8 @@ def save_failure(upheld, world):
 
 
 def upgrade_upheld(monkeypatch):
-    monkeypatch.setattr(source, "runtime_digest", lambda *_: "a later release")
+    for module in (source, outdated):
+        monkeypatch.setattr(module, "runtime_digest", lambda *_: "a later release")
     monkeypatch.setenv("HIDES_BUG", "1")
 
 
@@ -128,6 +129,7 @@ def test_a_failure_that_an_upgrade_hides_is_undecided(upheld, monkeypatch, world
         assert "--accept outdated" in text
         assert "no longer" not in text
         assert "✓" not in text
+        assert Path("runs/latest").resolve() == run.resolve()
     assert upheld("replay", run, "--accept", "outdated").status == 0
 
     edit_code()
@@ -141,6 +143,7 @@ def test_the_printed_command_finds_the_failure_again(upheld, monkeypatch, world)
     upgrade_upheld(monkeypatch)
     command = json.loads(upheld("replay", run, "--json").out)["outdated"]["search"]
     assert command in upheld("replay", run).out
+    assert world != "maelstrom" or "--nodes a" in command
     monkeypatch.delenv("HIDES_BUG")
     assert upheld(*shell.split(command)[1:]).status == 1
 
@@ -179,18 +182,56 @@ def test_a_mistyped_name_accepts_nothing(upheld, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("current", "toolchain_changes", "reason"),
+    ("runtime", "own_code", "has_other_platform", "reason"),
     [
-        pytest.param(CodeDigests("all", "user"), [], "", id="a file outside the digests has changed"),
-        pytest.param(CodeDigests("all", "user"), ["processor"], "the toolchain", id="another processor"),
-        pytest.param(CodeDigests("other", "user"), [], "upheld has changed", id="another upheld"),
-        pytest.param(CodeDigests("other", "fixed"), ["processor"], "", id="other code"),
+        pytest.param(None, "saved", False, "", id="a library or another file has changed"),
+        pytest.param(None, "saved", True, "Python, Go or the processor", id="another processor"),
+        pytest.param("earlier", "saved", False, "upheld has changed", id="another upheld"),
+        pytest.param("earlier", "fixed", True, "", id="other code"),
     ],
 )
-def test_what_makes_a_run_outdated(current, toolchain_changes, reason):
-    found = explain_if_outdated(Expectation(source="all", code="user"), current, (), toolchain_changes)
+def test_what_makes_a_run_outdated(runtime, own_code, has_other_platform, reason):
+    expect = Expectation(code="saved", runtime=runtime or source.runtime_digest())
+    found = explain_if_outdated(expect, own_code, (), has_other_platform=has_other_platform)
     assert found.startswith(reason)
     assert bool(found) == bool(reason)
+
+
+def test_a_library_that_is_upgraded_with_upheld_is_no_fix(upheld, monkeypatch):
+    monkeypatch.setattr(sys.modules[__name__], "NODES", "import msgspec\n" + NODES)
+    run = save_failure(upheld, "simulator")
+    before = source.code_digest([str(Path("lazy.py").resolve())])
+    monkeypatch.setattr("upheld.usercode.digests.identify_package", lambda *_: "a later version")
+    assert source.code_digest([str(Path("lazy.py").resolve())]) != before
+    monkeypatch.setenv("HIDES_BUG", "1")
+    assert upheld("replay", run).status == 0
+    upgrade_upheld(monkeypatch)
+    assert upheld("replay", run).status == 3
+
+
+@pytest.mark.posix("makes a file executable")
+def test_the_digest_of_a_program_leaves_out_its_interpreter(tmp_path):
+    def digest(interpreter, script):
+        (tmp_path / "interpreter").write_text(interpreter)
+        (tmp_path / "interpreter").chmod(0o755)
+        (tmp_path / "node.py").write_text(script)
+        return source.digest_own_program(Program(("./interpreter", "node.py"), "real", str(tmp_path)))
+
+    assert digest("old", "faulty") == digest("new", "faulty") != digest("new", "fixed")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("go"), reason="Go is not installed")
+def test_the_digest_of_a_go_program_covers_its_other_packages(tmp_path):
+    (tmp_path / "store").mkdir()
+    (tmp_path / "go.mod").write_text("module example\n\ngo 1.24\n")
+    (tmp_path / "main.go").write_text('package main\n\nimport _ "example/store"\nimport _ "upheld/sim"\n')
+
+    def digest(text):
+        (tmp_path / "store" / "store.go").write_text(f"package store // {text}\n")
+        return source.digest_own_program(Program((".",), "says", str(tmp_path)))
+
+    assert digest("faulty") == digest("faulty") != digest("fixed")
 
 
 PROGRAM_FIELDS = {"command": ["./node"], "time": "preload"}

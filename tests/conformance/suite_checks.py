@@ -53,7 +53,7 @@ def verdicts(
             plan = run.plan
             for _ in range(EXTENSIONS_MAX):
                 if isinstance(verdict, Undecided) and verdict.until_ns:
-                    plan = extend_for(plan, verdict)
+                    plan = extend_for(plan, verdict, is_service=False)
                     verdict = by.checker(run_plan(plan, system).evidence)
             yield name, verdict
             history, trace = run.evidence.history, run.evidence.trace

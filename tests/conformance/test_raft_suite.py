@@ -120,7 +120,7 @@ def verdicts(
             verdict = claim.by.checker(run.evidence)
             for _ in range(EXTENSIONS_MAX):
                 if isinstance(verdict, Undecided) and verdict.until_ns:
-                    run = run_plan(extend_for(run.plan, verdict), system)
+                    run = run_plan(extend_for(run.plan, verdict, is_service=False), system)
                     verdict = claim.by.checker(run.evidence)
             assert options.get("mutants") or not run.findings
             yield claim, run.evidence, verdict

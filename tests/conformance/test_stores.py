@@ -58,7 +58,7 @@ def runs(module: Any, claim: Any, seeds: range, mutant: str = "") -> Iterator[Ev
         evidence = run_plan(plan, module.SYSTEM).evidence
         verdict = claim.by.checker(evidence) if mutant else None
         if isinstance(verdict, Undecided) and verdict.until_ns:
-            evidence = run_plan(extend_for(plan, verdict), module.SYSTEM).evidence
+            evidence = run_plan(extend_for(plan, verdict, is_service=False), module.SYSTEM).evidence
         yield evidence
 
 
@@ -98,7 +98,7 @@ def test_a_store_with_an_unreadable_key_is_undecided(name: str, claim: str) -> N
     plan = generate_plan(module.SYSTEM, workload=by.workload, profile="calm", seed=1)
     verdict = by.checker(run_plan(plan, module.SYSTEM).evidence)
     if verdict.until_ns:
-        verdict = by.checker(run_plan(extend_for(plan, verdict), module.SYSTEM).evidence)
+        verdict = by.checker(run_plan(extend_for(plan, verdict, is_service=False), module.SYSTEM).evidence)
     assert '"x" may be lost' in verdict.reason
     assert not verdict.is_vacuous
 
@@ -288,4 +288,4 @@ def test_requests_that_the_client_timeout_cuts_off_do_not_refute_availability() 
     plan = generate_plan(system, workload=by.workload, profile="calm", seed=0)
     first = by.checker(run_plan(plan, system).evidence)
     assert isinstance(first, Undecided)
-    assert isinstance(by.checker(run_plan(extend_for(plan, first), system).evidence), Upheld)
+    assert isinstance(by.checker(run_plan(extend_for(plan, first, is_service=False), system).evidence), Upheld)

@@ -9,6 +9,7 @@ import json
 import platform
 import runpy
 import shutil
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ from upheld.harness.programs.preload_time import library
 from upheld.harness.services.host import close_servers
 from upheld.harness.services.plans import measurement
 from upheld.harness.world import PLAN_FILES, ReplayOptions, SavedRun
+from upheld.testing.regression import Operation, check_program
 
 HERE = Path(__file__).parent
 KEPT = HERE / "kept"
@@ -34,6 +36,13 @@ NO_FAILURES = {"1305a544/catalog/reference-catalog.stale_reads-6", "saved/live/1
 
 NEEDS_AN_EARLIER_MACHINE = {"8af9597c/journal-sessions-service/script-c04696cf501f"}
 """This script failed only because a killed client continued its session."""
+
+GUARDED_COUNTER = """
+from shop.hits import GuardedHits
+
+class Hits(GuardedHits):
+    add = GuardedHits.more
+"""
 
 
 def case(run):
@@ -107,8 +116,26 @@ def test_a_failure_of_an_earlier_machine_is_undecided_until_it_is_accepted(uphel
     assert done.status == 3, done
     assert "upheld has changed" in " ".join(done.out.split())
     assert "no longer occurs" not in done.out
-    assert upheld("replay", "latest", "--exact").status == 3  # the copy that the replay has saved
+    assert not Path("runs").exists()  # a copy would be listed as a pass
     assert upheld("replay", folder, "--exact", "--accept", "outdated").status == 0
+
+
+@pytest.mark.slow
+def test_a_failure_under_earlier_scheduling_rules_is_undecided_until_it_is_accepted(upheld, project):
+    folder = project("store/stress/Hits-01571317")
+    assert "scheduler" not in json.loads((folder / "stress.json").read_text())
+    Path("fixed.py").write_text(GUARDED_COUNTER)
+    fixed = (folder, "fixed.py:Hits")
+    done = upheld("replay", *fixed)
+    assert done.status == 3, done
+    assert "upheld has changed" in " ".join(done.out.split())
+    assert upheld("replay", *fixed, "--accept", "outdated").status == 0
+
+    calls = [Operation(thread=0, action="read"), Operation(thread=1, action="read")]
+    test = partial(check_program, fixed[1], model="counter", operations=calls, runs=10, scheduler=1)
+    with pytest.raises(AssertionError, match='accept="outdated"'):
+        test()
+    test(accept="outdated")
 
 
 @pytest.mark.slow

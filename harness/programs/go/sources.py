@@ -12,8 +12,8 @@ from ....usercode.digests import source_digest
 from .build import read_go_variables, run_go
 from .package import GoPackage
 
-SOURCE_FIELDS: Final = ("GoFiles", "SFiles", "HFiles", "SysoFiles", "EmbedFiles")
-FIELDS: Final = ("ImportPath", "Name", "Dir", "Standard", "DepOnly", "Module", "CgoFiles", *SOURCE_FIELDS)
+SOURCE_FIELDS: Final = ("GoFiles", "CgoFiles", "CFiles", "CXXFiles", "SFiles", "HFiles", "SysoFiles", "EmbedFiles")
+FIELDS: Final = ("ImportPath", "Name", "Dir", "Standard", "DepOnly", "Module", *SOURCE_FIELDS)
 MODULE_FILES: Final = ("go.mod", "go.sum", "vendor/modules.txt")
 
 
