@@ -33,7 +33,11 @@ def find_traceback(stderr: str) -> Traceback | None:
     for heading in reversed(list(HEADING.finditer(stderr))):
         if frames := FRAME.findall(stderr, heading.end()):
             lines = (frame.rpartition("/")[2] for frame in frames if _is_users(frame))
-            return Traceback(heading[1], next(lines, None))
+            where = next(lines, None)
+            calls = select_users(parse_stack(stderr[heading.end() :]))
+            if where and calls and calls[0].line == 1:  # the compiler gives this line to the jump of an empty loop
+                where = where.removesuffix("1") + calls[0].name
+            return Traceback(heading[1], where)
     return None
 
 
