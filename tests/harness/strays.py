@@ -6,10 +6,12 @@ import gc
 import os
 import random
 import secrets
+import sqlite3
 import time
 import uuid
 from collections.abc import Callable
-from datetime import UTC, datetime
+from contextlib import closing
+from datetime import datetime
 from importlib import import_module
 from typing import Any, ClassVar
 from weakref import WeakSet
@@ -34,6 +36,11 @@ def noting(something: Callable[[Any], object]) -> System:
 
 calls = 0
 letters = [f"{letter}{number}" for letter in "abcdef" for number in range(10)]
+
+
+def draw_in_c(_: object) -> int:
+    with closing(sqlite3.connect(":memory:")) as database:
+        return database.execute("SELECT random()").fetchone()[0]
 
 
 def count_in_a_module(_: Any) -> int:
@@ -82,7 +89,7 @@ def collect(_: Any) -> bool:
     return gc.collect() > 100
 
 
-DATE = noting(lambda _: datetime.now(UTC))
+RANDOM_IN_C = noting(draw_in_c)
 MODULE = noting(count_in_a_module)
 CLASS = noting(keep_in_a_class)
 IDENTITY = noting(id)

@@ -32,7 +32,7 @@ FRESH = "the run differs in a fresh process with another hash seed and user"
 @pytest.mark.parametrize(
     ("stray", "said"),
     [
-        pytest.param("DATE", EVERYWHERE, id="reads the date"),
+        pytest.param("RANDOM_IN_C", EVERYWHERE, id="draws a random number in C"),
         pytest.param("PROCESS", FRESH, id="reads the number of its process"),
         pytest.param("ENVIRONMENT", FRESH, id="reads its environment"),
         pytest.param("ZONE", FRESH, id="asks for the hour where it is"),

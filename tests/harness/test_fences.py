@@ -426,15 +426,15 @@ def test_virtual_dice_fall_the_same_in_every_run_and_differently_for_each_node_a
     ("source", "own"),
     [
         ("time.time_ns()", "context.clock.wall_ns()"),
-        ("time.time()", "context.clock.wall_ns() / 10**9"),
+        ("time.time()", "context.clock.wall_ns() / 1e9"),
         pytest.param("time.clock_gettime_ns(time.CLOCK_REALTIME)", "context.clock.wall_ns()", marks=HAS_CLOCK_GETTIME),
         pytest.param(
-            "time.clock_gettime(time.CLOCK_MONOTONIC)", "context.clock.monotonic_ns() / 10**9", marks=HAS_CLOCK_GETTIME
+            "time.clock_gettime(time.CLOCK_MONOTONIC)", "context.clock.monotonic_ns() / 1e9", marks=HAS_CLOCK_GETTIME
         ),
         ("time.monotonic_ns()", "context.clock.monotonic_ns()"),
         ("time.perf_counter_ns()", "context.clock.monotonic_ns()"),
         ("time.process_time_ns()", "context.clock.monotonic_ns()"),
-        ("time.thread_time()", "context.clock.monotonic_ns() / 10**9"),
+        ("time.thread_time()", "context.clock.monotonic_ns() / 1e9"),
         ("time.gmtime()", "time.gmtime(context.clock.wall_ns() // 10**9)"),
         ("time.localtime()", "time.gmtime(context.clock.wall_ns() // 10**9)"),
         ("time.ctime()", "time.asctime(time.gmtime(context.clock.wall_ns() // 10**9))"),
@@ -488,7 +488,7 @@ def test_a_virtual_run_is_the_same_in_a_fresh_process() -> None:
 @pytest.mark.slow
 def test_virtual_fences_do_not_hide_what_no_fence_sees() -> None:
     with pytest.raises(NondeterministicRun, match="consecutive runs in one process differ"):
-        check_determinism(VIRTUAL, "strays:DATE")
+        check_determinism(VIRTUAL, "strays:RANDOM_IN_C")
 
 
 # --- in plans

@@ -37,7 +37,7 @@ def asking(holds: Callable[[Any], bool]) -> Rules:
     [
         ("raft-log", "", {}),
         ("raft-log", "deletes-what-agrees", {}),
-        ("raft-log", "votes-for-all", {"lean": True}),
+        ("raft-log", "votes-for-all", {"fingerprints": True}),
         ("two-phase", "", {"states_max": 200}),
     ],
 )

@@ -47,13 +47,13 @@ def test_shrunk_failure_reports_the_original_levels_and_replays_at_its_level(mae
 
 
 @pytest.mark.slow
-def test_plan_without_a_model_is_checked_by_the_linearizability_search(maelstrom, program, upheld):
+def test_plan_without_settings_is_checked_for_strict_serializability(maelstrom, program, upheld):
     path = Path(maelstrom("txn-rw-register", f"{program('txn.py')} serializable", "--time-limit 1")["plan"])
     plan = json.loads(path.read_text())
     assert plan.pop("settings")["consistency"] == "isolation.serializable.strict"
     path.write_text(json.dumps(plan))
     again = json.loads(upheld("replay", path, "--json").out)
-    assert (again["verdict"], again["checker"]) == ("refuted", "linearizability")
+    assert (again["verdict"], again["checker"]) == ("refuted", "isolation")
 
 
 MAP_STORE = """store = globals().get("store", {{}})
