@@ -5,7 +5,8 @@
 OTHER is the `upheld` command of another install, or a commit, which is then installed in a temporary folder.
 
 The subjects are the planted bugs of the lab Raft in `lib/lab_raft`, under `conform raft -x`, and two services of
-`tests/external/services/cases`, under `run`. Each command has one worker, seed 0 and an empty store. A lab is built beforehand.
+`tests/external/services/cases`, under `run`. Each command has one worker, seed 0 and an empty store.
+A lab is built beforehand.
 
 announced   The CPU seconds of all processes when standard error first names a run in the store.
 end         The CPU seconds of all processes when the command ends.

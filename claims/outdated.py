@@ -23,7 +23,7 @@ from .run_coverage import list_run_words
 def mark_if_outdated(
     result: ReplayResult, registry: Registry, accept: Collection[str], search: Callable[[], str]
 ) -> ReplayResult:
-    """Return the result of an exact replay, marked if it must not pass. `search` returns the command that searches again."""
+    """Return the result of an exact replay, marked if it must not pass. `search` returns the command to print."""
     plan = result.run.plan
     if result.verdict == "refuted" or result.witnessed or result.expected in {"", result.digest}:
         return result

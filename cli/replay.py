@@ -17,8 +17,9 @@ Some replays print other fields:
 
 - A run of `maelstrom`, `stress`, `live`, `sql` or `spec test` has those of that command. `maelstrom` adds `nearby`
   and `outdated`.
-- `--all` prints `store`, and `replays` with `run`, `folder`, `nearby`, `outdated` and `outcome`: a verdict, or `error` or
-  `skipped` with a `reason`. `is_witness` marks a skipped witness. Without failures, `verdict` is null and the status is 0.
+- `--all` prints `store`, and `replays` with `run`, `folder`, `nearby`, `outdated` and `outcome`: a verdict, or
+  `error` or `skipped` with a `reason`. `is_witness` marks a skipped witness. Without failures, `verdict` is null and
+  the status is 0.
 - `--as-test` prints `plan`, and the source of the `test`.
 """
 

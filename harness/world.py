@@ -62,7 +62,7 @@ class ReplayOptions:
         exact: Whether to make only the saved run. Otherwise a saved failure that now passes is followed by a search of
             nearby plans, in the worlds that have one.
         saves_copy: Whether to save the run of the saved plan again. A nearby failure is always saved.
-        accept: The names of `--accept`. With `outdated`, a failure counts as gone even if a change of upheld may be why.
+        accept: The names of `--accept`. With `outdated`, a replay may pass even if upheld has changed it.
     """
 
     store: Path

@@ -44,7 +44,7 @@ def find_sources(listed: Sequence[Mapping[str, Any]], settings: Mapping[str, str
 
 
 def digest_sources(package: GoPackage) -> str:
-    """Return a digest of the files that the user can edit. Unlike that of an executable, it does not cover the runtime."""
+    """Return a digest of the files that the user can edit. That of an executable also covers the runtime."""
     settings = read_go_variables(package, ("GOMOD", "GOWORK", "GOMODCACHE"))
     # With -e, a package that only upheld's build provides is listed without a folder, and is no error.
     listed = [each for each in list_packages(package, {}, "-e") if "Dir" in each]
