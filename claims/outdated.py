@@ -30,7 +30,7 @@ def mark_if_outdated(
     origin = registry.origin_of(plan.system)
     has_other_platform = has_platform_changed(plan.expect.toolchain, origin)
     host = registry.system(plan.system).variant(plan.variant).host
-    if plan.python and isinstance(host, ExecutableHost):
+    if plan.python and isinstance(host, ExecutableHost) and not plan.expect.is_outdated:
         versions = plan.python.versions
         loaded = {name: digest for name, digest in versions.items() if name.startswith(BESIDE_DESCRIPTION)}
         if host.describe_code_changes(loaded):
