@@ -52,8 +52,7 @@ import raft_server  # noqa: E402
 from command_cost import CHECKOUT, build_environment, find_backend  # noqa: E402
 from first_failure import PR_SET_CHILD_SUBREAPER, STORE, WatchResult, watch_command  # noqa: E402
 
-DEFAULT_FAULTS = "partition,crash,pause,delay,loss,reset"
-WITH_DISK_FAULTS = f"{DEFAULT_FAULTS},power-loss,torn,disk-slow"
+WITH_DISK_FAULTS = "partition,crash,pause,delay,loss,reset,power-loss,torn,disk-slow"
 CORRECT = "correct"
 CORRECT_DISKS = "correct-disks"
 DEFAULT_CASES = ("raft", "go", "quorum", "backup")
@@ -260,8 +259,8 @@ def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: arg
     planted = "" if bug in {CORRECT, CORRECT_DISKS} else bug
     service = f"{CHECKOUT / store.file}:{store.services.get(planted, store.service)}"
     command = [sys.executable, "-m", "upheld", "run", service, "--jobs=1", f"--seed={seed}"]
-    if not store.has_own_faults:
-        command += ["--faults", WITH_DISK_FAULTS if bug in {*store.sync_bugs, CORRECT_DISKS} else DEFAULT_FAULTS]
+    if not store.has_own_faults and bug in {*store.sync_bugs, CORRECT_DISKS}:
+        command += ["--faults", WITH_DISK_FAULTS]
     if options.runs is not None:
         command.append(f"--runs={options.runs}")
     if store.is_built:

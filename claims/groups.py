@@ -12,10 +12,10 @@ from ..harness.campaigns.options import Options
 from ..harness.campaigns.properties import Property
 from ..harness.campaigns.run_group import ForbiddenExceptions, RunGroup
 from ..harness.campaigns.source import user_sources
-from ..harness.faults import PROFILES
-from ..harness.modules import names_service
+from ..harness.modules import names_built_in, names_service
 from ..harness.plan import Plan, read_plan
 from ..harness.platform_support import Feature, require_platform
+from ..harness.services.plans.faults import list_named
 from ..harness.simulator.checks import check_definition
 from ..harness.simulator.run import Run
 from ..harness.system import System
@@ -67,7 +67,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
     check_definition(system, options.variant)
     records_lines = options.records_lines and system.variant(options.variant).records_lines
     module = load(origin)
-    user_chose_faults = bool(options.faults) or not module.traits.follows_budget
+    is_chosen = bool(options.faults) or not (module.traits.follows_budget or names_built_in(origin))
     return RunGroup(
         system=system,
         properties=properties,
@@ -77,7 +77,7 @@ def _group(registry: Registry, name: str, claims: Sequence[str], options: Option
         load=loader,
         variant=options.variant,
         mutants=tuple(options.mutants),
-        has_named_faults=user_chose_faults and setup["profile"] not in PROFILES,
+        named_faults=list_named(setup["profile"]) if is_chosen else (),
         beyond_budget=options.beyond_budget,
         fences=options.fences,
         first_seed=options.seed,

@@ -16,9 +16,9 @@ from ..harness.campaigns.requirements import Ending, Shortfall, ShortfallKind, l
 from ..harness.campaigns.run_group import RunGroup
 from ..harness.campaigns.run_ids import RunId
 from ..harness.campaigns.tallies import KNOWN_FAILURE, ClaimTally, RunTotals
-from ..harness.fault_names import split_faults
-from ..harness.faults import FAULTS
+from ..harness.faults.crash_causes import POWER_LOSS
 from ..harness.modules import names_service
+from ..harness.services.plans.faults import RESET
 from ..histories.coverage import Coverage, CoverageEntry, Treatment
 from ..histories.node_error import MISTAKE, NodeError
 from ..platforms import shell
@@ -147,22 +147,10 @@ class RunAccount:
                 reason="never had an effect",
                 remedy=f"raise --runs, or pass {self.fired_faults_option()}",
             )
-        if skipped := self._list_skipped_faults():
-            name = (
-                f"faults skipped as unsupported or outside the fault budget (see --beyond-budget): {', '.join(skipped)}"
-            )
-            yield CoverageEntry(kind="caveat", name=name, treatment="ignored")
-
-    def _list_skipped_faults(self) -> list[str]:
-        """Return the kinds that `--faults` names, and that no plan can contain. A profile asks only for what applies."""
-        group, by = self.campaign.group, self.claim.by
-        if self.tally.failures or (isinstance(by, Trials) and group.profile == by.faults):
-            return []
-        return [kind for kind in split_faults(group.profile, FAULTS) if kind in group.spared]
 
     def fired_faults_option(self) -> str:
         """Return the option that selects only the fault kinds that had an effect."""
-        fired = [kind for kind in self.campaign.group.kinds if self.totals.fired[kind]]
+        fired = [kind for kind in (*self.campaign.group.kinds, RESET, POWER_LOSS) if self.totals.fired[kind]]
         return f"--faults {','.join(fired) or 'calm'}"
 
     def _rerun_command(self, run: RunId, *, is_for_claim: bool = True) -> str:

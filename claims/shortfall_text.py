@@ -107,12 +107,19 @@ def _describe_unresolved_runs(account: RunAccount) -> str:
 
 def _describe_unfired_faults(account: RunAccount) -> str:
     group = account.campaign.group
-    kinds = ", ".join(each.name for each in account.blocking if each.kind == "fault")
+    unfired = [each.name for each in account.blocking if each.kind == "fault"]
+    kinds = ", ".join(unfired)
     field = "faults" if names_service(group.origin) else "budget"
     if not group.kinds:
         return (
             f"no fault was injected, because the system rules out those of the claim: {kinds}\n"
             f"Allow them in its `{field}`, or pass --beyond-budget. To decide without them, pass --faults calm"
+        )
+    if spared := [kind for kind in unfired if kind in group.spared]:
+        return (
+            f"these faults are unsupported or outside the fault budget: {', '.join(spared)}\n"
+            f"Allow them in its `{field}`, or pass --beyond-budget. "
+            f"To decide without them, pass {account.fired_faults_option()}"
         )
     return (
         f"these faults never had an effect: {kinds}{_cut_short_note(account)}\n"

@@ -22,14 +22,16 @@ from hypothesis import strategies as st
 from hypothesis.errors import HypothesisException, StopTest, Unsatisfiable
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
+from ..claims.scripts.arguments import locate_system
 from ..claims.scripts.calls import StartedCall
 from ..claims.scripts.checking import ClusterCheckResult
 from ..claims.scripts.cluster import SimulatedCluster, save_failure
 from ..claims.scripts.services import planner_of, targets_of
 from ..claims.scripts.tracking import is_tracking, track
+from ..harness.faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ..harness.plan import Fences
 from ..harness.services.definition import crashable_among
-from ..harness.services.plans.faults import POWER_LOSS, fault_kinds, has_power_loss
+from ..harness.services.plans.faults import fault_kinds, has_power_loss, names_power_loss
 from ..harness.shrinking.failure import find_move
 from ..histories.errors import UsageError
 from ..histories.text import as_names
@@ -116,6 +118,12 @@ class ClusterMachine(RuleBasedStateMachine):
             raise UsageError(f'{cls.__name__} needs a class attribute such as system = "raft-kv"')
         if search := current_search():
             search.begin_example()
+        folder = Path(getattr(sys.modules.get(cls.__module__), "__file__", None) or ".").parent
+        planner = planner_of(locate_system(cls.system, cls.suite, folder).system)
+        self._service = planner.service if planner else None
+        settings = cls.settings
+        if self._service and cls.faults is None and not names_power_loss(",".join(self._service.faults)):
+            settings = {**(settings or {}), OPTIONAL_POWER_LOSS: True}
         self.cluster = SimulatedCluster(
             cls.system,
             suite=cls.suite,
@@ -123,14 +131,12 @@ class ClusterMachine(RuleBasedStateMachine):
             seed=cls.seed,
             variant=cls.variant,
             mutants=cls.mutants,
-            settings=cls.settings,
+            settings=settings,
             timeout=cls.timeout,
             determinism=cls.determinism,
             validate_calls=cls.validate_calls,
-            folder=Path(getattr(sys.modules.get(cls.__module__), "__file__", None) or ".").parent,
+            folder=folder,
         )
-        planner = planner_of(self.cluster.system)
-        self._service = planner.service if planner else None
         try:
             kinds = self._choose_fault_kinds()
             self._routes = self._choose_routes() if "partition" in kinds else []

@@ -10,12 +10,13 @@ import msgspec
 
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
+from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
 from ...harness.services.definition import DEFAULT_FAULTS, Service
 from ...harness.services.nodes import ServiceClient
-from ...harness.services.plans.faults import POWER_LOSS, ROT, fault_kinds
+from ...harness.services.plans.faults import ROT, fault_kinds, list_named
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.services.properties import refuse_properties
 from ...harness.system import Budget, Experiment, System
@@ -30,8 +31,8 @@ from ..availability import check_availability
 from ..claim import Trials
 from ..services.checker import with_service_coverage
 from ..services.exceptions import check_no_mistakes
+from ..services.hints import hints_for
 from ..services.recovery import unless_unsent
-from ..services.splits import hints_for
 from .exceptions import check_no_exceptions, with_exception_claim
 from .implementation import Implementation
 from .stores.operations import LOCAL_READ
@@ -129,17 +130,21 @@ def _with_defaults(suite: Suite, implementation: Implementation, service: Servic
 
 
 def _budget(service: Service, default: Budget) -> Budget:
-    """Return the suite's budget, with the service's faults if it has chosen any."""
-    has_chosen = set(service.faults) != set(DEFAULT_FAULTS)
-    kinds = frozenset(fault_kinds(service, ",".join(service.faults) or "calm")) if has_chosen else default.faults
-    # The claims of a suite would refute a node that stops on damage, or that is still shutting down after the heal.
-    for kind in (ROT, RESTART):
-        if has_chosen and kind in kinds:
-            advice = "remove it from `faults`, or use `upheld run`"
-            raise UsageError(f"a suite cannot inject {kind} into a service; {advice}")
-    return replace(
-        default, faults=kinds - {"delivery-after-restart"}, torn="torn" in kinds, crashed_max=service.crashed_max
-    )
+    """Return the suite's budget, with the service's faults if it has chosen any.
+
+    Leaving out `power-loss` or `restart` is no such choice, because neither is part of a budget.
+    """
+    kinds = default.faults
+    if {*service.faults, POWER_LOSS, RESTART} != set(DEFAULT_FAULTS):
+        profile = ",".join(service.faults) or "calm"
+        kinds = frozenset(fault_kinds(service, profile))
+        # The claims of a suite would refute a node that stops on damage, or that is still shutting down after the heal.
+        for kind in (ROT, RESTART):
+            if kind in list_named(profile):
+                advice = "remove it from `faults`, or use `upheld run`"
+                raise UsageError(f"a suite cannot inject {kind} into a service; {advice}")
+    kinds -= {"delivery-after-restart", RESTART}
+    return replace(default, faults=kinds, torn="torn" in kinds, crashed_max=service.crashed_max)
 
 
 def _for_service(claim: SuiteClaim, service: Service) -> SuiteClaim:

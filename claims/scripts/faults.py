@@ -12,10 +12,11 @@ from typing import Any, NamedTuple, get_args
 import msgspec
 
 from ...harness.faults import ALL_FAULTS, FAULTS, ONLY_FOR_SERVICES
+from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.guards import modules_of
 from ...harness.plan import Fault
-from ...harness.services.plans.faults import POWER_LOSS, SUPPORTED
+from ...harness.services.plans.faults import SUPPORTED
 from ...harness.services.segments import SegmentKind
 from ...harness.system import Variant
 from ...histories.errors import UsageError, no_such

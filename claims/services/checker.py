@@ -49,6 +49,7 @@ from ...specs.workloads.locks import LockWorkload
 from ..sessions import account_for_ended_sessions
 from .damage import damaged_nodes, excuse_if_damaged
 from .exceptions import find_violation
+from .hints import SPLIT_ADVICE
 from .properties import check_properties, with_new_numbers
 from .recovery import (
     RECOVERY_ADVICE,
@@ -66,7 +67,6 @@ from .recovery import (
     wait_for_convergence,
 )
 from .responders import check_by_replica
-from .splits import SPLIT_ADVICE
 
 FAILED_WRITES_MIN: Final = 3
 

@@ -9,9 +9,9 @@ from typing import Final
 from ...checkers.inference.named_checkers import SET_CHECKERS
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
-from ...harness.faults.nodes import RESTART
+from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.services.definition import DEFAULT_FAULTS
-from ...harness.services.plans.faults import POWER_LOSS, RESET, has_power_loss, has_resets
+from ...harness.services.plans.faults import RESET, has_power_loss, has_resets
 from ...histories.coverage import CoverageEntry
 
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
@@ -30,13 +30,14 @@ def by_relevance(entries: Iterable[CoverageEntry]) -> list[CoverageEntry]:
 
 def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
     """Yield an entry for the main kinds of fault that the runs leave out, if there are any."""
-    untried = [kind for kind in DEFAULT_FAULTS if kind not in group.kinds and kind != RESET]
-    untried += [] if has_resets(group.profile) else [RESET]
-    untried += [] if RESTART in group.kinds else [RESTART]
-    untried += [] if has_power_loss(group.profile) else [POWER_LOSS]
-    untried += [] if "torn" in group.kinds else ["torn"]
-    untried += ["clocks"] if set(group.kinds).isdisjoint(PROFILES["clocks"]) else []
-    if untried:
+    tried = set(group.kinds)
+    if has_resets(group.profile):
+        tried.add(RESET)
+    if has_power_loss(group.profile) and "crash" in tried:
+        tried.add(POWER_LOSS)
+    if not tried.isdisjoint(PROFILES["clocks"]):
+        tried.add("clocks")
+    if untried := [kind for kind in (*DEFAULT_FAULTS, "torn", "clocks") if kind not in tried]:
         yield CoverageEntry(kind="caveat", name=f"faults not tried: {', '.join(untried)}", treatment="ignored")
 
 

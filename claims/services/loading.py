@@ -31,8 +31,8 @@ from ...usercode.ownership import display_path
 from ..claim import Claim, Trials
 from .checker import ServiceChecker
 from .finding import service_names
+from .hints import hints_for
 from .properties import EVIDENCE_RULES
-from .splits import hints_for
 
 STEPS_MAX: Final = 200_000
 """The step limit for checking one run. It is low, because another run is cheaper than a long search."""

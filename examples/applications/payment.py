@@ -8,7 +8,7 @@ import time
 import uuid
 from typing import Any
 
-from common import FAULTS, REDIS, connect, connect_to, request, serve
+from common import REDIS, connect, connect_to, request, serve
 from redis import RedisError
 
 from upheld import Service
@@ -47,9 +47,7 @@ def orders_are_charged_once(run: Any) -> None:
 
 def describe(version: str) -> Service:
     commands = {"n1": REDIS, "n2": f"python payment.py {{port}} {{n1.address}} {version}"}
-    return Service.from_command(
-        commands, ask, targets="n2", infrastructure="n1", faults=FAULTS, always=orders_are_charged_once
-    )
+    return Service.from_command(commands, ask, targets="n2", infrastructure="n1", always=orders_are_charged_once)
 
 
 BUGGY = describe("buggy")

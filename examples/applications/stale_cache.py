@@ -9,7 +9,7 @@ from contextlib import suppress
 from threading import Thread
 from typing import Any
 
-from common import FAULTS, REDIS, connect, connect_to, repeat, request, serve
+from common import REDIS, connect, connect_to, repeat, request, serve
 from redis import WatchError
 
 from upheld import Service
@@ -69,7 +69,6 @@ def describe(version: str) -> Service:
         actions="get,put",
         targets="n3,n4",
         infrastructure="n1,n2",
-        faults=FAULTS,
         eventually=cache_is_fresh,
     )
 

@@ -7,6 +7,7 @@ from http.client import HTTPConnection
 from typing import Any
 
 from upheld import Call, Server, Service
+from upheld.services import DEFAULT_FAULTS
 
 ETCD = """go.etcd.io/etcd/server/v3 --name {node} --data-dir data --heartbeat-interval 50 --election-timeout 500
     --listen-client-urls http://{host}:{port} --advertise-client-urls http://{host}:{port}
@@ -44,7 +45,7 @@ CURRENT = Service.from_command(
     ask,
     ready=ready,
     actions="get,put",
-    faults="partition,crash,pause,delay,loss,reset,power-loss,torn,disk-slow",
+    faults=[*DEFAULT_FAULTS, "torn", "disk-slow"],
 )
 OLD = Service.from_command(
     f"go run -C etcd-3.5.2 {ETCD}", ask, ready=ready, actions="get,put", nodes=1, faults="power-loss,disk-slow"

@@ -5,9 +5,10 @@ from contextlib import closing
 from http.client import HTTPConnection
 
 from upheld import Call, Server, Service
+from upheld.services import DEFAULT_FAULTS
 
 STORE = "go run ./store -id {number} -listen {host}:{port} -nodes {addresses}"
-FAULTS = "partition,crash,pause,delay,loss,reset,power-loss,torn,disk-slow"
+FAULTS = [*DEFAULT_FAULTS, "torn", "disk-slow"]
 
 
 def ask(call: Call, server: Server) -> object:

@@ -10,6 +10,7 @@ from collections import Counter
 
 from ...checkers.runs.timeline import Timeline
 from ...histories.event import Kind
+from ..faults.crash_causes import POWER_LOSS
 from ..simulator.run import Run
 
 
@@ -17,7 +18,8 @@ def count_injected_faults(run: Run) -> dict[str, int]:
     """Count the faults that began, by kind. A property of the links or disks counts once if it had an effect."""
     faults = [run.plan.faults[index] for index in run.began_ns]
     began = Counter(each.fault for each in faults)
-    began.update(each.cause for each in faults if each.cause == "power-loss")  # these are crashes too
+    if POWER_LOSS in run.fired:
+        began[POWER_LOSS] = run.fired[POWER_LOSS]  # these are crashes too
     return dict.fromkeys(run.fired, 1) | dict(began)
 
 

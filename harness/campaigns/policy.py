@@ -5,7 +5,7 @@ by command, and a `Quota` holds the numbers that follow from it for one run grou
 
                             run                      run --keep-going    verify, conform
     --runs 20               20 seeds, 5 conclusive   the same            20 conclusive runs
-    A fault never fired     named                    undecided           undecided
+    A fault never fired     undecided if named       undecided           undecided
     A required claim fails  stops after the round    goes on             goes on for the other claims
     Saved failures          the leading one          the distinct ones   one per claim, or the distinct ones
 """
@@ -18,7 +18,7 @@ from math import ceil
 from typing import Final, Literal
 
 from ...histories.coverage import ACCEPT_ALL
-from ..faults import without_passive
+from ..faults import PROFILES, without_passive
 from ..system import AS_STATED
 from .options import Options
 from .run_group import RunGroup
@@ -40,7 +40,7 @@ class Policy:
 
     Attributes:
         counts: What `--runs` counts: seeds, all of which are run, or conclusive runs.
-        requires_faults: Whether a pass needs every kind of fault to have had an effect.
+        requires_faults: Whether a pass needs every kind of fault to have had an effect, and not only the named ones.
         stops: When the command ends if a required claim is refuted. The rest of a round may find a more specific failure.
         reports: The failures to save and shrink: the leading one, the first of each claim, or the distinct ones.
         saves_each_claim: Whether witnesses, and the consequences of distinct failures, also get saved runs.
@@ -168,10 +168,11 @@ def choose_quota(policy: Policy, options: Options, group: RunGroup, *, is_broken
     else:
         runs = options.runs or default_runs
         seeds = max(runs * SEEDS_PER_RUN, fault_wait_min)
+    named_kinds = [name for name in group.named_faults if name not in PROFILES]
     return Quota(
         seeds=range(options.seed, options.seed + seeds),
         runs=runs,
-        fault_kinds=without_passive(_list_expected_faults(group)),
+        fault_kinds=tuple(dict.fromkeys((*without_passive(_list_expected_faults(group)), *named_kinds))),
         fault_wait_min=fault_wait_min,
         killed_max=killed_max,
     )

@@ -20,6 +20,7 @@ from math import ceil
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ...histories.node_error import MISTAKE, VANISHED
+from ..faults import PROFILES
 from ..faults.service_partitions import SERVICE_PARTITION
 from .features import RuleFeature, key_of, select_features
 from .notes import NoteWait
@@ -232,12 +233,20 @@ def _waits_for_coverage(state: CampaignState) -> bool:
 
 def _find_unfired_faults(state: CampaignState, *, is_waiting: bool) -> Iterator[Shortfall]:
     for kind in list_unfired(state.totals, state.quota):
-        # Perhaps only the clients use the services.
-        is_optional = kind == SERVICE_PARTITION and not state.group.has_named_faults
-        if state.policy.requires_faults and not is_optional:
-            yield Shortfall("fault", kind, needs_more_seeds=is_waiting, is_accepted=state.policy.accepts(kind))
+        if _is_required(kind, state):
+            is_accepted = state.policy.accepts(f"fault:{kind}")
+            yield Shortfall("fault", kind, needs_more_seeds=is_waiting, is_accepted=is_accepted)
         else:
             yield Shortfall("fault", kind, is_accepted=True)
+
+
+def _is_required(kind: str, state: CampaignState) -> bool:
+    """Return whether a pass needs an effect of a kind of fault that has had none. A named profile needs any one."""
+    for name in state.group.named_faults:
+        members = PROFILES.get(name, (name,))
+        if kind in members and not any(state.totals.fired[each] for each in members):
+            return True
+    return state.policy.requires_faults and kind != SERVICE_PARTITION  # Perhaps only the clients use the services.
 
 
 def _find_low_share(state: CampaignState) -> Iterator[Shortfall]:

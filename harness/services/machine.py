@@ -63,9 +63,9 @@ class Machine:
       completed sync that changed metadata. `torn` keeps all or none of the later changes to names. A real kernel writes
       unsynced changes within about 30 s, whereas this one never does. With its defaults, SQLite does not sync the
       removal of its journal, so its last commit can be rolled back.
-    - If C code other than `sqlite3` writes a file, a power loss keeps that file whole, and all names too. If Python
-      creates a file and a C extension syncs it, only SQLite, GDBM, Berkeley DB and LMDB are recognized, by their
-      headers. Do not use `power-loss` with other such files.
+    - If C code other than `sqlite3` writes a file, a power loss keeps that file whole, and all names too. So does any
+      sync in C code. Without seccomp, as on macOS, that is noticed only through ctypes and in the files of SQLite, GDBM,
+      Berkeley DB and LMDB.
 
     These are not simulated:
 

@@ -347,6 +347,7 @@ class Connection:
     def _retransmit(self) -> None:
         first, kernel = self._unacknowledged[0], self._owner.out.kernel
         if first.kind == "data" and kernel.settings.get("resets") and kernel.now < kernel.plan.phases.heal_ns:
+            kernel.fire("reset")
             if kernel.full:
                 kernel.transport(self._owner.name, RESET, self._peer, self._number)
             self._owner.transport_of(self._peer).break_connection(self._number)

@@ -14,6 +14,7 @@ from ...checkers.minimal import ddmin
 from ...histories.event import Event
 from ...histories.trace import LIFECYCLE, Note
 from ..faults import ALL_FAULTS
+from ..faults.crash_causes import as_plain_crash
 from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, descend_greedily
@@ -87,6 +88,7 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
         yield {name: getattr(defaults, name) for name in sorted(unused)}
     if fault.fault in SINGLE_KINDS:
         yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
+    yield as_plain_crash(fault)
     if fault.undo_after_ns is not None:
         yield {"undo_after_ns": None}
     if fault.one_way:

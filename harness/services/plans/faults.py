@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from ....histories.errors import UsageError, no_such
 from ....impl.node import SECOND
 from ...faults import FAULTS, PROFILES
+from ...faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ...faults.drawing import draw_faults
 from ...faults.generator import Bounds, FaultGenerator
 from ...faults.infrastructure import NETWORK_KINDS
@@ -17,9 +18,8 @@ from ...faults.nodes import CRASHES, RESTART, TAKING_DOWN
 from ...plan import LEADER, Fault, Occurrence, Plan
 from ...randomness import SeededRng, stream
 from ...styles.syncs_in_flight import draw_tears
-from ..definition import Service, cluster_of, crashable_among, node_names
+from ..definition import DEFAULT_FAULTS, Service, cluster_of, crashable_among, node_names
 
-POWER_LOSS: Final = "power-loss"
 RESET: Final = "reset"
 ROT: Final = "rot"
 SUPPORTED: Final = (
@@ -34,13 +34,21 @@ SUPPORTED: Final = (
 )
 
 EFFECTS: Final = {
-    POWER_LOSS: "most crashes lose the changes to files that were not synced",
+    POWER_LOSS: "some crashes lose the changes to files that were not synced",
     "torn": "a power loss keeps a part of the unsynced changes to files, as ext4 may",
     ROT: "a file of a node that is down gets a flipped bit, is truncated, or has its tail zeroed",
     RESTART: "a node has three time scales to exit, and at least 5 s; the time of a pause does not count",
     RESET: "in half of the runs, a TCP connection is reset if its data is held up for 0.2 s",
 }
 """What the faults do that only a service has, or that act differently on one."""
+
+
+def list_named(profile: str) -> tuple[str, ...]:
+    """Return the names that the user chose. A list that has all of `DEFAULT_FAULTS` names only what it adds to them."""
+    names = profile.split(",")
+    if set(DEFAULT_FAULTS).issubset(names):
+        return tuple(name for name in names if name not in DEFAULT_FAULTS)
+    return tuple(names)
 
 
 def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
@@ -69,13 +77,13 @@ def fault_kinds(service: Service, profile: str) -> tuple[str, ...]:
         else:
             kinds.update([name, "crash"] if has_power_loss(name) or name == ROT else [name])
     if kinds and len(service.infrastructure) == service.nodes:
-        needs_node = has_power_loss(profile) or ROT in kinds
+        needs_node = names_power_loss(profile) or ROT in kinds
         kinds &= NETWORK_KINDS
         if not kinds or needs_node:
             raise UsageError(f"cannot inject {profile}: all nodes are `infrastructure`, so only their links can fail")
     if not kinds.isdisjoint(TAKING_DOWN) and not down_max(service, len(crashable_among(service, node_names(service)))):
         kinds.difference_update(TAKING_DOWN)
-        if not kinds or has_power_loss(profile) or ROT in kinds:
+        if not kinds or names_power_loss(profile) or ROT in kinds:
             options = "`never_crash`, `infrastructure`" if service.infrastructure else "`never_crash`"
             raise UsageError(f"cannot inject {profile}: {options} and `crashed_max` let no node crash")
     return tuple(kind for kind in SUPPORTED if kind in kinds)
@@ -85,14 +93,24 @@ def has_power_loss(profile: str) -> bool:
     return not {POWER_LOSS, "torn"}.isdisjoint(profile.split(","))
 
 
+def names_power_loss(profile: str) -> bool:
+    return any(map(has_power_loss, list_named(profile)))
+
+
 def has_resets(profile: str) -> bool:
     return RESET in profile.split(",")
 
 
-def fault_settings(profile: str, seed: int) -> dict[str, bool]:
+def fault_settings(seed: int, *profiles: str) -> dict[str, bool]:
     """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
-    resets = has_resets(profile) and SeededRng(stream(seed, "resets")).happens(1, 2)
-    return {name: True for name, is_set in (("power_loss", has_power_loss(profile)), ("resets", resets)) if is_set}
+    settings = {}
+    if any(map(has_power_loss, profiles)):
+        settings["power_loss"] = True
+        if not any(map(names_power_loss, profiles)):
+            settings[OPTIONAL_POWER_LOSS] = True
+    if any(map(has_resets, profiles)) and SeededRng(stream(seed, "resets")).happens(1, 2):
+        settings["resets"] = True
+    return settings
 
 
 def down_max(service: Service, crashable: int) -> int:

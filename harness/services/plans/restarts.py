@@ -13,11 +13,14 @@ from ...plan import Fault, Plan
 from ...randomness import SeededRng, stream
 from ..deadline import GRACE
 from ..definition import Service
-from .faults import fault_kinds
+from .faults import fault_kinds, list_named
 from .rot import with_idle_time
 
 GRACE_SCALES: Final = 3
 GRACE_MIN_NS: Final = 5 * SECOND
+
+DEFAULT_SHARES: Final = {0: 2, 1: 1, 2: 1}
+"""The weights of none, half and all of a plan's crashes if `restart` was not named. Each takes the place of a crash."""
 
 
 def grace_period_ns(scale_ns: int) -> int:
@@ -28,11 +31,16 @@ def grace_period_ns(scale_ns: int) -> int:
 def add_restarts(service: Service, plan: Plan, grace_ns: int) -> Plan:
     """Return the plan with restarts in place of its crashes.
 
-    If its profile also asks for crashes, it keeps all, about half or none of them, with equal probability.
+    If its profile also asks for crashes, it keeps all, about half or none of them.
     """
     kinds = fault_kinds(service, plan.profile)
     rng = SeededRng(stream(plan.seed, "service", RESTART))
-    halves = rng.between(0, 2) if "crash" in kinds else 2
+    if "crash" not in kinds:
+        halves = 2
+    elif RESTART in list_named(plan.profile):
+        halves = rng.between(0, 2)
+    else:
+        halves = rng.weighted(DEFAULT_SHARES)
 
     def convert(fault: Fault) -> Fault:
         if fault.fault == "crash" and rng.happens(halves, 2):

@@ -54,8 +54,8 @@ class SuitePlanner(Planner):
         timing = self.measurer.timing(plan)
         plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
         plan = workload.adjust(plan, kinds)
-        profile = ",".join((plan.profile, *self._service.faults))
-        plan = replace(plan, settings={**plan.settings, **fault_settings(profile, plan.seed)})
+        added = fault_settings(plan.seed, plan.profile, ",".join(self._service.faults))
+        plan = replace(plan, settings={**plan.settings, **added})
         return self._with_environment(plan, self._interpreter(plan))
 
     def _draw_operations(

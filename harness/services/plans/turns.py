@@ -113,7 +113,7 @@ class Turns:
         self._late_rng = SeededRng(stream(plan.seed, "turns", "late writes"))
         self._seed = plan.seed
         self._kinds = kinds
-        self._fault_settings = fault_settings(plan.profile, plan.seed)
+        self._fault_settings = fault_settings(plan.seed, plan.profile)
         self._nodes = plan.node_ids
         self._infrastructure = frozenset(service.infrastructure)
         self._targets = targets_among(service, plan.node_ids)

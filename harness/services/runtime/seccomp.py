@@ -3,6 +3,8 @@
 The kernel skips a trapped system call and raises SIGSYS in the calling thread. The handler is a ctypes callback, so it
 runs before the C code continues, and sees the Python stack. This catches accidents; it is not a security boundary.
 
+A sync is trapped too, to tell the journal that it does not see them all.
+
 On x86-64, a machine's first `socket` call hands the handler over to `drivers`, which simulates such sockets.
 """
 
@@ -25,6 +27,7 @@ from .link import LINK
 from .paths import is_system_socket
 from .refusals import NETWORK_ADVICE, PLATFORM_ADVICE, PROCESS_ADVICE, THREAD_SOCKET
 from .scheduler import SCHEDULER
+from .syncs import C_SYNCS, JOURNAL
 
 
 class Architecture(NamedTuple):
@@ -56,13 +59,18 @@ NUMBERS: Final = {
     "pidfd_send_signal": (424, 424),
     "rt_sigprocmask": (14, 135),
     "io_uring_setup": (425, 425),
+    "fsync": (74, 82),
+    "fdatasync": (75, 83),
+    "msync": (26, 227),
+    "sync": (162, 81),
+    "syncfs": (306, 267),
 }
 ADVICE: Final = {
     **dict.fromkeys(("socket", "connect", "bind"), NETWORK_ADVICE),
     **dict.fromkeys(("execve", "execveat", "clone", "fork", "vfork"), PROCESS_ADVICE),
     **dict.fromkeys(("kill", "tgkill", "rt_sigqueueinfo", "pidfd_send_signal"), "use os.kill()"),
 }
-"""The calls that can be trapped."""
+"""The calls that are refused if they are trapped."""
 
 
 # From the kernel's headers.
@@ -152,7 +160,10 @@ class _Filters:
 
     def confine_machine(self) -> None:
         to_itself = when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
-        if not self._add({**MACHINE_RULES, "tgkill": to_itself}):
+        rules = {**MACHINE_RULES, "tgkill": to_itself}
+        if JOURNAL.is_active and not LINK.passed_descriptors:  # a Python program, whose own syncs are simulated
+            rules |= dict.fromkeys(sorted(C_SYNCS), TRAP)
+        if not self._add(rules):
             _note_missing()
 
     def _add(self, rules: Mapping[str, bytes]) -> bool:
@@ -162,7 +173,12 @@ class _Filters:
 
     def on_trap(self, _: int, info: int, context: int) -> None:
         number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
-        name = next(name for name in ADVICE if self._numbers[name] == number)
+        name = next(name for name, each in self._numbers.items() if each == number)
+        result = ctypes.c_long.from_address(context + self._architecture.result_offset)
+        if name in C_SYNCS:
+            JOURNAL.on_c_sync()
+            result.value = 0
+            return
         if name == "socket":
             if not TRAPS.has_c_sockets:
                 refuse_from_any_thread("the system call socket() from C code", PLATFORM_ADVICE)
@@ -176,7 +192,7 @@ class _Filters:
             address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
             path = ctypes.string_at(address + 2) if address else b""
             if is_system_socket(path):
-                ctypes.c_long.from_address(context + self._architecture.result_offset).value = -errno.ENOENT
+                result.value = -errno.ENOENT
                 return
         refuse_from_any_thread(f"the system call {name}() from C code", ADVICE[name])
 

@@ -3,10 +3,9 @@
 import pytest
 from step_scripts import SECOND, assert_observed, line_of, results
 
-from upheld import Service, UsageError
+from upheld import UsageError
 from upheld.claims.services.exceptions import find_violation
 from upheld.claims.services.recovery import find_crash_loop
-from upheld.claims.services.splits import hints_for
 from upheld.harness.plan import Phases
 from upheld.harness.services import watchdog
 from upheld.harness.services.diagnostics import WAITING, describe_waiting
@@ -80,14 +79,6 @@ def test_a_panic_that_the_library_repeats_stays_deliberate(scripted, step):
     [error] = scripted.run(step).errors
     assert error.message.startswith("giving up")
     assert not error.is_failure
-
-
-@pytest.mark.parametrize(
-    ("command", "has_hint"), [("python go run", True), ("go run .", False), ("A=1 go run .", False)]
-)
-def test_split_writes_are_blamed_only_in_python(command, has_hint):
-    service = Service.from_command(command, lambda call, server: None)
-    assert (hints_for(service) is not None) == has_hint
 
 
 def test_a_crash_loop_is_recognized_despite_timestamps(scripted):

@@ -10,9 +10,10 @@ from msgspec.structs import replace as replace_fields
 from upheld import Fault, Plan, Service, UsageError, run_plan
 from upheld.claims.registry import load
 from upheld.claims.services.loading import _build
+from upheld.harness.faults.crash_causes import POWER_LOSS
 from upheld.harness.faults.infrastructure import NETWORK_KINDS, spare_infrastructure
 from upheld.harness.plan import Interpreter, Occurrence
-from upheld.harness.services.plans.faults import POWER_LOSS, RESET, SUPPORTED, fault_kinds
+from upheld.harness.services.plans.faults import RESET, SUPPORTED, fault_kinds
 from upheld.harness.services.plans.measurement import Measurer
 from upheld.harness.services.plans.planner import Planner
 from upheld.harness.services.plans.probing import ServiceTiming

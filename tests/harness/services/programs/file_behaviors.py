@@ -160,6 +160,13 @@ def create_in_c(name):
     ctypes.CDLL(None).creat(name.encode(), 0o600)
 
 
+def sync_in_c(name):
+    """Sync a file that Python has created, by a system call that no name reveals."""
+    number = {"x86_64": 74, "aarch64": 82}[os.uname().machine]
+    with Path(name).open("wb") as file:
+        assert ctypes.CDLL(None).syscall(number, file.fileno()) == 0
+
+
 def bind_socket():
     path = Path(tempfile.gettempdir(), "control")
     socket.socket(socket.AF_UNIX).bind(str(path))
