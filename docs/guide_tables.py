@@ -97,7 +97,7 @@ def format_experiments() -> str:
     untested = ", ".join(f"`{name}`" for name in REGISTRY.systems if f"cap.experiment.{name}" not in REGISTRY.claims)
     return (
         "The claim `cap.experiment.NAME` runs the experiment on one system, and `cap.experiment` combines them.\n"
-        f"These systems have no experiment: {untested}."
+        f"It [does not apply](sharding.md#transactions-across-shards) to these systems: {untested}."
     )
 
 

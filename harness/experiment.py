@@ -3,6 +3,9 @@
 No system can complete both operations with linearizable results (Gilbert and Lynch, "Brewer's conjecture and the
 feasibility of consistent, available, partition-tolerant web services", 2002, theorem 1). The experiment shows whether a
 system gives up consistency or availability.
+
+A system that refuses one of the two operations never returns the write, and neither does one that stores nothing.
+`delay_partition` tells them apart: it lets the write complete first.
 """
 
 from __future__ import annotations
@@ -13,9 +16,12 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ..histories.errors import UsageError
+from ..histories.event import Kind, Operation
+from ..histories.history import History
 from ..impl.node import SECOND, Invocation
 from .plan import Fault, Phases, Plan, PlannedOperation
 from .randomness import SeededRng, stream
+from .simulator.run import run_plan
 from .swarm import SIZE_WEIGHTS, generate_plan
 from .system import System
 
@@ -81,8 +87,40 @@ def experiment_plan(
                 fault="partition", at_ns=partition_ns, sides=((*nodes[:side_size], "c0"), (*nodes[side_size:], "c1"))
             ),
         ),
-        phases=Phases(heal_ns=heal_ns, quiet_ns=heal_ns, final_ns=heal_ns, end_ns=heal_ns),
+        phases=_ending_at(heal_ns),
     )
+
+
+def delay_partition(plan: Plan, system: System) -> Plan | None:
+    """Return the experiment with a partition that starts when the write completes, or None if it does not succeed.
+
+    The read is repeated after the heal, because a consistent system may refuse it during the partition.
+    """
+    *writes, read = plan.operations
+    (partition,) = plan.faults
+    rehearsal = replace(plan, operations=tuple(writes), faults=(), phases=_ending_at(read.at_ns))
+    write = acknowledged_write(plan, run_plan(rehearsal, system).evidence.history)
+    if write is None or write.completed_ns is None:
+        return None
+    second_read = replace(read, at_ns=plan.phases.heal_ns + SETTLING_NS + plan.client_timeout_ns)
+    end_ns = second_read.at_ns + plan.client_timeout_ns
+    return replace(
+        plan,
+        operations=(*plan.operations, second_read),
+        faults=(replace(partition, at_ns=write.completed_ns + 1),),
+        phases=replace(_ending_at(end_ns), heal_ns=plan.phases.heal_ns),
+    )
+
+
+def acknowledged_write(plan: Plan, history: History) -> Operation | None:
+    """Return the write in a history of this experiment, or None if it did not succeed."""
+    planned = [each for each in plan.operations if each.client == 0][-1]
+    write = next((each for each in history.operations if (each.invoked_ns or 0) >= planned.at_ns), None)
+    return write if write is not None and write.outcome is Kind.OK else None
+
+
+def _ending_at(end_ns: int) -> Phases:
+    return Phases(heal_ns=end_ns, quiet_ns=end_ns, final_ns=end_ns, end_ns=end_ns)
 
 
 def _plan_operation(client: int, at_ns: int, invocation: Invocation, node: str) -> PlannedOperation:

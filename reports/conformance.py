@@ -8,7 +8,7 @@ from rich.console import Group, RenderableType
 from rich.text import Text
 
 from ..claims.applicability import NotApplicable, describe_missing
-from ..claims.cap.classes import CLAIM_PREFIX
+from ..claims.cap.classes import CLAIM_PREFIX, CapOutcome
 from ..claims.conformance.catalog import suite_named
 from ..claims.conformance.suite import TIERS
 from ..claims.results import describe_policies
@@ -73,7 +73,8 @@ def _render_claims(result: SuiteResult, *, has_advice: bool) -> list[RenderableT
         if row.verdict == "upheld" and "policies" in row.evidence:
             parts.append(Text(escape(f"{row.id}: {describe_policies(row.evidence['policies'])}")))
         if row.verdict == "upheld" and row.id.startswith(CLAIM_PREFIX):
-            parts.append(Text(f"CAP experiment: {row.evidence['class']} in {row.evidence['partitions']} partitions"))
+            outcome = CapOutcome.from_evidence(row.evidence)
+            parts.append(Text(f"CAP experiment: {outcome.describe()} in {row.evidence['partitions']} partitions"))
     undecided = [row for row in result.claims if row.verdict == "undecided"]
     for reason, rows in group_by_reason(undecided).items():
         opening, *rest = reason.split("\n")

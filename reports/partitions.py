@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from ..claims.cap.classes import CLAIM_PREFIX, PARTITIONS
+from ..claims.cap.classes import CLAIM_PREFIX, PARTITIONS, CapOutcome
 from ..claims.results import ClaimResult
 from ..harness.system import AS_STATED
 
@@ -24,7 +24,7 @@ class PartitionRow:
     Attributes:
         consistency: What happened to their consistency; one of `OUTCOMES`.
         availability: What happened to their availability; one of `OUTCOMES`.
-        systems: System names by variant.
+        systems: The names of their experiments, by variant. That is usually the name of the system.
     """
 
     consistency: str
@@ -39,22 +39,18 @@ class PartitionRow:
 
 def partition_rows(results: Sequence[ClaimResult]) -> list[PartitionRow]:
     """Return the rows of the table, or none if the results include no partition experiment."""
-    experiments = {(row.system, row.variant): row for row in results if row.id == f"{CLAIM_PREFIX}{row.system}"}
+    experiments = [row for row in results if row.system and row.id.startswith(CLAIM_PREFIX)]
     if not experiments:
         return []
-    groups: dict[tuple[str, str], dict[str, list[str]]] = {}
-    tested = dict.fromkeys((row.system, row.variant) for row in results if row.system and row.variant != AS_STATED)
-    for system, variant in sorted(tested, key=lambda each: (each[1] != "reference", each[1] != "as-written", each)):
-        row = experiments.get((system, variant))
-        outcomes = _outcome(row, "consistency"), _outcome(row, "availability")
-        groups.setdefault(outcomes, {}).setdefault(variant, []).append(system)
-    ordered = sorted(groups, key=lambda outcomes: [OUTCOMES.index(outcome) for outcome in outcomes])
-    return [PartitionRow(*outcomes, groups[outcomes]) for outcomes in ordered]
-
-
-def _outcome(row: ClaimResult | None, name: str) -> str:
-    if row is None:
-        return "not tested"
-    if name in row.evidence.get("given_up", ()):
-        return "given up"
-    return "preserved" if row.verdict == "upheld" and name in row.evidence.get("preserved", ()) else "undecided"
+    outcomes = {
+        (row.id.removeprefix(CLAIM_PREFIX), row.variant): CapOutcome.from_evidence(row.evidence) for row in experiments
+    }
+    tested = {(row.system, row.variant) for row in experiments}
+    for row in results:
+        if row.system and row.variant != AS_STATED and (row.system, row.variant) not in tested:
+            outcomes[row.system, row.variant] = CapOutcome("not tested", "not tested")
+    groups: dict[CapOutcome, dict[str, list[str]]] = {}
+    for name, variant in sorted(outcomes, key=lambda each: (each[1] != "reference", each[1] != "as-written", each)):
+        groups.setdefault(outcomes[name, variant], {}).setdefault(variant, []).append(name)
+    ordered = sorted(groups, key=lambda outcome: [OUTCOMES.index(each) for each in outcome])
+    return [PartitionRow(*outcome, groups[outcome]) for outcome in ordered]

@@ -114,7 +114,7 @@ def _build_row(results: Sequence[ClaimResult], groups: Sequence[GroupResult], re
     system = results[0].system
     references = [row for row in results if row.variant == "reference"]
     groups = [each for each in groups if (each.system, each.variant) == (system, "reference")]
-    experiments = sum(row.evidence.get("partitions", 0) for row in references if row.id == CLAIM_PREFIX + system)
+    experiments = sum(row.evidence.get("runs", 0) for row in references if row.id.startswith(CLAIM_PREFIX))
     runs = experiments + sum(each.runs for each in groups)
     faults = {kind for each in groups for kind, count in each.faults.items() if count}
     if experiments:
@@ -127,7 +127,8 @@ def _build_row(results: Sequence[ClaimResult], groups: Sequence[GroupResult], re
         _guide_bugs_cell(others) if cites_guide(others) else _bugs_cell(others),
         _specification_cell(references, registry) if registry else Cell(),
     )
-    chapter = mode(row.chapter for row in results) if system else ""  # most systems also have a claim about CAP
+    own = [row for row in results if not row.id.startswith(CLAIM_PREFIX)]  # systems of any chapter have the experiment
+    chapter = mode(row.chapter for row in own or results) if system else ""
     return SystemRow(_title(chapter), system or GENERAL, results, cells)
 
 

@@ -9,7 +9,7 @@ from typing import Final
 from ...checkers.verdict import Anomaly, Refuted, Upheld, Verdict
 from ...impl.cap.chooser import CAPSystemChooser
 from ..claim import Claim, Derived, Examination
-from .classes import check_sacrifices_one, classes_of
+from .classes import check_classes_known, classes_of
 
 GUIDE: Final = "guide, chapter 1, CAP System Chooser"
 
@@ -50,13 +50,13 @@ def check_measured_classes(verdicts: Mapping[str, Verdict]) -> Verdict:
     """Check that the measured class of each system is the one chosen for its requirements."""
     measured = classes_of(verdicts)
     for system, requirements in REQUIREMENTS.items():
-        if system in measured and measured[system] != choice_of(requirements):
+        if measured.get(system, "undecided") not in {"undecided", choice_of(requirements)}:
             explanation = (
                 f"For the requirements of {system}, the chooser returns {choice_of(requirements)}.",
                 f"The class of {system} measured under partitions is: {measured[system]}.",
             )
             return Refuted(Anomaly("another-class", explanation), checker="chooser", evidence={"classes": measured})
-    return check_sacrifices_one(verdicts)
+    return check_classes_known(verdicts)
 
 
 _claim: Final = partial(Claim, chapter="cap")

@@ -12,7 +12,7 @@ from ...specs.objects import AppendList, KeyValue
 from ..availability import UnavailableWithoutQuorum, check_availability
 from ..claim import Claim, Derived, Trials
 from .checkers.simultaneity import Simultaneous
-from .classes import check_sacrifices_one, classes_of
+from .classes import check_classes_known, check_sacrifices_one, classes_of
 
 GUIDE: Final = "guide, chapter 1, Why Only Two Out of Three"
 MUST_CHOOSE: Final = f"{GUIDE}: 'When a network partition occurs (nodes can't communicate), you must choose'"
@@ -31,7 +31,7 @@ def check_preserves_one(verdicts: Mapping[str, Verdict]) -> Verdict:
             *(f"  {line}" for line in violations["availability"]["story"]),
         )
         return Refuted(Anomaly("neither", explanation), checker="cap", evidence={"classes": measured})
-    return check_sacrifices_one(verdicts)
+    return check_classes_known(verdicts)
 
 
 _claim: Final = partial(Claim, chapter="cap")

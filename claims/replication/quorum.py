@@ -1,4 +1,4 @@
-"""The reference of the suite `quorum-store`, and its validation against the quorum register."""
+"""The reference of the suite `quorum-store`, its validation against the quorum register, and its CAP classes."""
 
 from __future__ import annotations
 
@@ -6,10 +6,13 @@ from dataclasses import replace
 from typing import Final
 
 from ...checkers.traces.refines import Refines
-from ...impl.node import MS
+from ...harness.system import Experiment
+from ...impl.node import MS, Invocation
 from ...impl.replication.quorum.mutants import MUTANTS, NeverSyncs, NoWriteBack, SmallWriteQuorum
 from ...impl.replication.quorum.reference import QuorumNode
 from ...specs.maps.quorum_register import MAP as QUORUM_REGISTER
+from ...specs.objects import KeyValue
+from ..cap.classes import CapExperiment, cap_claim
 from ..claim import Claim, Trials
 from ..conformance.implementation import Implementation
 from ..conformance.quorum import build
@@ -24,7 +27,11 @@ REFERENCE: Final = Implementation(
 
 # Without the features `delete` and `repeated-values`, a value identifies its write, as the trace mapping requires.
 _SUITE_SYSTEM, _ = build("quorum", replace(REFERENCE, features=(), mutants=(SmallWriteQuorum, NoWriteBack, NeverSyncs)))
-SYSTEM: Final = replace(_SUITE_SYSTEM, variants={"reference": replace(_SUITE_SYSTEM.variant("reference"), runs=20)})
+SYSTEM: Final = replace(
+    _SUITE_SYSTEM,
+    variants={"reference": replace(_SUITE_SYSTEM.variant("reference"), runs=20)},
+    experiment=Experiment(write=Invocation("put", "x", 1), read=Invocation("get", "x"), model=KeyValue()),
+)
 
 CLAIMS: Final = (
     Claim(
@@ -36,4 +43,6 @@ CLAIMS: Final = (
         variants=("reference",),
         must_kill=("small-write-quorum", "no-write-back", "never-syncs"),
     ),
+    # The system's own experiment has majorities, which overlap. These quorums do not, in 3 to 5 nodes.
+    cap_claim("quorum-r1-w1", CapExperiment(SYSTEM, settings={"r": 1, "w": 1})),
 )

@@ -31,6 +31,7 @@ SYSTEM: Final = replace(
             runs=40,
         ),
     },
+    experiment=None,  # one write and one read would call it CP, but this level is not linearizable
 )
 
 trials: Final = partial(Trials, system=SYSTEM.name, workload="rw-register", faults="storm")

@@ -39,6 +39,7 @@ SYSTEM: Final = replace(
         ),
     },
     budget=replace(transactions.SYSTEM.budget, faults=USUAL_FAULTS | {"clock-offset"}),
+    experiment=None,  # one write and one read would call it CP, but this level is not linearizable
 )
 
 

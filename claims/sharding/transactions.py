@@ -12,10 +12,10 @@ from ...checkers.traces.refines import Refines
 from ...checkers.verdict import on_history
 from ...harness.plan import PlannedOperation
 from ...harness.swarm import DELAY_MAX_NS
-from ...harness.system import Budget, Stage, System, Variant
+from ...harness.system import Budget, Experiment, Stage, System, Variant
 from ...harness.workloads import Usage, places, spread
 from ...histories.evidence import Evidence
-from ...impl.node import MS, Rng
+from ...impl.node import MS, Invocation, Rng
 from ...impl.sharding.transactions.client import TransactionClient
 from ...impl.sharding.transactions.mutants import MUTANTS
 from ...impl.sharding.transactions.reference import TransactionNode
@@ -81,6 +81,11 @@ SYSTEM: Final = System(
     },
     budget=Budget(faults=USUAL_FAULTS, crashed_max="all"),
     sizes=(2, 3, 4, 5),
+    experiment=Experiment(
+        write=Invocation("txn", argument=(("w", 0, 1), ("w", 1, 2))),
+        read=Invocation("txn", argument=(("r", 0, None), ("r", 1, None))),
+        model=MultiRegister(),
+    ),
 )
 
 REFERENCE: Final = Implementation(

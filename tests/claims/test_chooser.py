@@ -8,7 +8,9 @@ from upheld.impl.cap.chooser import CAPSystemChooser, SwappedAnswer
 
 
 def of_class(kept: str) -> Upheld:
-    return Upheld(evidence={"class": kept})
+    preserved = {"CP": ["consistency"], "AP": ["availability"], "neither": []}[kept]
+    given_up = {name: {} for name in ("consistency", "availability") if name not in preserved}
+    return Upheld(evidence={"given_up": given_up, "preserved": preserved})
 
 
 def test_the_chooser_gives_the_guides_answers_and_its_mutant_does_not() -> None:

@@ -117,7 +117,7 @@ def test_a_short_counterexample_is_the_start_of_the_explanation(story: tuple[str
 
 
 def test_undecided_and_untested_are_never_shown_as_preserved(drawn: Callable[..., str]) -> None:
-    unavailable: dict[str, Any] = {"class": "CP", "given_up": {"availability": {}}}
+    unavailable: dict[str, Any] = {"given_up": {"availability": {}}}
     results = [
         row("cap.experiment.bank", "reference", "upheld", evidence={**unavailable, "preserved": ["consistency"]}),
         row("cap.experiment.bank", "as-written", "upheld", evidence={**unavailable, "preserved": []}),
