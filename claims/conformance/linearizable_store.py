@@ -47,7 +47,7 @@ def build(name: str, implementation: Implementation) -> tuple[System, Sequence[S
         claims.safety("linearizable", "The store is linearizable under partitions and crashes.", check_linearizable),
         claims.safety(
             "gives_up_availability",
-            "During a partition, the store gives up availability and keeps consistency: it is CP.",
+            "During a partition, the store gives up availability rather than return a wrong result.",
             check_gives_up_availability,
             workload=LASTING,
             faults="partition",

@@ -266,12 +266,12 @@ def test_a_store_that_may_lose_writes_need_not_be_linearizable_under_chosen_faul
     assert by.checker(run_plan(plan, module.SYSTEM).evidence).is_vacuous
 
 
-def test_a_store_that_serves_nothing_during_a_partition_is_cp() -> None:
+def test_a_store_that_serves_nothing_during_a_partition_passes_but_is_not_called_cp() -> None:
     module = suite_module(origin(STORE, "CAS_PAXOS"))
     claim = next(claim for claim in module.CLAIMS if claim.id.endswith(".gives_up_availability"))
     verdict = claim.by.checker(next(runs(module, claim, range(1), "needs-every-node")))
     assert isinstance(verdict, Upheld)
-    assert verdict.evidence["class"] == "CP"
+    assert verdict.evidence["class"] == "undecided"
 
 
 class SlowStore(SequentialNode):

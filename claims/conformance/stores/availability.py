@@ -239,5 +239,6 @@ def check_gives_up_availability(evidence: Evidence) -> Verdict:
     if not has_worked or not unserved:
         reason = "the partition hindered no request" if has_worked else "no write succeeded before the partition"
         return Undecided(reason, is_vacuous=True, checker="cap")
-    counts = {"class": "CP", "requests": len(requests), "unserved": unserved}
-    return Upheld(checker="cap", method="CP: it gave up availability", operations=len(requests), evidence=counts)
+    cap_class = "CP" if isinstance(verdict, Upheld) else "undecided"  # without a read, consistency was not shown
+    counts = {"class": cap_class, "requests": len(requests), "unserved": unserved}
+    return Upheld(checker="cap", method="it gave up availability", operations=len(requests), evidence=counts)
