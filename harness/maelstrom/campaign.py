@@ -39,7 +39,7 @@ from ..stopped_runs import check_after_stop, stopped_verdict
 from ..timing import UNIT_NS
 from ..transactions import FRONTIER, with_levels
 from ..world import ReplayOptions
-from .coverage import kinds_begun, with_fault_gaps
+from .coverage import kinds_begun, with_search_gaps
 from .evidence import is_harmless, measure_evidence, require_evidence
 from .plans import MAX_START_NS, Setup, read_settings
 from .runs import ProgramRun
@@ -148,8 +148,8 @@ class _Tally:
         if isinstance(checked.verdict, Undecided) and isinstance(result.checked.verdict, Upheld):
             outcomes[Undecided] += outcomes.pop(Upheld, 0)  # no run had what all of them together lack
         result = dataclasses.replace(result, checked=checked)
-        if (isinstance(self.setup, Search) or self.setup.nemeses) and not result.checked.anomaly:
-            verdict = with_fault_gaps(result.checked.verdict, self.setup, self.tried)
+        if isinstance(self.setup, Search) and not result.checked.anomaly:
+            verdict = with_search_gaps(result.checked.verdict, self.setup.kinds, self.tried, self.setup.settings.accept)
             checked = dataclasses.replace(result.checked, verdict=verdict)
             result = MaelstromResult(checked, self._save(checked))
         if result.checked.anomaly:

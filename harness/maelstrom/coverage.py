@@ -20,8 +20,7 @@ from ..faults.nodes import CRASHES
 from ..plan import Plan
 from ..programs.go.package import find_package
 from ..simulator.run import Run
-from .plans import LOCAL_LINK, NEMESES, Setup, read_settings
-from .search import Search
+from .plans import LOCAL_LINK, NEMESES, read_settings
 
 FAILED_ASSERTION: Final = re.compile(
     rb"^(?:(?:Exception in thread .* java\.lang\.)?AssertionError\b|assertion (?:`.*` )?failed).*", re.MULTILINE
@@ -51,7 +50,7 @@ def with_gaps(verdict: Verdict, run: Run, *, has_threads: bool) -> Verdict:
     hidden = list(_not_explored(run.plan, has_threads=has_threads))
     notes = (*verdict.notes, *(NOT_EXPLORED[name] for name in hidden))
     verdict = replace(verdict, notes=notes, evidence={**verdict.evidence, "not_explored": hidden})
-    if not read_settings(run.plan).is_search:  # see `with_fault_gaps`
+    if not read_settings(run.plan).is_search:  # see `with_search_gaps`
         verdict = _with_untried(verdict, _untried(run))
     return _with_unpolled_sends(verdict, run) if run.plan.workload == "kafka" else verdict
 
@@ -68,23 +67,24 @@ def with_logged_assertions(verdict: Verdict, logs: Mapping[str, bytes], accept: 
     return verdict
 
 
-def with_fault_gaps(verdict: Verdict, setup: Setup, tried: Collection[str]) -> Verdict:
-    """Return the verdict of a command without a failure. It is not upheld unless each fault that it names was `tried`."""
-    accept = setup.settings.accept
-    if isinstance(setup, Search):
-        kinds = setup.kinds
-        remedy = "raise --runs or --max-time"
-        verdict = _with_untried(verdict, split_faults((kind for kind in MAIN_KINDS if kind not in kinds), NEMESES))
-    else:
-        kinds = tuple(NEMESES[name] for name in setup.nemeses)
-        remedy = "raise --time-limit, or lower --nemesis-interval"
+def with_search_gaps(
+    verdict: Verdict, kinds: Collection[str], tried: Collection[str], accept: Collection[str]
+) -> Verdict:
+    """Return the verdict of a search without a failure. It is not upheld unless each of its `kinds` of fault was `tried`."""
+    untried = split_faults((kind for kind in MAIN_KINDS if kind not in kinds), NEMESES)
     missed = split_faults((kind for kind in kinds if kind not in tried), NEMESES)
     entries = (
-        CoverageEntry(kind="fault", name=name, treatment="unchecked", reason="began in no finished run", remedy=remedy)
+        CoverageEntry(
+            kind="fault",
+            name=name,
+            treatment="unchecked",
+            reason="began in no finished run",
+            remedy="raise --runs or --max-time",
+        )
         for name in missed
     )
     accepted = (*accept, *missed) if is_accepted("run", "undecided", accept) else accept
-    return add_entries(verdict, entries, accept=accepted)
+    return add_entries(_with_untried(verdict, untried), entries, accept=accepted)
 
 
 def _not_explored(plan: Plan, *, has_threads: bool) -> Iterator[str]:

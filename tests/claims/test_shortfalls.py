@@ -291,7 +291,7 @@ SHORTFALLS = {
         ),
         "its notes may be missing",
     ),
-    "fault": Row(UNFIRED, "never had an effect: clock-offset", "clock-offset", (KEEP_GOING, VERIFY, CONFORM)),
+    "fault": Row(UNFIRED, "never had an effect: clock-offset", "clock-offset"),
     "fault: outside the budget": Row(
         Scenario(claim(faults="crash"), faults=("delay",)), "no fault was injected", "crash", (KEEP_GOING, VERIFY)
     ),
@@ -467,11 +467,18 @@ def test_only_verify_takes_a_witness_from_the_corpus(
     assert_verdict(result, "upheld" if command == VERIFY else "undecided")
 
 
-def test_run_only_names_a_fault_that_never_fired(execute: Execute) -> None:
-    result = execute(RUN, UNFIRED)
-    assert_verdict(result, "upheld")
+@pytest.mark.parametrize(
+    ("named", "verdict", "treatment"),
+    [
+        pytest.param(None, "upheld", "accepted", id="one kind of a profile suffices"),
+        pytest.param("crash,clock-offset", "undecided", "unchecked", id="each named kind is needed"),
+    ],
+)
+def test_run_requires_only_named_faults(execute: Execute, named: str | None, verdict: str, treatment: str) -> None:
+    result = execute(RUN, Scenario(workload=tiny.RandomCalls(), faults=("clock-offset", "crash"), runs=6), faults=named)
+    assert_verdict(result, verdict)
     faults = [(each.name, each.treatment) for each in subject_of(result).coverage.entries if each.kind == "fault"]
-    assert faults == [("clock-offset", "accepted")]
+    assert faults == [("clock-offset", treatment)]
 
 
 @pytest.mark.parametrize("command", [VERIFY, CONFORM])

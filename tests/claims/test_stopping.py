@@ -220,10 +220,11 @@ def test_verify_injects_only_the_given_faults() -> None:
         verify(claims, REGISTRY, Options(runs=2, faults="rot"))
 
 
-@pytest.mark.parametrize(("faults", "skipped"), [("kill,rot", ["rot"]), ("kill", []), ("storm", [])])
-def test_a_pass_lists_the_named_faults_that_the_budget_leaves_out(faults, skipped):
+@pytest.mark.parametrize(("faults", "verdict"), [("kill,rot", "undecided"), ("kill", "upheld"), ("storm", "upheld")])
+def test_a_named_fault_that_the_budget_leaves_out_prevents_a_pass(faults, verdict):
     (row,) = verify(REGISTRY.select(["cell.linearizable"]), REGISTRY, Options(runs=2, faults=faults))
-    assert [each.name.split(": ")[-1] for each in row.coverage if "fault budget" in each.name] == skipped
+    assert row.verdict == verdict
+    assert ("outside the fault budget: rot" in row.reason) == (verdict == "undecided")
 
 
 @pytest.mark.parametrize(

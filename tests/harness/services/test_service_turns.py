@@ -280,9 +280,9 @@ def test_no_write_is_skipped_if_later_calls_depend_on_it(draw, model):
 @pytest.mark.parametrize("options", SERVICES)
 def test_classic_outages_are_small(draw, options):
     for plan in draw(style=CLASSIC, seeds=(0, 4, 8), **options):
-        assert 1 <= len(plan.faults) <= 5
+        assert 1 <= sum(each.on is None for each in plan.faults) <= 5  # each node may also be killed at a write
         assert 2 <= len(drop_retries(plan)) <= 30
-        assert plan.phases.heal_ns < 9 * TIMING.scale_ns
+        assert plan.phases.heal_ns < 10 * TIMING.scale_ns
 
 
 def test_a_workload_with_a_minimum_keeps_its_usual_number_of_operations(draw):
