@@ -17,6 +17,7 @@ from itertools import count
 from math import ceil, inf
 from typing import Any, Final
 
+from .c_calls import DUE_HANDLERS, can_run_handlers
 from .fatal import refuse_from_any_thread
 from .link import LINK
 
@@ -55,7 +56,14 @@ def _always() -> bool:
 
 
 class Thread:
-    """A thread of the machine. Its real thread starts when it first runs."""
+    """A thread of the machine. Its real thread starts when it first runs.
+
+    Attributes:
+        blocked_signals: Its signal mask.
+        awaited_signals: Those that it waits for in `sigwait`.
+        pending_signals: Those that only this thread can take.
+        interruptions: The number of signals with a handler that it has taken.
+    """
 
     def __init__(self, ident: int, body: Callable[[], object] | None) -> None:
         self.ident, self.body = ident, body
@@ -63,7 +71,10 @@ class Thread:
         self.deadline_ns: float = inf
         self.busy_rounds = 0
         self.is_done = self.is_stalled = False
-        self.interrupts: list[Callable[[], object]] = []
+        self.blocked_signals: frozenset[int] = frozenset()
+        self.awaited_signals: frozenset[int] = frozenset()
+        self.pending_signals: set[int] = set()
+        self.interruptions = 0
         self.turn = allocate_lock()
         self.turn.acquire()
 
@@ -72,7 +83,8 @@ class Scheduler:
     """The threads of this process.
 
     Attributes:
-        current: The running thread.
+        main, current: The first thread, and the running one.
+        threads: Those that have not ended, in the order of their creation.
         on_idle: Called when all threads wait in calls of the program's own, if it is set.
         on_settled: Called before that. It does not wait for a spinning thread.
         has_refused_wait: Whether a call would have waited since the scheduler was last frozen.
@@ -80,8 +92,8 @@ class Scheduler:
 
     def __init__(self) -> None:
         self._idents = count(1)
-        self.current = Thread(next(self._idents), None)
-        self._threads = [self.current]
+        self.main = self.current = Thread(next(self._idents), None)
+        self.threads = [self.current]
         self._real_idents = {get_ident()}
         self._rng, self._preemption_rate = Random(0), 0.0
         self._stall_rate, self._stall_max_s, self._period = 0.0, 0.0, 0
@@ -100,7 +112,7 @@ class Scheduler:
 
     @property
     def has_other_threads(self) -> bool:
-        return len(self._threads) > 1
+        return len(self.threads) > 1
 
     @property
     def is_frozen(self) -> bool:
@@ -113,16 +125,24 @@ class Scheduler:
     def spawn(self, body: Callable[[], object]) -> Thread:
         """Add a thread. `body` must not raise."""
         self._reseed()
-        self._threads.append(thread := Thread(next(self._idents), body))
+        self.threads.append(thread := Thread(next(self._idents), body))
+        thread.blocked_signals = self.current.blocked_signals
         return thread
 
-    def interrupt(self, thread: Thread, handler: Callable[[], object]) -> None:
-        """Make `thread` call `handler`. If it was waiting, it then continues to wait."""
-        if thread is self.current:
-            handler()
-        else:
-            thread.interrupts.append(handler)
+    def interrupt(self, thread: Thread) -> None:
+        """Note that `thread` has taken a signal. If the main thread waits, it runs the handler and continues to wait."""
+        thread.interruptions += 1
+        if thread is self.main:
             thread.deadline_ns = -inf
+        self.run_handlers()
+
+    def run_handlers(self) -> None:
+        """Run the signal handlers that are due, if this is the main thread and it runs the program's Python code."""
+        while self._must_run_handlers():
+            DUE_HANDLERS.pop(min(DUE_HANDLERS))()
+
+    def _must_run_handlers(self) -> bool:
+        return self.current is self.main and not self._is_switching and can_run_handlers()
 
     @contextmanager
     def frozen(self) -> Iterator[None]:
@@ -155,14 +175,14 @@ class Scheduler:
             return self._now_ns
         self._now_ns += STEP_NS
         self._steps += 1
-        if self._steps > SPIN_STEPS or len(self._threads) > 1:
+        if self._steps > SPIN_STEPS or len(self.threads) > 1:
             self._maybe_yield()
         return self._now_ns
 
     def access_storage(self) -> None:
         """Take a step for a file or database. A node that stalls at all does so here, where handlers share data."""
         self.step()
-        if self._stall_rate and len(self._threads) > 1 and not (self._is_switching or _imp.lock_held()):
+        if self._stall_rate and len(self.threads) > 1 and not (self._is_switching or _imp.lock_held()):
             self._stall(STORAGE_STALL_MAX_S * self._rng.random() ** 2)
 
     def _maybe_yield(self) -> None:
@@ -172,7 +192,7 @@ class Scheduler:
         if self._steps > (SPIN_STEPS if is_spinning else BUSY_STEPS):
             self.current.busy_rounds += 1
             self._stall(SPIN_DELAY_S if is_spinning else 0)
-        elif (draw := self._rng.random()) < self._stall_rate and len(self._threads) > 1:
+        elif (draw := self._rng.random()) < self._stall_rate and len(self.threads) > 1:
             self._stall(self._stall_max_s * self._rng.random())
         elif draw < self._preemption_rate:
             self._suspend(_always, None)
@@ -218,17 +238,17 @@ class Scheduler:
         thread = self.current
         deadline_ns = inf if timeout_s is None or timeout_s == inf else self._now_ns + ceil(timeout_s * 1e9)
         while True:
-            thread.is_ready, thread.deadline_ns = is_ready, -inf if thread.interrupts else deadline_ns
+            thread.is_ready, thread.deadline_ns = is_ready, -inf if self._must_run_handlers() else deadline_ns
             if (following := self._choose()) is not thread:
                 self._resume(following)
                 thread.turn.acquire()
             thread.is_ready = _always
-            if not thread.interrupts:
+            if not self._must_run_handlers():
                 return
-            thread.interrupts.pop(0)()
+            self.run_handlers()
 
     def _choose(self) -> Thread:
-        self._is_switching, threads = True, self._threads
+        self._is_switching, threads = True, self.threads
         while not (ready := [each for each in threads if each.deadline_ns <= LINK.now_ns or each.is_ready()]):
             stalled = [each for each in threads if each.is_stalled]
             if not stalled or all(each.busy_rounds > SPIN_ROUNDS for each in stalled):
@@ -271,7 +291,7 @@ class Scheduler:
 
         _run_in_real_thread(run)
         thread.is_done = True
-        self._threads.remove(thread)
+        self.threads.remove(thread)
         following = self._choose()
         self._real_idents.difference_update(idents)
         self._resume(following)

@@ -19,9 +19,11 @@ from _socket import AF_UNIX, SOCK_STREAM
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from signal import SIG_SETMASK, SIGKILL, SIGSYS
 from typing import Any, Final, NamedTuple
 
+from .c_calls import call_from_c
 from .fatal import refuse_from_any_thread
 from .link import LINK
 from .paths import is_system_socket
@@ -150,7 +152,8 @@ class _Filters:
     def __init__(self, architecture: Architecture) -> None:
         self._architecture = architecture
         self._numbers = {name: row[architecture.column] for name, row in NUMBERS.items()}
-        self._handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(self.on_trap)
+        handler_type = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)
+        self._handler = handler_type(partial(call_from_c, self.on_trap))
 
     def confine_server(self) -> bool:
         """Install the filter that machines inherit, and return whether the kernel accepted it."""

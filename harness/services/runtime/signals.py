@@ -1,7 +1,8 @@
 """Signals, alarms and abrupt exits. A machine has one process. Only SIGTERM may come from outside.
 
-No real signal is sent, and no real handler changes. As in CPython, a handler runs in the main thread, and the call that
-it interrupts continues unless the handler raises.
+No real signal is sent. As on Linux, each thread has a mask, and a signal for the process goes to a thread that does not
+block it, preferably the main one. As in CPython, a handler runs in the main thread, which stops waiting for that only if
+it took the signal itself. The interrupted call continues unless the handler raises. For C code, see `c_calls`.
 """
 
 from __future__ import annotations
@@ -12,22 +13,22 @@ import errno
 import os
 import signal
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
 from typing import Any, Final, NoReturn
 
+from .c_calls import CARRIER, DUE_HANDLERS
 from .errors import caller_location, refuse, refusing
 from .imports import note_machine_dependence
 from .link import LINK
 from .patching import patch
-from .scheduler import SCHEDULER, step, wait
+from .scheduler import SCHEDULER, Thread, step, wait
 
 UNCATCHABLE: Final = frozenset({signal.SIGKILL, signal.SIGSTOP})
 IGNORED_BY_DEFAULT: Final = frozenset({signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH})
 STOPPING: Final = frozenset({signal.SIGSTOP, signal.SIGTSTP, signal.SIGTTIN, signal.SIGTTOU})
 NAMES: Final = {each.value: each.name for each in signal.Signals}
-MAIN: Final = SCHEDULER.current
 
 
 def _end(message: str, location: str | None = None) -> NoReturn:
@@ -35,19 +36,22 @@ def _end(message: str, location: str | None = None) -> NoReturn:
 
 
 def _require_main_thread(call: str) -> None:
-    if SCHEDULER.current is not MAIN:
+    if SCHEDULER.current is not SCHEDULER.main:
         raise ValueError(f"{call} only works in main thread of the main interpreter")
 
 
+def _spawn_sender(body: Callable[[], object]) -> None:
+    """Start a thread that stands for the kernel, and so takes no signal."""
+    SCHEDULER.spawn(body).blocked_signals = frozenset(range(signal.NSIG))
+
+
 class _Signals:
-    """The handlers and the mask of the process. All threads share the mask."""
+    """The handlers of the process, and the signals that are pending because all its threads block them."""
 
     def __init__(self) -> None:
         self._handlers: dict[int, Any] = {signal.SIGINT: signal.default_int_handler, signal.SIGPIPE: _signal.SIG_IGN}
         self._wakeup_descriptor = -1
-        self._blocked: set[int] = set()
-        self.pending: set[int] = set()
-        self.handled = 0
+        self._pending: set[int] = set()
 
     def get_handler(self, number: int) -> Any:
         if not 0 < number < signal.NSIG:
@@ -70,44 +74,69 @@ class _Signals:
         return previous
 
     def set_mask(self, how: int, numbers: Iterable[int]) -> set[int]:
-        previous, given = self._blocked, set(numbers) - UNCATCHABLE
-        masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
-        self._blocked = masks.get(how, given)
-        for number in sorted(self.pending - self._blocked):
-            self.pending.discard(number)
-            self.send(number)
-        return previous
+        thread = SCHEDULER.current
+        previous = thread.blocked_signals
+        given = frozenset(numbers) - UNCATCHABLE
+        masks: dict[int, frozenset[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
+        thread.blocked_signals = masks.get(how, given)
+        while unblocked := self.list_pending() - thread.blocked_signals:
+            self.send_to(thread, self._take(min(unblocked)))
+        return set(previous)
+
+    def list_pending(self) -> set[int]:
+        return SCHEDULER.current.pending_signals | self._pending
+
+    def _take(self, number: int) -> int:
+        """Remove a signal that is pending for the running thread, and return it."""
+        own = SCHEDULER.current.pending_signals
+        (own if number in own else self._pending).remove(number)
+        return number
 
     def send(self, number: int, location: str | None = None) -> None:
+        """Send a signal to the process."""
+        for thread in SCHEDULER.threads:
+            if number not in thread.blocked_signals or number in thread.awaited_signals - thread.pending_signals:
+                self.send_to(thread, number, location)
+                return
+        self._pending.add(number)
+
+    def send_to(self, thread: Thread, number: int, location: str | None = None) -> None:
         if number == 0:
             return
         handler = self.get_handler(number)
-        if number in self._blocked:
-            self.pending.add(number)
+        if number in thread.blocked_signals or (number in thread.awaited_signals and callable(handler)):
+            thread.pending_signals.add(number)
         elif callable(handler):
-            if self._wakeup_descriptor != -1:
-                with suppress(OSError):
-                    os.write(self._wakeup_descriptor, bytes([number]))
-            SCHEDULER.interrupt(MAIN, partial(self._handle, int(number)))
+            self.schedule_handler(thread, number)
         elif handler == signal.SIG_DFL and number in STOPPING:
             refuse(f"stopping the process with {NAMES[number]}", "use the fault `pause`")
         elif handler == signal.SIG_DFL and number not in IGNORED_BY_DEFAULT:
             _end(f"the process was ended by {NAMES.get(number, f'signal {number}')}", location)
 
+    def schedule_handler(self, taker: Thread, number: int) -> None:
+        if self._wakeup_descriptor != -1:
+            with suppress(OSError):
+                os.write(self._wakeup_descriptor, bytes([number]))
+        DUE_HANDLERS[number] = partial(self._handle, int(number))
+        SCHEDULER.interrupt(taker)
+
     def _handle(self, number: int) -> None:
-        self.handled += 1
         if callable(handler := self._handlers[number]):
             handler(number, sys._getframe())
 
     def pause(self) -> None:
-        handled = self.handled
-        wait(lambda: self.handled > handled)
+        thread = SCHEDULER.current
+        before = thread.interruptions
+        wait(lambda: thread.interruptions > before)
 
     def wait_for(self, numbers: Iterable[int]) -> int:
-        wanted = set(numbers)
-        wait(lambda: self.pending & wanted)
-        self.pending.remove(number := min(self.pending & wanted))
-        return number
+        thread = SCHEDULER.current
+        wanted = thread.awaited_signals = frozenset(numbers) - UNCATCHABLE
+        try:
+            wait(lambda: wanted & (thread.pending_signals | self._pending))
+        finally:
+            thread.awaited_signals = frozenset()
+        return self._take(min(wanted & self.list_pending()))
 
 
 class _Alarm:
@@ -128,7 +157,7 @@ class _Alarm:
         self._settings += 1
         self._due_s, self._interval_s = (step() / 1e9 + delay_s, interval_s) if delay_s else (0.0, 0.0)
         if delay_s:
-            SCHEDULER.spawn(partial(self._ring, self._settings, delay_s, caller_location()))
+            _spawn_sender(partial(self._ring, self._settings, delay_s, caller_location()))
         return previous
 
     def set_seconds(self, seconds: int) -> int:
@@ -152,30 +181,37 @@ def _kill(pid: int, number: int) -> None:
         raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
 
 
+def _kill_thread(ident: int, number: int) -> None:
+    """Replace `pthread_kill`. As in glibc, it has no effect on a thread that has ended."""
+    if thread := next((each for each in SCHEDULER.threads if each.ident == ident), None):
+        _SIGNALS.send_to(thread, number)
+
+
 def _interrupt_main(number: int = signal.SIGINT) -> None:
     if callable(_SIGNALS.get_handler(number)):
-        _SIGNALS.send(number)
+        _SIGNALS.schedule_handler(SCHEDULER.main, number)
 
 
 def _on_terminate() -> None:
     LINK.has_sigterm = True
     # The handler of an event must not run the user's code, so a thread sends the signal.
-    SCHEDULER.spawn(partial(_SIGNALS.send, signal.SIGTERM))
+    _spawn_sender(partial(_SIGNALS.send, signal.SIGTERM))
 
 
 def install() -> None:
     alarm = _Alarm()
     LINK.handlers["terminate"] = _on_terminate
+    signal.signal(CARRIER, lambda *_: SCHEDULER.run_handlers())
     patch(
         _signal,
         signal=_SIGNALS.set_handler,
         getsignal=_SIGNALS.get_handler,
         set_wakeup_fd=_SIGNALS.set_wakeup_fd,
         siginterrupt=lambda *_: None,
-        raise_signal=_SIGNALS.send,
-        pthread_kill=lambda _, number: _SIGNALS.send(number),
+        raise_signal=lambda number: _SIGNALS.send_to(SCHEDULER.current, number),
+        pthread_kill=_kill_thread,
         pthread_sigmask=_SIGNALS.set_mask,
-        sigpending=_SIGNALS.pending.copy,
+        sigpending=_SIGNALS.list_pending,
         pause=_SIGNALS.pause,
         sigwait=_SIGNALS.wait_for,
         sigwaitinfo=refusing("signal.sigwaitinfo()", "use signal.sigwait()"),

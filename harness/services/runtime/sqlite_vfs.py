@@ -10,9 +10,10 @@ import ctypes
 import os
 import sys
 from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_int64, c_void_p
-from functools import cache
+from functools import cache, partial
 from typing import Any, Final
 
+from .c_calls import call_from_c
 from .files import file_status_at, forget_file
 from .link import LINK
 from .paths import is_own, resolve
@@ -58,7 +59,7 @@ def _replace(structure: ctypes.Structure, name: str, callback: Any) -> Any:
     """Set a function pointer, and return the function that it had."""
     old = getattr(structure, name)
     original = type(old)(ctypes.cast(old, c_void_p).value)
-    setattr(structure, name, type(old)(callback))
+    setattr(structure, name, type(old)(partial(call_from_c, callback)))
     return original
 
 
@@ -91,7 +92,10 @@ class _FileReporter:
         address = ctypes.addressof(vfs)
         self._real_open = _Open(vfs.xGetSystemCall(address, b"open"))
         self._real_unlink = _Unlink(vfs.xGetSystemCall(address, b"unlink"))
-        self._system_calls = {b"open": _Open(self._open), b"unlink": _Unlink(self._unlink)}
+        self._system_calls = {
+            b"open": _Open(partial(call_from_c, self._open)),
+            b"unlink": _Unlink(partial(call_from_c, self._unlink)),
+        }
         for name, callback in self._system_calls.items():
             vfs.xSetSystemCall(address, name, callback)
 

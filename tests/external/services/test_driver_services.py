@@ -95,6 +95,13 @@ def test_a_node_can_use_the_driver():
     assert results(run(("relay", 3), ("read", None))) == ["3", 3]
 
 
+def test_a_handler_raises_when_the_driver_checks_for_signals(driver):
+    if driver == "psycopg-async":
+        pytest.skip("it waits in Python")
+    seconds = 3 if driver == "psycopg2" else 1  # libpq itself ignores EINTR
+    assert results(run(("alarm", False), ("alarm", True))) == [seconds] * 2
+
+
 def test_an_operation_that_times_out_names_its_line(driver):
     timed_out = run(("sleep", 1000), timeout_s=5)
     assert results(timed_out) == [("timeout", 5)]

@@ -34,13 +34,16 @@ def test_libc_sockets_are_simulated():
     assert run(*expected).digest == first.digest
 
 
+def test_a_handler_runs_after_c_code_has_returned():
+    assert results(run(("alarm", None), ("retried_poll", None))) == [("interrupted", 1, "2"), ((-1, 1), (500,))]
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("action", "call"),
     [
         ("c_thread", "a socket in a thread that C code started"),
         ("mixed_poll", r"poll\(\) in C code with a descriptor that is not one of its own sockets"),
-        ("alarm", "a signal handler that raises while C code waits"),
         ("system_after_socket", r"the system call clone\(\) from C code"),
     ],
 )

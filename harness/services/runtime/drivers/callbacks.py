@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable
+from functools import partial
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, PAGESIZE, PROT_EXEC, PROT_READ, PROT_WRITE
-from traceback import walk_tb
 from typing import Any, Final
 
-from .. import signals
+from ..c_calls import call_from_c
 from ..errors import refuse
 from ..link import LINK
 
@@ -36,15 +36,13 @@ def make_callback(function: Callable[..., int | None]) -> int:
     """
     count = function.__code__.co_argcount
 
-    def call(registers: Any) -> int:
+    def call(registers: Any) -> int | None:
         try:
-            return function(*registers[:count]) or 0
+            return function(*registers[:count])
         except BaseException as error:  # noqa: BLE001  # it cannot pass through the C code
-            if any(frame.f_globals is vars(signals) for frame, _ in walk_tb(error.__traceback__)):
-                refuse("a signal handler that raises while C code waits", "use the driver's timeouts or its async API")
             LINK.fail(error)
 
-    callback = CALLBACK(call)
+    callback = CALLBACK(partial(call_from_c, call))
     _callbacks.append(callback)
     code = _assemble(callback)
     address: int = _map_memory(0, PAGESIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import ctypes
 import os
 from collections.abc import Sequence
-from errno import EDEADLK
+from errno import EDEADLK, EINTR
 from fcntl import F_DUPFD, F_DUPFD_CLOEXEC
 from typing import Final
 
@@ -111,6 +111,8 @@ def _answer(name: str, arguments: Sequence[int], descriptors: Sequence[int]) -> 
             refuse(f"{name}() in C code with a descriptor that is not one of its own sockets", NETWORK_ADVICE)
     if name == "fcntl" and arguments[1] in {F_DUPFD, F_DUPFD_CLOEXEC}:
         refuse("duplicating a socket in C code", NETWORK_ADVICE)
+    thread = SCHEDULER.current
+    interruptions = thread.interruptions
     resume = None
     while True:
         CLOCK.now_ns = step()
@@ -120,10 +122,14 @@ def _answer(name: str, arguments: Sequence[int], descriptors: Sequence[int]) -> 
             is_ready = blocked.is_ready
             resume = blocked.resume
             until_ns = blocked.until_ns if isinstance(blocked, Wait) else NEVER
+            on_signal = blocked.on_signal if isinstance(blocked, Wait) else lambda: -EINTR
         if SCHEDULER.is_frozen:  # as in the debugger
             SCHEDULER.has_refused_wait = True
             return -EDEADLK
-        wait(is_ready, None if until_ns == NEVER else (until_ns - CLOCK.now_ns) / SECOND_NS)
+        timeout_s = None if until_ns == NEVER else (until_ns - CLOCK.now_ns) / SECOND_NS
+        # Python installs its handlers without SA_RESTART, so that C code gets a chance to run them.
+        if wait(lambda: is_ready() or thread.interruptions > interruptions, timeout_s) and not is_ready():  # noqa: B023
+            resume = on_signal
 
 
 def _require_own_thread() -> None:

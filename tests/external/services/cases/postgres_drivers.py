@@ -2,8 +2,10 @@
 
 import asyncio
 import os
+import signal
 import socketserver
 import struct
+import sys
 import threading
 import time
 from pathlib import Path
@@ -125,6 +127,22 @@ def run_together(connection, *, cancels):
     return ends
 
 
+def interrupt_query(connection, *, is_traced):
+    """Return when a handler runs that is due after one second of a query of three."""
+    begin = time.monotonic()
+
+    def tracer(*_):
+        return tracer
+
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit(round(time.monotonic() - begin)))
+    signal.alarm(1)
+    sys.settrace(tracer if is_traced else None)
+    try:
+        return execute(connection, "sleep 3")
+    except SystemExit as error:
+        return error.code
+
+
 def query_of(call):
     return call.action if call.argument is None else f"{call.action} {call.argument}"
 
@@ -138,6 +156,8 @@ def result_of(call, value):
 def perform(_, call):
     if call.action in {"share", "cancel"}:
         return run_together(connect(), cancels=call.action == "cancel")
+    if call.action == "alarm":
+        return interrupt_query(connect(), is_traced=call.argument)
     if call.action == "connect":
         return execute(connect(call.argument), "user")
     if call.action == "fail":

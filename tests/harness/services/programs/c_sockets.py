@@ -93,7 +93,22 @@ def c_thread():
 def alarm():
     signal.signal(signal.SIGALRM, signal.default_int_handler)
     signal.alarm(1)
-    ask("5")
+    begin = time.monotonic()
+    try:
+        ask("5")
+    except KeyboardInterrupt:
+        return "interrupted", round(time.monotonic() - begin), ask("2")
+
+
+def retried_poll():
+    """Poll again after EINTR without a Python instruction in between, as libpq does."""
+    descriptor, handled = dial(), []
+    begin = time.monotonic()
+    signal.signal(signal.SIGALRM, lambda *_: handled.append(round(time.monotonic() - begin)))
+    signal.alarm(1)
+    libc.write(descriptor, b"5", 1)
+    entry = ctypes.create_string_buffer(struct.pack("ihh", descriptor, select.POLLIN, 0))
+    return list(map(libc.poll, [entry] * 2, [1] * 2, [-1] * 2)), handled
 
 
 def system_after_socket():

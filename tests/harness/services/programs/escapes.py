@@ -155,7 +155,7 @@ def alarms():
 
 
 def interrupt():
-    threading.Timer(1, signal.raise_signal, [signal.SIGINT]).start()
+    threading.Timer(1, os.kill, [os.getpid(), signal.SIGINT]).start()
     try:
         threading.Event().wait()
     except KeyboardInterrupt:
