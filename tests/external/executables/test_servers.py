@@ -71,6 +71,13 @@ def test_redis_that_syncs_is_upheld_with_rewrites():
     )
 
 
+def test_redis_cannot_start_after_a_torn_append_leaves_zeros():
+    options = ("--faults", "torn", "--runs", 8, "--keep-going", "--no-shrink")
+    output = " ".join(command("run", "redis_service.py:ALWAYS", *options, status=1).stdout.split())
+    assert "keeps-crashing" in output
+    assert "Bad file format reading the append only file" in output
+
+
 def test_a_failover_of_sentinel_loses_a_write():
     options = ("--runs", SENTINEL_RUNS, "--keep-going", "--no-shrink")  # shrinking takes several minutes
     assert "eventual:missing-update" in command("run", "sentinel_service.py", *options, status=1).stdout

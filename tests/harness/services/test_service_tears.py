@@ -54,10 +54,19 @@ def with_block(state, number, name, contents):
     return state._replace(running=state.running._replace(blocks=blocks), disk=disk)
 
 
+def after_write(state, start, end):
+    """A write to the last page sets the size at once if that page has a block."""
+    size, blocks = state.running
+    page_end = size - size % PAGE + PAGE
+    if size % PAGE and blocks[size // PAGE] and start < page_end and end > size:
+        return state._replace(running=Inode(min(end, page_end), blocks))
+    return state
+
+
 def after_call(state, call):
     state = state._replace(calls_done=state.calls_done + 1, cache=apply_call(state.cache, call))
     if call[0] == "write":
-        return state
+        return after_write(state, call[1], call[1] + len(call[2]))
     size = call[1]
     kept = tuple(name if number * PAGE < size else None for number, name in enumerate(state.running.blocks))
     state = state._replace(running=Inode(size, kept))
@@ -162,6 +171,7 @@ def test_other_writes_differ_from_ext4_only_in_where_an_append_ends(size):
     [
         pytest.param(b"", [("write", 0, b"a" * 11)], id="append to an empty file"),
         pytest.param(b"....", [("write", 4, b"a" * 8)], id="append of pages"),
+        pytest.param(b".", [("write", 1, b"a")], id="append within a sector"),
         pytest.param(b"", [("write", 8, b"aaaa")], id="write beyond the end"),
         pytest.param(bytes(12), [("write", 0, b"a" * 12)], id="write to a hole"),
         pytest.param(b"....", [("resize", 12), ("write", 4, b"a" * 8)], id="growth in one step"),
@@ -178,6 +188,12 @@ def test_an_overwrite_keeps_any_set_of_pages_or_a_prefix_of_sectors():
     sets = {b"".join(pages) for pages in product([b"....", b"aaaa"], repeat=PAGES)}
     prefixes = {(b"a" * length).ljust(12, b".") for length in range(0, 12, SECTOR)}
     assert torn_results(b"." * 12, [("write", 0, b"a" * 12)], 400) == sets | prefixes
+
+
+@pytest.mark.usefixtures("small_pages")
+def test_an_append_leaves_zeros_only_in_the_page_that_it_continues():
+    results = torn_results(b".", [("write", 1, b"a" * 7)])
+    assert {each for each in results if b"\0" in each} == {b".\0\0\0", b".a\0\0"}
 
 
 @pytest.mark.parametrize("length", [7, 24, 56, 64, 512])
