@@ -36,11 +36,17 @@ TIMED_OUT: Final = "timed-out"
 DISCONNECTED: Final = "disconnected"
 """A client's operation failed after a node had closed or reset a connection, and no node had sent it any data."""
 
+UNDECODED: Final = "undecoded"
+"""A client's operation failed with a `DECODING_ERROR` after it had received data. The fact is the last sender."""
+
 CONNECTED: Final = "connected"
 """The fact is the number of connections that a machine has open, when a new one of its own makes that the most so far."""
 
 ASSERTION_VANISHED: Final = "assertion-vanished"
 """The fact is the line of a failed assertion that something other than an `except` clause caught, such as C code."""
+
+PRINTED_ASSERTION: Final = "assertion"
+"""The type of the error for a failed assertion that an executable has printed."""
 
 OPENED_DATABASE: Final = "opened-database"
 """A machine of the Python runtime opened an SQLite file for writing. No crash falls between SQLite's changes to it."""
@@ -63,6 +69,13 @@ NO_ANSWER: Final = re.compile(
     re.IGNORECASE,
 )
 """Matches the errors of a request that no server answered, as opposed to one that a follower declined."""
+
+DECODING_ERROR: Final = re.compile(
+    r"\w*(DecodeError|DecodingError|ParseError|UnpicklingError|BadStatusLine|InvalidResponse):"
+    r"|ValueError: (invalid literal|could not convert|(too many|not enough) values to unpack)"
+    r"|error: unpack"  # of `struct`
+)
+"""Matches `type: message` for the errors of common decoders. Any other error may be the service's way to decline."""
 
 GO_STATE: Final = re.compile(r" \[([^][]+)\]$")
 """Matches the state of a goroutine, which ends each `WAITING` fact of a Go server."""

@@ -12,7 +12,7 @@ import pytest
 from c_programs import SECOND, results
 
 from upheld import Fault
-from upheld.claims.services.exceptions import find_violation
+from upheld.claims.services.exceptions import find_violation, survived_assertions
 from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Occurrence, Phases
 from upheld.harness.services import stub, watchdog
@@ -20,6 +20,7 @@ from upheld.harness.services.diagnostics import describe_waiting
 from upheld.harness.services.executable_process import ExecutableProcess
 from upheld.harness.services.startup import CommandClient
 from upheld.histories.errors import UsageError
+from upheld.histories.node_error import VANISHED
 from upheld.histories.trace import INTERRUPTED
 
 pytestmark = pytest.mark.linux("runs simulated services")
@@ -103,15 +104,25 @@ def test_a_thread_may_wait_between_a_failed_assertion_and_its_abort(run):
     "requests",
     [
         pytest.param(["complain nothing"] * 2, id="survived"),
-        pytest.param(["complain exit 101"], id="exit"),
+        pytest.param(["complain poll exit 101"], id="exit after further input"),
+        pytest.param(["complain nothing", "exit 101"], id="exit at a later request"),
         pytest.param(["complain nothing", "abort"], id="another thread aborts"),
         pytest.param(["complain poll abort"], id="abort after further input"),
     ],
 )
-def test_an_assertion_that_causes_no_abort_is_only_listed(run, requests):
+def test_an_assertion_that_the_server_survives_withholds_the_pass(run, requests):
     evidence = run(*requests).evidence
     assert find_violation(evidence) is None
     assert [error.message for _, error in evidence.raised if error.is_handled] == ["assertion failed: a < b"]
+    (entry,) = survived_assertions(evidence)
+    assert (entry.code, entry.name) == (VANISHED, "failing continued after printing: assertion failed: a < b")
+
+
+@pytest.mark.parametrize("action", ["complain exit 101", "child complain exit 101", "thread-complains exit 101"])
+def test_an_exit_after_a_failed_assertion_refutes(run, action):
+    lines = find_violation(run(action).evidence).explanation
+    assert re.match("An assertion failed on n1 .*, and failing exited with status 101", lines[0])
+    assert lines[1].endswith("assertion failed: a < b")
 
 
 @pytest.mark.parametrize(

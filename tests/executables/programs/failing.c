@@ -69,6 +69,12 @@ static long perform(const char *line) {
     ON("assert") assert(zero == 1);
     ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");
     ON("complain") return fputs("assertion ", stderr), fputs("failed: a < b\n", stderr), perform(rest);
+    ON("thread-complains") {
+        pthread_t thread;
+        pthread_create(&thread, 0, (void *)perform, "complain nothing");
+        pthread_join(thread, 0);
+        return perform(rest);
+    }
     ON("poll") return poll(0, 0, 1), perform(rest);
     ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);

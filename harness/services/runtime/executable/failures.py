@@ -1,8 +1,9 @@
 """Explains why a process ended, and where the threads of a hanging server wait.
 
 A fault such as SIGSEGV refutes the server, unless the real computer caused it. An exit or an abort may be a deliberate
-answer to a fault of the plan, so it is only listed, unless a thread aborts because of a failed assertion. The evidence
-for that is its own message, after which it has asked for no further input. It may still wait for a lock or a thread.
+answer to a fault of the plan, so it is only listed, unless a failed assertion has caused it. The evidence for that is
+the thread's own message, after which it has asked for no further input. It may still wait for a lock or a thread. It may
+also leave the exit to another thread, as in Rust and Java, if no thread of the process asks for input in between.
 These rules apply to every process and program, since a launcher may run the actual server as its child.
 """
 
@@ -49,14 +50,14 @@ class Failures:
         self._has_listed_assertion = False
 
     def on_output(self, data: bytes) -> None:
-        """Note the failed assertions that the running thread prints. List the first, since the server may not abort."""
+        """Note the failed assertions that the running thread prints. List the first, since the server may continue."""
         thread = TASKS.current
         *lines, rest = (thread.unfinished_line + data).split(b"\n")
         thread.unfinished_line = rest[:LINE_BYTES_MAX]
         for line in lines:
             text = line[:LINE_BYTES_MAX].decode(errors="replace")
             if FAILED_ASSERTION.search(text):
-                thread.assertion = shorten(text)
+                thread.assertion = thread.process.assertion = shorten(text)
         if thread.assertion and not self._has_listed_assertion:
             self._has_listed_assertion = True
             program = PROCESS.program.name
@@ -75,10 +76,19 @@ class Failures:
             self._on_signal(fault.number, is_first=is_first)
         elif os.WIFSIGNALED(status):
             self._on_signal(status, is_first=is_first)
-        elif is_first:
-            if not status and _has_daemon():
+        else:
+            self._on_exit(os.WEXITSTATUS(status), is_first=is_first)
+
+    def _on_exit(self, code: int, *, is_first: bool) -> None:
+        process = TASKS.current.process
+        how = f"status {code}"
+        if assertion := TASKS.current.assertion or process.assertion:
+            name = PROCESS.program.name
+            flags = {"violates": "assertion", "details": _last_output()}
+            LINK.emit("raised", "assertion", assertion, name, f"and {name} exited with {how}", flags)
+        if is_first:
+            if not code and _has_daemon():
                 refuse("a server that moves to the background", "give it the option to stay in the foreground")
-            how = f"status {os.WEXITSTATUS(status)}"
             program = process.failure.program if process.failure else self.program
             message = how if program == self.program else f"{how}, which {self.program} passed on"
             # The location identifies a crash loop. Without a stack, only the status tells two exits apart.
@@ -102,7 +112,7 @@ class Failures:
         if not is_first:
             place += " of a child process"
         message = shorten(_add_last_message(place))
-        details = tuple(map(shorten, OUTPUT.last_lines()[-OUTPUT_LINES_MAX:]))
+        details = _last_output()
         if number in RUNTIME_ERRORS:
             LINK.emit("raised", kind, message, location, "", {"violates": "runtime-check", "details": details})
         elif number in ABORTS and thread.assertion:
@@ -153,6 +163,10 @@ def _has_daemon() -> bool:
     first = TASKS.first
     others = [each.process for each in TASKS.threads if each.process is not first]
     return any(not LINK.sends or each.session != first.session for each in others)
+
+
+def _last_output() -> tuple[str, ...]:
+    return tuple(map(shorten, OUTPUT.last_lines()[-OUTPUT_LINES_MAX:]))
 
 
 def _add_last_message(text: str) -> str:

@@ -211,4 +211,4 @@ def _reset_thread(thread: Thread, name: str) -> None:
     thread.robust_list = 0
     thread.signal_stack = range(0)
     thread.fault = None
-    thread.assertion = ""
+    thread.assertion = thread.process.assertion = ""

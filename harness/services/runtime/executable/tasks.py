@@ -66,6 +66,7 @@ class Process:
         parent_death_signal: What it receives when its parent ends, or 0.
         failure: The exit code with which it has failed, and the program to blame. Until it ends, this is the failure
             of the last child that it has waited for and that had one. None if there is no such failure.
+        assertion: The message of a failed assertion that it has printed since any thread last asked for input, or "".
     """
 
     def __init__(self, number: int, connection: int, memory: int, resources: Resources) -> None:
@@ -85,6 +86,7 @@ class Process:
         self.settings: dict[int, int] = {}
         self.parent_death_signal = 0
         self.failure: Failure | None = None
+        self.assertion = ""
 
 
 class Fault(NamedTuple):
