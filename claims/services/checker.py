@@ -21,7 +21,6 @@ from ...harness.services.deadline import QUIET_SCALES
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import Service
 from ...harness.services.diagnostics import (
-    ASSERTION_VANISHED,
     HEARD_PEER,
     INVARIANT_CALLED,
     OPENED_DATABASE,
@@ -40,7 +39,6 @@ from ...histories.coverage import UNCHECKED_RESULT, CoverageEntry
 from ...histories.event import Kind, Operation
 from ...histories.evidence import Evidence
 from ...histories.history import History
-from ...histories.node_error import VANISHED
 from ...impl.node import SECOND
 from ...specs.workloads import Workload
 from ...specs.workloads.cell_calls import OVERWRITES
@@ -48,7 +46,7 @@ from ...specs.workloads.containers import ContainerWorkload
 from ...specs.workloads.locks import LockWorkload
 from ..sessions import account_for_ended_sessions
 from .damage import damaged_nodes, excuse_if_damaged
-from .exceptions import find_violation
+from .exceptions import find_violation, survived_assertions, unless_garbled
 from .hints import SPLIT_ADVICE
 from .properties import check_properties, with_new_numbers
 from .recovery import (
@@ -114,7 +112,8 @@ class ServiceChecker:
         if not (isinstance(verdict, Upheld) or is_vacuous(verdict)):
             is_unread = self._must_converge and _has_unread_damage(before_probes)
             return excuse_if_damaged(verdict, evidence) if is_unread else verdict
-        return self._unless_untested(verdict, evidence) if observed is None else observed
+        verdict = self._unless_untested(verdict, evidence) if observed is None else observed
+        return unless_garbled(verdict, evidence)
 
     @property
     def _must_converge(self) -> bool:
@@ -315,6 +314,7 @@ def _find_unread(
 def with_service_coverage(verdict: Verdict, evidence: Evidence) -> Verdict:
     """Return the verdict of another checker with the errors and the approximations of a service's run."""
     verdict = add_entries(verdict, [*_error_entries(evidence.history), *_caveats(evidence, ())])
+    verdict = unless_garbled(verdict, evidence)
     return _unless_kept_whole(verdict, evidence) if isinstance(verdict, Upheld) else verdict
 
 
@@ -355,8 +355,6 @@ def _caveats(evidence: Evidence, final: Sequence[Operation]) -> Iterator[Coverag
     if any(note.kind == OPENED_DATABASE and note.node in evidence.trace.nodes for note in evidence.diagnostics):
         texts.add("approximated: no crash fell between SQLite's writes; to test that, set `as_executable=True`")
     yield from (CoverageEntry(kind="caveat", name=text, treatment="interpreted", count=1) for text in sorted(texts))
-    for line in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}):
-        name = f"an assertion failed at {line}, and C code or a context manager caught it"
-        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=VANISHED)
+    yield from survived_assertions(evidence)
     if reimported := describe_reimported(evidence):
         yield CoverageEntry(kind="caveat", name=reimported, treatment="interpreted")
