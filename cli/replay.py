@@ -85,7 +85,7 @@ def replay(
     from ..histories.acceptance import describe_unmatched
 
     accept = accept or []
-    for note in describe_unmatched(accept, [OUTDATED], source="a replay has"):
+    for note in describe_unmatched(accept, [OUTDATED], [("run", "assertions")], source="a replay has"):
         output.control.notify(note)
     warn = cache(output.print_error)  # --debug replays twice
     options = ReplayOptions(store=store, warn=warn, control=output.control, exact=exact, accept=accept)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import Final
 
 from ...checkers.runs.timeline import Timeline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
@@ -14,6 +15,8 @@ from ...histories.evidence import Evidence
 from ...histories.node_error import VANISHED, NodeError
 from ...histories.trace import Note
 from .damage import damaged_nodes
+
+ASSERTIONS: Final = "assertions"
 
 
 def find_violation(evidence: Evidence) -> Anomaly | None:
@@ -33,13 +36,22 @@ def survived_assertions(evidence: Evidence) -> Iterator[CoverageEntry]:
     """Yield an entry for each failed assertion that may have been expected. It withholds a pass unless accepted."""
     lines = {note.facts[0] for note in evidence.diagnostics if note.kind == ASSERTION_VANISHED}
     names = {f"an assertion failed at {line}, and C code or a context manager caught it" for line in lines}
+    for name in sorted({*names, *_describe_printed_assertions(evidence)}):
+        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=VANISHED)
+
+
+def check_printed_assertions(evidence: Evidence) -> Undecided | None:
+    """Return Undecided if an executable survived a failed assertion. This is for a run outside a campaign."""
+    reason = next(_describe_printed_assertions(evidence), None)
+    return None if reason is None else Undecided(reason, checker=ASSERTIONS)
+
+
+def _describe_printed_assertions(evidence: Evidence) -> Iterator[str]:
     damaged = damaged_nodes(evidence)  # an assertion is one way to detect the damage
     fatal = {error.message for _, error in evidence.raised if error.violates}
     for _, error in evidence.raised:
         if error.type == PRINTED_ASSERTION and error.message not in fatal and error.node not in damaged:
-            names.add(f"{error.location} continued after printing: {error.message}")
-    for name in sorted(names):
-        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=VANISHED)
+            yield f"{error.location} continued after printing: {error.message}"
 
 
 def unless_garbled(verdict: Verdict, evidence: Evidence) -> Verdict:

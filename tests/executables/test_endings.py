@@ -11,7 +11,7 @@ import psutil
 import pytest
 from c_programs import SECOND, results
 
-from upheld import Fault
+from upheld import Fault, SimulatedCluster
 from upheld.claims.services.exceptions import find_violation, survived_assertions
 from upheld.claims.services.recovery import find_crash_loop
 from upheld.harness.plan import Occurrence, Phases
@@ -26,6 +26,18 @@ from upheld.histories.trace import INTERRUPTED
 pytestmark = pytest.mark.linux("runs simulated services")
 
 RESTARTS = (SECOND * 2 // 5,)
+
+COMPLAINING = """
+import socket
+from upheld import Service
+
+def ask(call, server):
+    with socket.create_connection((server.host, server.port)) as connection:
+        connection.sendall(b"complain nothing\\n")
+        connection.makefile().readline()
+
+SERVICE = Service.from_command("%s {port} ''", ask, nodes=1, actions="get,put", time_scale=1)
+"""
 
 
 @pytest.fixture
@@ -116,6 +128,17 @@ def test_an_assertion_that_the_server_survives_withholds_the_pass(run, requests)
     assert [error.message for _, error in evidence.raised if error.is_handled] == ["assertion failed: a < b"]
     (entry,) = survived_assertions(evidence)
     assert (entry.code, entry.name) == (VANISHED, "failing continued after printing: assertion failed: a < b")
+
+
+@pytest.mark.slow
+def test_a_survived_assertion_leaves_a_script_undecided(programs):
+    description = programs.here / "complaining.py"
+    description.write_text(COMPLAINING % programs.build("failing.c"))
+    with SimulatedCluster(f"{description}:SERVICE") as cluster:
+        cluster.call("put", "x", 1)
+        result = cluster.check("linearizable")
+    assert result.verdict == "undecided"
+    assert result.deciding["assertions"].reason.endswith("continued after printing: assertion failed: a < b")
 
 
 @pytest.mark.parametrize("action", ["complain exit 101", "child complain exit 101", "thread-complains exit 101"])
