@@ -48,7 +48,7 @@ from ..sessions import account_for_ended_sessions
 from .damage import damaged_nodes, excuse_if_damaged
 from .exceptions import find_violation, survived_assertions, unless_garbled
 from .hints import SPLIT_ADVICE
-from .properties import check_properties, with_new_numbers
+from .properties import check_properties, late_work_entries, with_new_numbers
 from .recovery import (
     RECOVERY_ADVICE,
     check_calls_finish,
@@ -138,6 +138,7 @@ class ServiceChecker:
         if not history.operations and self.service.perform:
             return Undecided("the run has no operations", is_vacuous=True)
         entries = [*_error_entries(history), *_caveats(evidence, _split_at(history, "final")[1])]
+        entries += late_work_entries(evidence)
         if not self.service.time_scale:
             entries += _measured_scale(evidence)
         if self.question is None or self.workload is None:

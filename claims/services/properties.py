@@ -4,29 +4,38 @@ from __future__ import annotations
 
 import dataclasses
 from collections import Counter
+from collections.abc import Iterator
 from functools import partial
 from itertools import count
 from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ...checkers.runs.deadline import Deadline
 from ...checkers.verdict import Anomaly, Refuted, Undecided, Verdict
 from ...harness.campaigns.features import RuleFeature
+from ...harness.campaigns.late_work import LATE, LONG_WAIT, LONG_WAIT_NS, OVERDUE
 from ...harness.campaigns.run_group import RunGroup
 from ...harness.plan import Link
+from ...harness.services.deadline import RECOVERY_BOUND
 from ...harness.services.debugging import format_time
 from ...harness.services.definition import Service
 from ...harness.services.observer import CHECKED, MATCHED, PropertyResult, read_results
 from ...harness.services.plans.start_failures import find_unready
 from ...harness.services.properties import properties_of
 from ...harness.simulator.run import Run
+from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.text import escape
 from ...histories.trace import Note
+from ...impl.node import SECOND
 from .damage import excuse_if_damaged
-from .recovery import RECOVERY_ADVICE, recovery_deadline
+from .recovery import recovery_deadline
+
+LATER_ADVICE: Final = "If the work is retried even later, shorten that delay or raise `time_scale`."
+STATED_ADVICE: Final = f"The service sets `{RECOVERY_BOUND}`, so the deadline was not extended."
 
 
 def _count_by_subject(kind: str, evidence: Evidence) -> Counter[str]:
@@ -69,7 +78,7 @@ def check_properties(service: Service, evidence: Evidence, fields: dict[str, Any
         return Undecided(f"the cluster never became ready: {why_unready}", **fields)
     for note, result in results:
         if result.outcome == "fails":
-            return _verdict_on_failure(service, evidence, note, result, deadline.since_ns, fields)
+            return _verdict_on_failure(service, evidence, note, result, deadline, fields)
     for _, result in results:
         if result.outcome == "error":
             reason = f"{result.name} had no result by the recovery deadline: {result.describe()}"
@@ -78,30 +87,45 @@ def check_properties(service: Service, evidence: Evidence, fields: dict[str, Any
 
 
 def _verdict_on_failure(
-    service: Service, evidence: Evidence, note: Note, result: PropertyResult, heal_ns: int, fields: dict[str, Any]
+    service: Service, evidence: Evidence, note: Note, result: PropertyResult, deadline: Deadline, fields: dict[str, Any]
 ) -> Verdict:
     operations = evidence.history.operations
     # Otherwise a function that needs some work to be done would shrink to a run that asks for none.
     if service.perform and not any(each.outcome is not Kind.FAIL for each in operations):
         return Undecided(f"{result.name} failed, but no call can have had an effect", **fields)
+    is_bound_stated = RECOVERY_BOUND in service.settings
+    waited_s = (note.time - deadline.since_ns) / SECOND
+    failed = f"{result.name} still failed at {format_time(note.time)}, after a wait of {waited_s:.0f} s:"
     if result.option == "always":
         explanation = [f"{result.name} failed for the finished run:", f"  {result.describe()}"]
     elif not evidence.history.of("nemesis"):
         explanation = [
-            f"Even without faults, {result.name} still failed at {format_time(note.time)}:",
+            f"Even without faults, {failed}",
             f"  {result.describe()}",
-            "Compare it with the output in `upheld show latest --all`. If the work takes longer, raise `time_scale`.",
+            "Compare it with the output in `upheld show latest --all`.",
         ]
     else:
         explanation = [
-            f"The faults ended at {format_time(heal_ns)}, but {result.name} still failed at {format_time(note.time)}:",
+            f"The faults ended at {format_time(deadline.since_ns)}, but {failed}",
             f"  {result.describe()}",
-            f"{RECOVERY_ADVICE}.",
         ]
+    details = {}
+    if result.option == "eventually":
+        explanation.append(STATED_ADVICE if is_bound_stated else LATER_ADVICE)
+        settings: Any = evidence.history.header.extra.get("settings", {})
+        if not is_bound_stated and not settings.get(LONG_WAIT) and deadline.bound_ns < LONG_WAIT_NS:
+            details[OVERDUE] = True
     cited = tuple(each for each in operations if each.invocation == result.cited)
     anomaly = Anomaly(f"{result.option}-violated", tuple(explanation), operations=cited, facts=(note,))
-    verdict = Refuted(anomaly, **{**fields, "checker": result.option, "method": "", "evidence": {}})
+    verdict = Refuted(anomaly, **{**fields, "checker": result.option, "method": "", "evidence": details})
     return verdict if result.option == "always" else excuse_if_damaged(verdict, evidence)
+
+
+def late_work_entries(evidence: Evidence) -> Iterator[CoverageEntry]:
+    """Yield a caveat for each function that held only in the long wait."""
+    for function in sorted({str(note.facts[0]) for note in evidence.diagnostics if note.kind == LATE}):
+        name = f"late work: {function} held only after its deadline was extended to {LONG_WAIT_NS // SECOND} s"
+        yield CoverageEntry(kind="caveat", name=name, treatment="interpreted", count=1, code=LATE)
 
 
 def with_new_numbers(verdict: Verdict, evidence: Evidence) -> Verdict:

@@ -9,6 +9,7 @@ make the runs and decide when there are enough:
 - `timed_search` shares the time of `--search-for` among campaigns.
 - `probe_checks` checks the runs with which a `measurer` measures a service, also before any seed.
 - `run_group.RunGroup.decide` checks a run, and extends it if it is too short for a verdict.
+- `late_work` repeats a run with a far later deadline before a service's `eventually` refutes.
 - `requirements` lists what a claim lacks for a pass. That list decides both when to stop and the verdict.
 
 These modules handle failures:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final, NamedTuple, Protocol
+from typing import Any, Final, NamedTuple, Protocol
 
 from ...histories.errors import UsageError
 from ...usercode.digests import source_digest
@@ -21,6 +21,7 @@ from ...usercode.ownership import display_path
 from ...usercode.sources import IMPORTED
 from .campaign import Campaign
 from .executors import Job, SeedResult
+from .late_work import LONG_WAIT_TIMEOUT_FACTOR
 from .results_file import Line, ResultsFile
 from .run_group import RunGroup, RunResult
 from .run_ids import RunId
@@ -55,6 +56,10 @@ class Batch(Protocol):
         """Yield the runs in the job's next result. The caller counts each before it asks for another."""
         ...
 
+    def find_repetition(self, finished: SeedResult, *, is_next: bool) -> Callable[[int], Any] | None:
+        """Return the work whose result must replace this one, or None. See `Campaign.needs_long_wait`."""
+        ...
+
 
 class SeedBatch:
     """The next seeds of a campaign."""
@@ -69,6 +74,12 @@ class SeedBatch:
     def unpack(self, finished: SeedResult) -> Iterator[FinishedRun]:
         yield FinishedRun(self.campaign, RunId("seed", finished.seed), finished.result, finished.lost)
 
+    def find_repetition(self, finished: SeedResult, *, is_next: bool) -> Callable[[int], Any] | None:
+        campaign = self.campaign
+        if finished.lost or not campaign.needs_long_wait(finished.result, is_next=is_next):
+            return None
+        return partial(campaign.prepare_group().result, campaign.open_claims)
+
 
 class PlanBatch:
     """The untried plans of a campaign. They run even if it needs no more seeds."""
@@ -77,7 +88,8 @@ class PlanBatch:
         self.campaign = campaign
         self._runs = tuple(campaign.untried)
         work = partial(_run_plan, campaign.prepare_group(), campaign.open_claims, self._runs)
-        self.job = Job(campaign.group.name, work, range(len(self._runs)))
+        timeout_factor = LONG_WAIT_TIMEOUT_FACTOR if campaign.group.is_service else 1
+        self.job = Job(campaign.group.name, work, range(len(self._runs)), timeout_factor)
 
     def is_wanted(self) -> bool:
         return bool(self.campaign.untried)
@@ -88,6 +100,9 @@ class PlanBatch:
         if lost:  # The executor takes the position for a seed.
             lost = f"{run.describe()} {lost.removeprefix(f'seed {finished.seed} ')}"
         yield FinishedRun(self.campaign, run, finished.result, lost)
+
+    def find_repetition(self, finished: SeedResult, *, is_next: bool) -> None:
+        """Return None, because these few runs get the long wait at once."""
 
 
 def _run_plan(group: RunGroup, claims: Sequence[str], runs: Sequence[RunId], position: int) -> RunResult:
@@ -136,9 +151,21 @@ class LockstepBatch:
         self.campaign = campaigns[0]
         self._campaigns = campaigns
         self._journal = journal
-        groups = [each.prepare_group() for each in campaigns]
-        covered = None if journal is None else journal.covered
-        self.job = Job(groups[0].name, partial(_run_groups, groups, claims, covered), seeds)
+        self._claims = claims
+        self.job = Job(self.campaign.group.name, self._prepare_work(confirms_overdue=False), seeds)
+
+    def _prepare_work(self, *, confirms_overdue: bool) -> Callable[[int], Any]:
+        groups = [each.prepare_group(confirms_overdue=confirms_overdue) for each in self._campaigns]
+        covered = None if self._journal is None else self._journal.covered
+        return partial(_run_groups, groups, self._claims, covered)
+
+    def find_repetition(self, finished: SeedResult, *, is_next: bool) -> Callable[[int], Any] | None:
+        if finished.lost:
+            return None
+        pairs = zip(self._campaigns, finished.result[0], strict=True)
+        if any(campaign.needs_long_wait(result, is_next=is_next) for campaign, result in pairs):
+            return self._prepare_work(confirms_overdue=True)
+        return None
 
     def is_wanted(self) -> bool:
         # A finished results file has every seed.

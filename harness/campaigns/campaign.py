@@ -21,6 +21,7 @@ from .distinct import DistinctFailure, DistinctFailures
 from .executors import Job
 from .failures import FailingRun
 from .guided_search import UNGUIDED_RUNS, GuidedSearch
+from .late_work import LATE
 from .notes import NoteWait
 from .originals import OriginalsRequest
 from .policy import ROUND_MAX, ROUND_MIN, Policy, Quota
@@ -125,6 +126,8 @@ class Campaign(CampaignState):
         self.failure_store: Store | None = None
         self._submitted = 0
         self._killed = 0
+        self._has_late_work = False
+        self._refuted_kinds: set[tuple[str, str]] = set()  # with their claims; of seeds alone, also if they are known
         self._uncounted: list[UncountedRun] = []
 
     @property
@@ -194,18 +197,30 @@ class Campaign(CampaignState):
         self._submitted += len(seeds)
         if self.group.is_guided and self.group.kinds:
             self.group = replace(self.group, varied=self.search.choose_variations(seeds))
-        return Job(self.group.name, partial(self.prepare_group().result, self.open_claims), seeds)
+        group = self.prepare_group(confirms_overdue=False)
+        return Job(group.name, partial(group.result, self.open_claims), seeds)
 
-    def prepare_group(self) -> RunGroup:
+    def needs_long_wait(self, result: RunResult, *, is_next: bool) -> bool:
+        """Return whether a seed must be repeated with the long wait, before its result can be taken.
+
+        Unless it `is_next`, a seed before it may yet confirm its failure, so False is not final.
+        """
+        overdue = {(claim, summary.kind) for claim, summary in _list_verdicts(result) if summary.is_overdue}
+        if self._has_late_work:
+            return bool(overdue)
+        return is_next and not overdue <= self._refuted_kinds
+
+    def prepare_group(self, *, confirms_overdue: bool = True) -> RunGroup:
         """Return the group for the next job, which asks for the originals of the failures that have not been found."""
+        group = replace(self.group, confirms_overdue=confirms_overdue)
         if self.failure_store is None:
-            return self.group
+            return group
         if self.distinct is not None:
             request = OriginalsRequest(self.failure_store, found_ids=tuple(self.distinct.by_id))
         else:
             kinds = tuple((each.claim, each.kind) for each in self.totals.refutations)
             request = OriginalsRequest(self.failure_store, found_kinds=kinds)
-        return replace(self.group, originals=request)
+        return replace(group, originals=request)
 
     def _choose_round_size(self, share: int) -> int:
         # Guided plans depend on where the rounds begin, so the clock must not choose their size.
@@ -262,6 +277,11 @@ class Campaign(CampaignState):
             return []
         assert run.seed == self.seeds[self.totals.taken], "results must be taken in seed order"
         self.totals.count_run(result)
+        for claim, summary in _list_verdicts(result):
+            if any(each.code == LATE for each in summary.entries):
+                self._has_late_work = True
+            if summary.word == "refuted":
+                self._refuted_kinds.add((claim, summary.kind))
         self._submitted = max(self._submitted, self.totals.taken)
         found = self._count(run, result, lost)
         for plan, rounds_result in result.rounds:
@@ -418,3 +438,10 @@ class Campaign(CampaignState):
                 if failing.is_minimal or expect.digest == run.result.digest:
                     failing.name = run.id.name
         return failing
+
+
+def _list_verdicts(result: RunResult) -> Iterator[tuple[str, VerdictSummary]]:
+    """Yield each claim and its verdict, for the run of a seed and its runs of rounds."""
+    yield from result.judged.items()
+    for _, rounds_result in result.rounds:
+        yield from rounds_result.judged.items()

@@ -7,6 +7,9 @@ Some failures show only at the recovery deadline, such as a write that is lost f
 of a run. Their candidates keep the short ending of the drawn plan, and are checked as if the deadline had passed by
 then. Such a failure is *provisional*, because a replica may only be late. It is never reported. The smallest one is
 extended to the real deadline, and if it passes then, the search goes on from the last one that does not.
+
+An overdue `eventually` (see `late_work`) is provisional too. Its long wait costs far more, so only the result of the
+search is confirmed, and if that was merely late, the search ends with the last failure that was not.
 """
 
 from __future__ import annotations
@@ -26,6 +29,7 @@ from ..shrinking.services import SERVICE_STRATEGIES, THOROUGH_SERVICE_STRATEGIES
 from ..shrinking.shrink import ShrinkResult, ShrinkSearch
 from ..simulator.run import Run
 from .determinism import check_replay
+from .late_work import LONG_WAIT, is_overdue, with_long_wait, without_long_wait
 from .reproduction import Reproduction, ShrinkStep
 from .source import describe_executables
 
@@ -65,8 +69,14 @@ class ServiceReproduction(Reproduction):
         if start is not None and self.is_expected(start):
             yield ShrinkStep(ShrinkResult(plan, run, 1), 0, is_final=True, is_complete=True)
             return
-        if start is None and (provisional := self._provisional.judge_extended(run)):
-            yield from self._shrink_provisionally(provisional, run)
+        if LONG_WAIT in plan.settings:
+            plan = without_long_wait(plan)
+            run = self.group.run(plan)
+            start = self.judge(run)
+        if start is None and (overdue := self._unconfirmed.judge(run)):
+            yield from self._shrink_provisionally(overdue, run, needs_long_wait=True)
+        elif start is None and (provisional := self._provisional.judge_extended(run)):
+            yield from self._shrink_provisionally(provisional, run, needs_long_wait=False)
         else:
             yield from self._shrink_exactly(start or self.require_failure(run), plan)
 
@@ -75,7 +85,10 @@ class ServiceReproduction(Reproduction):
         earlier = step.result.run
         needs_trace = is_last and not step.is_traced
         run = self.group.run(plan, trace="full") if needs_trace else replace(earlier, plan=plan)
-        if step.is_final or run.digest != earlier.digest:
+        if step.is_final and LONG_WAIT in plan.settings and run.digest == earlier.digest:
+            short = self.group.run(without_long_wait(plan), trace="full")  # the wait is not worth another check
+            check_replay(short, self.group.origin, short.digest)
+        elif step.is_final or run.digest != earlier.digest:
             check_replay(run, self.group.origin, earlier.digest)
         return run
 
@@ -91,9 +104,11 @@ class ServiceReproduction(Reproduction):
         result = ShrinkResult(smallest.plan, smallest.run, search.replays)
         yield ShrinkStep(result, found_after, is_final=True, is_complete=search.is_complete)
 
-    def _shrink_provisionally(self, start: Failure, first_run: Run) -> Iterator[ShrinkStep]:
-        search, provisional = self._provisional.begin_search(start, first_run.plan)
-        real = replace(provisional, prop=self.prop, failure_id=self.found.failure if self.found else "")
+    def _shrink_provisionally(self, start: Failure, first_run: Run, *, needs_long_wait: bool) -> Iterator[ShrinkStep]:
+        predicate = self._unconfirmed if needs_long_wait else self._provisional
+        search, provisional = predicate.begin_search(start, first_run.plan)
+        failure_id = self.found.failure if self.found else ""
+        real = replace(provisional, group=self.group, prop=self.prop, failure_id=failure_id)
         accepted = [search.failure]
 
         @cache
@@ -105,7 +120,7 @@ class ServiceReproduction(Reproduction):
             if failure is accepted[-1]:
                 continue
             accepted.append(failure)
-            if search.replays >= confirmed_after + CONFIRMATION_REPLAYS:
+            if not needs_long_wait and search.replays >= confirmed_after + CONFIRMATION_REPLAYS:
                 confirmed_after = search.replays
                 if (confirmed := confirm(len(accepted) - 1)) is None:
                     break
@@ -118,16 +133,26 @@ class ServiceReproduction(Reproduction):
         first_passing = bisect_left(range(last), True, key=lambda index: confirm(index) is None)
         confirmed = confirm(first_passing - 1) if first_passing else None
         real_start = confirmed.failure if confirmed else self.require_failure(first_run)
-        yield from self._shrink_exactly(real_start, first_run.plan, search.replays)
+        if needs_long_wait and self.limits_work:
+            last_lost = confirmed or _Confirmed(real_start, is_traced=False)
+            yield last_lost.as_step(search.replays)._replace(is_final=True)
+        else:
+            yield from self._shrink_exactly(real_start, first_run.plan, search.replays)
 
     def _search_steps(self, search: ShrinkSearch) -> Iterator[Failure]:
         return search.steps(SERVICE_STRATEGIES if self.limits_work else THOROUGH_SERVICE_STRATEGIES)
 
     @property
+    def _unconfirmed(self) -> ServiceReproduction:
+        """The predicate that accepts an overdue run."""
+        return replace(self, group=replace(self.group, confirms_overdue=False))
+
+    @property
     def _provisional(self) -> ServiceReproduction:
         """The predicate for provisional failures."""
         checker = self.prop.checker
-        return replace(self, prop=replace(self.prop, checker=lambda evidence: checker(with_early_deadline(evidence))))
+        prop = replace(self.prop, checker=lambda evidence: checker(with_early_deadline(evidence)))
+        return replace(self._unconfirmed, prop=prop)
 
     def confirm(self, run: Run) -> _Confirmed | None:
         """Extend a run to the real deadline. The extension has a full trace, so that it can be saved as it is."""
@@ -135,6 +160,8 @@ class ServiceReproduction(Reproduction):
         traced = []
         if isinstance(verdict, Undecided) and verdict.until_ns:
             traced.append(self.group.run(extend_for(run.plan, verdict, is_service=True), trace="full"))
+        elif is_overdue(verdict):
+            traced.append(self.group.run(with_long_wait(run.plan), trace="full"))
         decided, _ = self.group.decide(self.prop, run, list(traced))
         failure = self.judge(decided)
         if failure is None:

@@ -1,7 +1,8 @@
 """The machine that calls a service's `always` and `eventually`, once the clients have finished.
 
 It is new, so no fault has broken its connections, and its queries are not part of the history. Each function is called
-again until it holds or the deadline has passed, except that a failed `always` is final.
+again until it holds or the deadline has passed, except that a failed `always` is final. With the long wait of
+`campaigns.late_work`, the calls go on after the deadline.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from ...histories.trace import PROPERTY, Note
 from ...histories.values import thaw
 from ...impl.node import MS, SECOND, Context
 from ...specs.objects.cell import present
+from ..campaigns.late_work import LATE, LONG_WAIT, LONG_WAIT_NS
 from ..simulator.node_errors import ReportedError
 from .channel import Entry
 from .deadline import QUIET_SCALES, compute_recovery
@@ -33,6 +35,12 @@ TIMEOUT: Final = "property-timeout"
 
 WAIT_FACTOR_MAX: Final = 5
 """The wait for `eventually` begins again whenever its message changes, up to so many times its length."""
+
+LONG_WAIT_EVENTS_MAX: Final = 150_000
+"""The long wait of a busy service ends early, after about so many events. Otherwise its run would be cut off or killed."""
+
+LONG_PAUSE_DIVISOR: Final = 8
+"""In the long wait, a pause between calls lasts this fraction of the time since the deadline, so there are few calls."""
 
 MATCHED: Final = "matched"
 """A diagnostic. The facts are a pattern that a function searched for, without its numbers, and whether it was found."""
@@ -83,7 +91,10 @@ class Observer(ServiceNode):
         self._sent_lines = 0
         self._stray_error: tuple[str, str, str] | None = None
         self._last_message: str | None = None
+        self._is_late = False
         self._scale_ns = self._bound_ns = self._deadline_ns = self._latest_deadline_ns = 0
+        self._long_deadline_ns = 0
+        self._events_at_deadline = 0
         self.effects.update(
             raised=self._on_stray_error,
             property_held=self._on_held,
@@ -113,6 +124,8 @@ class Observer(ServiceNode):
         idle_ns = max([phases.heal_ns, *(each.completed_ns or 0 for each in self._operations)])
         self._deadline_ns = idle_ns + self._bound_ns
         self._latest_deadline_ns = idle_ns + WAIT_FACTOR_MAX * self._bound_ns
+        if kernel.settings.get(LONG_WAIT):
+            self._long_deadline_ns = idle_ns + LONG_WAIT_NS
         self.out.set_timer(CALL, max(0, idle_ns + self._scale_ns - kernel.now))
 
     def on_timer(self, name: str, out: Any, /) -> None:
@@ -158,6 +171,8 @@ class Observer(ServiceNode):
 
     def _on_held(self) -> None:
         if self._stray_error is None:
+            if self._is_late:
+                self.diagnose(LATE, self._function.name)
             self._conclude("holds")
             return
         kind, message, location = self._stray_error
@@ -187,11 +202,21 @@ class Observer(ServiceNode):
 
     def _call_again(self) -> bool:
         """Schedule another call of the function, or return False if the deadline has passed."""
-        left_ns = self._deadline_ns - self.out.kernel.now
+        kernel = self.out.kernel
+        left_ns = self._deadline_ns - kernel.now
+        usual_pause_ns = self._scale_ns
+        if left_ns <= 0:
+            self._is_late = True
+            event_count = len(kernel.order) // 2
+            self._events_at_deadline = self._events_at_deadline or event_count
+            if event_count - self._events_at_deadline > LONG_WAIT_EVENTS_MAX:
+                return False
+            usual_pause_ns = max(usual_pause_ns, -left_ns // LONG_PAUSE_DIVISOR)
+            left_ns = self._long_deadline_ns - kernel.now
         if left_ns <= 0:
             return False
         # With equal pauses, every call could meet the same phase of some periodic work.
-        pause_ns = self._scale_ns // 2 + self.context.rng.below(self._scale_ns)
+        pause_ns = usual_pause_ns // 2 + self.context.rng.below(usual_pause_ns)
         self.out.cancel_timer(TIMEOUT)
         self.out.set_timer(CALL, min(pause_ns, left_ns))
         return True
@@ -205,6 +230,7 @@ class Observer(ServiceNode):
     ) -> None:
         _, function = self._remaining.popleft()
         self._last_message = None
+        self._is_late = False
         result = PropertyResult(location, function.option, function.name, outcome, message, cited)
         self.out.kernel.note(self.name, PROPERTY, tuple(result))
         self.out.cancel_timer(TIMEOUT)

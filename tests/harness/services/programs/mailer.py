@@ -1,7 +1,8 @@
 """A server that accepts a letter and posts it a little later, and properties of it.
 
 `python mailer.py PORT` keeps the letters in memory, and with `spool` in files. With `twice` it posts each again after a
-restart. `python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
+restart. With `late` it posts them 45 s after a restart, and with `mixed` it then drops all but one.
+`python mailer.py PORT tick` only prints ticks, and with `once` it stops that after its first restart.
 """
 
 # ruff: noqa: ASYNC240, BLE001, T201
@@ -24,8 +25,8 @@ VALUES = {}
 FIRST_CALLS = {}
 
 
-async def post(number):
-    await asyncio.sleep(0.3)
+async def post(number, delay=0.3):
+    await asyncio.sleep(delay)
     print("posted", number)
     if "twice" not in sys.argv:
         Path(f"{number}.letter").unlink(missing_ok=True)
@@ -46,7 +47,11 @@ async def serve(reader, writer):
 
 
 async def main():
-    TASKS.update(asyncio.create_task(post(each.stem)) for each in sorted(Path().glob("*.letter")))
+    letters = sorted(Path().glob("*.letter"))
+    if "mixed" in sys.argv:
+        letters = letters[:1]
+    delay = 45 if "late" in sys.argv else 0.3
+    TASKS.update(asyncio.create_task(post(each.stem, delay)) for each in letters)
     await (await asyncio.start_server(serve, "0.0.0.0", int(sys.argv[1]))).serve_forever()
 
 
@@ -315,6 +320,9 @@ def describe(arguments="spool", client=ask, **options):
 
 
 VOLATILE = describe("", eventually=is_posted)
+LATE = describe("spool late", eventually=is_posted)
+LATE_OR_LOST = describe("spool late mixed", eventually=is_posted)
+LATER_THAN_STATED = describe("spool late", eventually=is_posted, settings={"recovery_bound_ns": 20 * 10**9})
 EXECUTABLE = describe(as_executable=True, eventually=is_posted)
 TWICE = describe("spool twice", eventually=is_posted, always=is_posted_once)
 SPOOLED = describe(eventually=[is_posted, has_empty_spool], always=[is_posted_once, has_numbered_calls])

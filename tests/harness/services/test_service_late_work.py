@@ -1,0 +1,106 @@
+"""`eventually` refutes work that is lost, but not work that is only late."""
+
+import json
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from upheld.harness.campaigns.late_work import LONG_WAIT, without_long_wait
+from upheld.harness.campaigns.run_group import RunGroup
+from upheld.harness.plan import Expectation, read_plan, write_plan
+from upheld.harness.services import observer
+
+pytestmark = pytest.mark.linux("runs simulated services")
+
+FILE = Path(__file__).resolve().parent / "programs" / "mailer.py"
+LATE_LINE = "late work: is_posted held only after its deadline was extended to 600 s"
+
+
+@pytest.fixture
+def run(upheld):
+    return lambda name, *options: upheld("run", f"{FILE}:{name}", "--executor", "inline", *options)
+
+
+@pytest.fixture
+def long_runs(monkeypatch):
+    """The runs with the long wait that this process makes."""
+    runs, run_once = [], RunGroup._run_once
+
+    def record(group, plan, **options):
+        run = run_once(group, plan, **options)
+        if LONG_WAIT in plan.settings:
+            runs.append(run)
+        return run
+
+    monkeypatch.setattr(RunGroup, "_run_once", record)
+    return runs
+
+
+def words(text):
+    return " ".join(text.split())
+
+
+@pytest.mark.slow
+def test_late_work_is_upheld_as_soon_as_it_is_done(run, long_runs):
+    result = run("LATE", "--runs", "2")
+    assert (result.status, LATE_LINE in words(result.out)) == (0, True)
+    assert long_runs
+    assert all(each.ended_ns < 100 * 10**9 for each in long_runs)
+
+
+def test_lost_work_is_confirmed_once(run, long_runs):
+    result = run("VOLATILE", "--runs", "4", "--keep-going", "--no-shrink", "--json")
+    [claim] = json.loads(result.out)["claims"]
+    assert (claim["verdict"], len(long_runs)) == ("refuted", 1)
+
+
+def test_a_stated_deadline_is_not_extended(run, long_runs):
+    result = run("LATER_THAN_STATED", "--runs", "2", "--keep-going", "--no-shrink")
+    assert (result.status, long_runs) == (1, [])
+
+
+@pytest.mark.slow
+def test_shrinking_confirms_only_its_result(run, upheld, long_runs):
+    assert "after a wait of 60" in words(run("VOLATILE", "--runs", "3").out)
+    assert len(long_runs) == 2
+    replayed = upheld("replay", "latest")
+    assert (replayed.status, "after a wait of 60" in words(replayed.out)) == (1, True)
+
+
+@pytest.mark.slow
+def test_a_loss_is_not_shrunk_to_late_work(run, upheld):
+    [failure] = json.loads(run("LATE_OR_LOST", "--runs", "10", "--json").out)["claims"][0]["failures"]
+    plan = read_plan(Path(failure["plan"]))
+    assert len(plan.operations) >= 2
+    assert upheld("replay", "latest").status == 1
+
+    by_hand = replace(without_long_wait(plan), expect=Expectation())
+    Path(failure["plan"]).write_bytes(write_plan(by_hand))
+    replayed = upheld("replay", failure["plan"])
+    assert (replayed.status, "after a wait of 60" in words(replayed.out)) == (1, True)
+
+
+@pytest.mark.slow
+def test_a_busy_service_is_not_waited_for_as_long(run, long_runs, monkeypatch):
+    monkeypatch.setattr(observer, "LONG_WAIT_EVENTS_MAX", 10)
+    assert run("VOLATILE", "--runs", "2", "--keep-going", "--no-shrink").status == 1
+    assert long_runs[0].ended_ns < 100 * 10**9
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["VOLATILE", "LATE_OR_LOST"])
+def test_results_depend_neither_on_workers_nor_on_a_resume(upheld, name):
+    def results(file, *options):
+        upheld("run", f"{FILE}:{name}", "--runs", "8", "--keep-going", "--no-shrink", "--results", file, *options)
+        return Path(file).read_text().splitlines(keepends=True)
+
+    whole = results("whole.jsonl", "--executor", "inline")
+    assert len(whole) > 8
+    Path("resumed.jsonl").write_text("".join(whole[:3]))
+    assert results("resumed.jsonl", "--jobs", "2") == whole
+
+
+@pytest.mark.slow
+def test_from_pytest(check_service):
+    check_service(f"{FILE}:LATE", runs=2)
