@@ -79,7 +79,7 @@ SETTINGS: Final = {"accounts": INITIAL_BALANCES, **LOG_SETTINGS, "recovery_ns": 
 
 WORKLOADS: Final = {"transfers": Usage(transfers, {"transfer": 2, "read": 2})}
 
-_variant: Final = partial(Variant, workloads=WORKLOADS, settings=SETTINGS, runs=40)
+_variant: Final = partial(Variant, workloads=WORKLOADS, settings=SETTINGS, runs=40, keeps_sessions=True)
 SYSTEM: Final = System(
     name="bank",
     variants={

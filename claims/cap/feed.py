@@ -109,7 +109,7 @@ SETTINGS: Final = {
 PORT_SETTINGS: Final = {**SETTINGS, "client_timeout_ns": SECOND}
 """The ports ping the nodes in turn, so a request must outlast six failed health checks in the largest cluster."""
 
-_variant: Final = partial(Variant, workloads=WORKLOADS, runs=40, settings=SETTINGS)
+_variant: Final = partial(Variant, workloads=WORKLOADS, runs=40, settings=SETTINGS, keeps_sessions=True)
 _port: Final = partial(_variant, settings=PORT_SETTINGS, front="both")
 SYSTEM: Final = System(
     name="feed",

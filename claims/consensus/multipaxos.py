@@ -60,6 +60,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=MultiPaxos,
             client=StoreClient,
+            keeps_sessions=True,
             workloads={"key-value": WORKLOAD},
             mutants=MUTANTS,
             settings=REFERENCE.settings,

@@ -49,6 +49,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=Paxos,
             client=PaxosClient,
+            keeps_sessions=True,
             workloads={"decree": Proposals(may_crash_all=True), "duel": Usage(plan_duel)},
             mutants=MUTANTS,
             settings=SETTINGS,

@@ -54,6 +54,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=REFERENCE.nodes,
             client=StoreClient,
+            keeps_sessions=True,
             workloads={
                 "key-value": RaftWorkload(actions=ACTIONS, budget=BUDGET, is_reference=True),
                 "partial-partitions": PartialPartitions(),
@@ -68,6 +69,7 @@ SYSTEM: Final = System(
         "as-written": Variant(
             nodes=DistributedKVStore,
             client=CallingClient,
+            keeps_sessions=True,
             workloads={
                 "key-value": GetsAndPuts(after_heal=3),
                 "partial-partitions": PartialPartitions(),

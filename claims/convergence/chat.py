@@ -72,6 +72,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=ChatNode,
             client=ChatClient,
+            keeps_sessions=True,
             workloads={"conversation": Conversation(post="send", reply="reply")},
             mutants=MUTANTS,
             settings=SETTINGS,
@@ -84,6 +85,7 @@ SYSTEM: Final = System(
         "as-written": Variant(
             nodes=ChatNodeAsWritten,
             client=ChatClient,
+            keeps_sessions=True,
             workloads=WORKLOADS,
             settings={**SETTINGS, "retry_ns": 0},
         ),

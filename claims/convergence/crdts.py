@@ -112,6 +112,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=Replica,
             client=ObjectClient,
+            keeps_sessions=True,
             workloads={"rounds": Usage(plan_rounds, dict.fromkeys(UPDATES[:4], 0))},
             mutants=MUTANTS,
             settings={

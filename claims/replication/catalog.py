@@ -57,7 +57,7 @@ SETTINGS: Final = {
 }
 """Default settings. The recovery phase is longer than every liveness bound."""
 
-_variant: Final = partial(Variant, settings=SETTINGS, runs=40)
+_variant: Final = partial(Variant, settings=SETTINGS, runs=40, keeps_sessions=True)
 SYSTEM: Final = System(
     name="catalog",
     variants={

@@ -99,7 +99,9 @@ class Edits:
 
 WORKLOADS: Final = {"edits": Edits(), "one-field": Edits(users=("ann",), fields=("city",), rounds_max=20)}
 
-_variant: Final = partial(Variant, workloads=WORKLOADS, settings=SETTINGS, ranges=RANGES, runs=40, drops_late=True)
+_variant: Final = partial(
+    Variant, workloads=WORKLOADS, settings=SETTINGS, ranges=RANGES, runs=40, drops_late=True, keeps_sessions=True
+)
 SYSTEM: Final = System(
     name="profiles",
     variants={

@@ -29,7 +29,7 @@ REFERENCE: Final = Implementation(
 _SUITE_SYSTEM, _ = build("quorum", replace(REFERENCE, features=(), mutants=(SmallWriteQuorum, NoWriteBack, NeverSyncs)))
 SYSTEM: Final = replace(
     _SUITE_SYSTEM,
-    variants={"reference": replace(_SUITE_SYSTEM.variant("reference"), runs=20)},
+    variants={"reference": replace(_SUITE_SYSTEM.variant("reference"), runs=20, keeps_sessions=True)},
     experiment=Experiment(write=Invocation("put", "x", 1), read=Invocation("get", "x"), model=KeyValue()),
 )
 

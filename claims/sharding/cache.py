@@ -101,7 +101,7 @@ RANGES: Final = {
     "ttl_ns": lambda rng: rng.choice((5 * SECOND, SECOND, 200 * MS)),
 }
 
-_variant: Final = partial(Variant, settings=SETTINGS, ranges=RANGES, runs=40)
+_variant: Final = partial(Variant, settings=SETTINGS, ranges=RANGES, runs=40, keeps_sessions=True)
 SYSTEM: Final = System(
     name="cache",
     variants={

@@ -57,6 +57,7 @@ SYSTEM: Final = System(
             runs=40,
             nodes=DirectoryNode,
             client=DirectoryClient,
+            keeps_sessions=True,
             workloads={"travellers": Travellers()},
             mutants=MUTANTS,
             short_recovery_ns=500 * MS,

@@ -106,7 +106,7 @@ SETTINGS: Final = {
 }
 """Default settings. The client timeout exceeds the longest round trip, so a timeout means that no response was sent."""
 
-_variant: Final = partial(Variant, runs=40, settings=SETTINGS)
+_variant: Final = partial(Variant, runs=40, settings=SETTINGS, keeps_sessions=True)
 SYSTEM: Final = System(
     name="orders",
     variants={

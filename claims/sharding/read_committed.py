@@ -24,6 +24,7 @@ SYSTEM: Final = replace(
         "reference": Variant(
             nodes=ReadCommittedNode,
             client=BufferingClient,
+            keeps_sessions=True,
             workloads=WORKLOADS,
             mutants=READ_COMMITTED_MUTANTS,
             settings=transactions.SETTINGS,

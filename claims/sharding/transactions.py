@@ -72,6 +72,7 @@ SYSTEM: Final = System(
         "reference": Variant(
             nodes=TransactionNode,
             client=TransactionClient,
+            keeps_sessions=True,
             workloads={"transactions": Usage(plan_transactions, {"txn": 2}), **WORKLOADS},
             mutants=MUTANTS,
             settings=SETTINGS,

@@ -33,6 +33,7 @@ def build_system(plan: Plan, *, prefers_cooperative: bool) -> tuple[System, Prog
     variant = Variant(
         nodes=host.node,
         client=client,
+        keeps_sessions=True,
         workloads={},
         services=SERVICES,
         host=host,

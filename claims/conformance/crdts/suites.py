@@ -59,6 +59,7 @@ def build(kind: Kind, name: str, adapter: type[CrdtAdapter]) -> tuple[System, Se
     variant = Variant(
         nodes=nodes,
         client=Driver,
+        keeps_sessions=True,
         workloads={"rounds": Rounds(profile)},
         mutants=mutants,
         settings={**SETTINGS, "transport": profile.transports[0]},
