@@ -44,12 +44,12 @@ def test_the_run_ends_when_all_have_ended_what_they_had_to_do_after_the_final_ph
     assert run_plan(plan_of(operations=adding(1)), COUNTERS).ended_ns == 800 * MS
 
 
-def test_a_timeout_is_info_and_the_next_client_of_the_session_has_another_process_and_address() -> None:
+def test_a_timeout_is_info_and_the_next_client_has_another_process_session_and_address() -> None:
     plan = plan_of(Fault(fault="crash", at_ns=0, nodes=("n1",)), operations=[*adding(1), *adding(2, node="n2")])
     run = run_plan(plan, COUNTERS)
     first, second = run.evidence.history.operations
     assert (first.outcome, first.error, first.completed_ns) == (Kind.INFO, "timeout", 200 * MS)
-    assert (first.process, second.process, first.session, second.session) == (0, 1, 0, 0)
+    assert (first.process, second.process, first.session, second.session) == (0, 1, 0, "0.2")
     assert second.result == 2
     assert [note.fact("client") for note in run.evidence.trace.of_kind("applied")] == ["c0.2"]
 

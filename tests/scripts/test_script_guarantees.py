@@ -125,13 +125,13 @@ def test_an_undecided_model_names_claims_and_no_option() -> None:
     assert "--actions" not in message
 
 
-@pytest.mark.parametrize(("store", "expected"), [(KEEPING, "refuted"), (WITH_OWN_CLIENT, "undecided")])
-def test_a_timeout_ends_the_session_of_the_users_own_client(store, expected) -> None:
+@pytest.mark.parametrize("store", [KEEPING, WITH_OWN_CLIENT])
+def test_a_timeout_ends_the_session_of_a_client_in_a_suite(store) -> None:
     cluster = SimulatedCluster(store, suite="available-store")
     cluster.partition("n1")
     cluster.call("put", "x", 1, at="n1", client="ann")
     cluster.crash("n1")
     assert cluster.start("get", "x", client="ann").wait().outcome == "info"
     assert cluster.call("get", "x", at="n2", client="ann") is None
-    assert cluster.check("read-your-writes").verdict == expected
-    assert "assume that a client stays with one node" in str(cluster.check())
+    assert cluster.check("read-your-writes").verdict == "undecided"
+    assert not any(isinstance(each, Refuted) for each in cluster.check().verdicts.values())
