@@ -12,7 +12,6 @@ from ..checkers.verdict import Checker, OnHistory, RunChecker, Shared, WithoutAc
 from ..specs.model import model_name
 from ..specs.objects.registry import MODELS, model_named
 from .conformance.services import WithCoverage
-from .conformance.transactions.claims import Isolated
 from .conformance.transactions.replies import WithReplyCheck
 from .services.checker import ServiceChecker
 
@@ -21,8 +20,6 @@ def find_check_options(checker: RunChecker, actions: Collection[str]) -> list[st
     """Return the options that make the same check on histories with these actions, or None if none are known to."""
     if isinstance(checker, Shared | WithReplyCheck | WithCoverage):
         return find_check_options(checker.checker, actions)
-    if isinstance(checker, Isolated):
-        return None if checker.splits_sessions else ["--consistency", checker.level]
     if isinstance(checker, ServiceChecker):
         return _find_service_options(checker)
     if isinstance(checker, OnHistory) or (isinstance(checker, WithoutAction) and checker.action not in actions):

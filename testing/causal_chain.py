@@ -26,7 +26,6 @@ from ..checkers.broadcast.reads import CausalReads
 from ..checkers.verdict import OnHistory
 from ..claims.claim import Claim, Trials
 from ..claims.conformance.available.guarantees import Keeps
-from ..claims.conformance.transactions.claims import Isolated
 from ..claims.registry import Registry
 from ..claims.scripts.actions import sample_operations, stage_of
 from ..claims.scripts.caching import memoize
@@ -89,8 +88,6 @@ def _models_of(claim: Claim) -> Iterable[str]:
             return question.ids
         case Keeps(names=guarantees):
             return [f"session.{each}" for each in guarantees]
-        case Isolated(level=level):
-            return [level]
         case OnHistory(checker=Consistent(model=model)):
             return [model]
         case OnHistory(checker=CausalReads()):

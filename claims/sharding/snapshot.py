@@ -15,7 +15,7 @@ from ...impl.sharding.transactions.isolation_mutants import SNAPSHOT_MUTANTS
 from ...impl.sharding.transactions.snapshot import SnapshotClient, SnapshotNode
 from ...specs.maps.two_phase import MAP as TWO_PHASE
 from ..claim import Claim, Trials
-from ..conformance.transactions.claims import Isolated, isolation_claims
+from ..conformance.transactions.claims import isolation_claims
 from ..parameters import USUAL_FAULTS
 from . import transactions
 from .checkers.anomalies import NO_STALE_SNAPSHOT, NO_WRITE_SKEW
@@ -84,7 +84,7 @@ CLAIMS: Final = (
         id="txn.si.no_long_fork",
         statement="No long fork (prefix consistency): every transaction sees a prefix of one order of the commits.",
         source="Biswas and Enea, 'On the Complexity of Checking Transactional Consistency', PC",
-        by=trials(Isolated("isolation.prefix")),
+        by=trials(on_history(Consistent("isolation.prefix"))),
         must_kill=("reads-past-locks",),
     ),
     commits_uncontended("txn.si", SYSTEM.name),

@@ -7,6 +7,7 @@ from typing import Any
 
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Event, Kind
+from ...histories.session_names import name_session
 from ...histories.values import Value, freeze, identity, to_json
 from ...impl.node import Effect, Invocation
 from ..plan import Plan
@@ -124,7 +125,8 @@ class ClientActor(Actor):
     def _record(self, kind: Kind, **fields: Any) -> None:
         if self._pending is not None:
             clients = max(each.client for each in self._plan.operations) + 1
-            fields |= {"action": self._pending.action, "key": self._pending.key, "session": self._number}
+            session = name_session(self._number, 1 if self._variant.keeps_sessions else self._incarnations)
+            fields |= {"action": self._pending.action, "key": self._pending.key, "session": session}
             self._reaction.observations.append(
                 Event(process=self._number + (self._incarnations - 1) * clients, kind=kind, **fields)
             )

@@ -11,7 +11,6 @@ import pytest
 from upheld import Consistent, KeyValue, Linearizable, Register, on_history, read_history
 from upheld.checkers.verdict import Shared, WithoutAction, all_of
 from upheld.claims.check_options import find_check_options
-from upheld.claims.conformance.transactions.claims import Isolated
 from upheld.harness.campaigns import schedule
 from upheld.platforms import shell
 from upheld.specs.objects.registry import MODELS
@@ -240,7 +239,6 @@ def test_generate_points_here_if_its_file_is_named_after_a_system(upheld):
         pytest.param(on_history(Linearizable(Register(7))), None, id="initial value"),
         pytest.param(on_history(Linearizable(Register(), outside="start")), None, id="option"),
         pytest.param(on_history(Linearizable(type("Mine", (Register,), {})())), None, id="subclass"),
-        pytest.param(Isolated("isolation.prefix"), None, id="sessions end at timeouts"),
         pytest.param(all_of(on_history(Linearizable(Register())), print), None, id="further check"),
         pytest.param(WithoutAction(Linearizable(KeyValue()), "get"), None, id="part of the history"),
         pytest.param(WithoutAction(Linearizable(KeyValue()), "scan"), ["--model", "kv"], id="nothing left out"),
