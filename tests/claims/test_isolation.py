@@ -76,11 +76,11 @@ def test_commitment_is_atomic_at_the_weaker_levels(system: str, runs: int) -> No
 
 
 @pytest.mark.parametrize("claim", ["txn.si.isolation", "txn.si.no_long_fork"])
-@pytest.mark.parametrize(("reader", "expected"), [(0, "refuted"), (1, "upheld")])
-def test_a_session_ends_when_its_client_is_replaced(claim: str, reader: int, expected: str) -> None:
+@pytest.mark.parametrize(("reader", "expected"), [(0, "refuted"), ("0.2", "upheld")])
+def test_a_session_ends_when_its_client_is_replaced(claim: str, reader: int | str, expected: str) -> None:
     builder = HistoryBuilder()
-    for process, step in ((0, ("w", 1, 5)), (reader, ("r", 1, None))):
-        builder.add(process, Kind.INVOKE, "txn", value=(step,), session=0)
-        builder.add(process, Kind.OK, "txn", value=(step,), session=0)
+    for process, session, step in ((0, 0, ("w", 1, 5)), (1, reader, ("r", 1, None))):
+        builder.add(process, Kind.INVOKE, "txn", value=(step,), session=session)
+        builder.add(process, Kind.OK, "txn", value=(step,), session=session)
     checker = REGISTRY.claim(claim).by.checker
     assert verdict_name(checker(Evidence(builder.build()))) == expected

@@ -8,10 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from upheld import MalformedHistory, parse
+from upheld import Consistent, MalformedHistory, on_history, parse
 from upheld.claims.conformance.catalog import all_suites
 from upheld.claims.conformance.crdts.kinds import KINDS
-from upheld.claims.conformance.transactions.claims import Isolated
 from upheld.claims.conformance.transactions.replies import WithReplyCheck
 from upheld.harness.programs.bridge.pool import forget_programs
 from upheld.histories.evidence import Evidence
@@ -96,7 +95,7 @@ def evidence_with(result: str) -> Evidence:
 
 @pytest.mark.parametrize("result", ["7", "null", '[["r",0]]', '[["append",0,1],["r",0,1]]'])
 def test_a_malformed_transaction_from_any_client_is_refuted(result: str) -> None:
-    verdict = WithReplyCheck(Isolated("isolation.serializable"))(evidence_with(result))
+    verdict = WithReplyCheck(on_history(Consistent("isolation.serializable")))(evidence_with(result))
     assert verdict.anomaly.kind == "malformed-reply"
 
 

@@ -19,7 +19,6 @@ from ...cited_operations import asked_node
 from ...claim import Trials
 from ...sessions import why_sessions_too_short
 from ..implementation import Implementation
-from ..sessions import with_sessions_ending_at_timeouts
 from ..stores.operations import successful
 from ..suite import SuiteClaim, needs_feature
 
@@ -45,23 +44,23 @@ class Keeps:
         """Return the verdict on the history of a run."""
         own_writes, reads, writes, follows = (name in self.names for name in GUARANTEES)
         wanted = Guarantees(own_writes, reads, writes, writes, follows, follows)
-        history = with_sessions_ending_at_timeouts(evidence.history)
+        history = evidence.history
         verdict = require_evidence(decide_guarantees(history, wanted), history)
         # A saved plan may move a client: it was written by hand, or shrunk by an earlier release.
         if isinstance(verdict, Refuted) and (move := _find_cited_move(verdict, history)):
             reason = f"the guarantees assume that a client stays with one node, but {move}"
             return Undecided(reason, is_vacuous=True, checker=verdict.checker)
-        if is_vacuous(verdict) and (reason := why_sessions_too_short(evidence.history, self.names, checked=history)):
+        if is_vacuous(verdict) and (reason := why_sessions_too_short(history, self.names)):
             return Undecided(reason, is_vacuous=True, **finding_fields(verdict))
         return verdict
 
 
 def _find_cited_move(verdict: Refuted, history: History) -> str:
-    """Describe a process that contacts two nodes in the counterexample, or return ""."""
+    """Describe a session that contacts two nodes in the counterexample, or return ""."""
     homes: dict[object, str | None] = {}
     for operation in verdict.anomaly.operations:
         node = asked_node(operation, history)
-        home = homes.setdefault(operation.process, node)
+        home = homes.setdefault(operation.session, node)
         if node != home:
             return f"process {operation.process} moves from {home} to {node}"
     return ""

@@ -3,47 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
 from ....checkers.assess import Consistent
-from ....checkers.isolation.levels import LEVELS
 from ....checkers.runs.deadline import Bound
-from ....checkers.verdict import Verdict, on_trace
+from ....checkers.verdict import Verdict, on_history, on_trace
 from ....histories.evidence import Evidence
 from ...claim import Trials
 from ...parameters import setting
-from ..sessions import with_sessions_ending_at_timeouts
 from ..suite import SuiteClaim
 from .blocking import CommitTermination, uncertainty_periods
 from .commitment import CommitAgreement, CommitsIfAllAgree, CommitsUnanimously, IrrevocableDecision
 from .replies import WithReplyCheck
 
 
-@dataclass(frozen=True)
-class Isolated:
-    """Checks an isolation level, given by its id."""
-
-    level: str
-
-    @property
-    def splits_sessions(self) -> bool:
-        """Whether a timeout ends a session for this check."""
-        level = LEVELS[self.level]
-        return level.has_sessions and not level.has_real_time
-
-    def __call__(self, evidence: Evidence, /) -> Verdict:
-        """Return the verdict on the history of a run."""
-        history = evidence.history
-        if self.splits_sessions:
-            history = with_sessions_ending_at_timeouts(history)
-        return Consistent(self.level).check(history)
-
-
 def isolation_claims(
     prefix: str, trials: Callable[..., Trials], level: str, title: str, rule: str
 ) -> tuple[SuiteClaim, SuiteClaim]:
     """Return the claims that a level holds on registers and on lists. `title` and `rule` are its name and meaning."""
-    checker = WithReplyCheck(Isolated(level))
+    checker = WithReplyCheck(on_history(Consistent(level)))
     return (
         SuiteClaim(id=f"{prefix}.isolation", statement=f"{title}, on registers: {rule}.", by=trials(checker)),
         SuiteClaim(
