@@ -57,14 +57,9 @@ def account_for_ended_sessions(
     return add_entries(verdict, [SESSIONS_ENDED])
 
 
-def why_sessions_too_short(
-    history: History, wanted: Collection[str], effects: Effects = REGISTER_EFFECTS, *, checked: History | None = None
-) -> str:
-    """Return a reason if the clients put one of these guarantees at risk, but none of their sessions did, or else "".
-
-    `checked` is the history with the sessions that the checker saw, if they are not the recorded ones.
-    """
-    if not guarantees_at_risk(history if checked is None else checked, effects).isdisjoint(wanted):
+def why_sessions_too_short(history: History, wanted: Collection[str], effects: Effects = REGISTER_EFFECTS) -> str:
+    """Return a reason if the clients put one of these guarantees at risk, but none of their sessions did, or else ""."""
+    if not guarantees_at_risk(history, effects).isdisjoint(wanted):
         return ""
     by_client = guarantees_at_risk(history, effects, across_sessions=True)
     guarantee = next((each for each in wanted if each in by_client), None)
