@@ -34,8 +34,11 @@ WITHOUT_THEIR_PROGRAMS = ("store/", "worlds/")
 
 NO_FAILURES = {"1305a544/catalog/reference-catalog.stale_reads-6", "saved/live/1", "saved/sql/sqlite-f4e4b38a07911f49"}
 
-NEEDS_AN_EARLIER_MACHINE = {"8af9597c/journal-sessions-service/script-c04696cf501f"}
-"""This script failed only because a killed client continued its session."""
+NEEDS_AN_EARLIER_MACHINE = {
+    "8af9597c/journal-sessions-service/script-c04696cf501f",
+    "7083c47c/roaming/script-1b8daf97cf37",
+}
+"""These scripts failed only because a client that was killed or replaced continued its session."""
 
 GUARDED_COUNTER = """
 from shop.hits import GuardedHits
