@@ -124,6 +124,20 @@ def test_a_failure_of_an_earlier_machine_is_undecided_until_it_is_accepted(uphel
 
 
 @pytest.mark.slow
+@pytest.mark.linux("simulates a service")
+def test_a_failure_of_an_earlier_machine_is_undecided_even_if_a_loaded_file_has_changed(upheld, project):
+    path = project("8af9597c/journal-sessions-service/killed-client") / "plan.json"
+    plan = json.loads(path.read_text())
+    plan["python"]["versions"]["{here}/libjournal.so"] = "0" * 12
+    path.write_text(json.dumps(plan))
+    Path("libjournal.so").write_text("other contents")
+    done = upheld("replay", path, "--exact")
+    assert "libjournal.so" in done.err
+    assert done.status == 3, done
+    assert "upheld has changed" in " ".join(done.out.split())
+
+
+@pytest.mark.slow
 def test_a_failure_under_earlier_scheduling_rules_is_undecided_until_it_is_accepted(upheld, project):
     folder = project("store/stress/Hits-01571317")
     assert "scheduler" not in json.loads((folder / "stress.json").read_text())
