@@ -30,7 +30,7 @@ from .assessment import Assessment, Question
 from .assumptions import allow_for_omissions, with_initial_value
 from .consistency import LINEARIZABLE, ConsistencyCheck
 from .context import make_self_contained
-from .coverage import coverage_of, decide_operations
+from .coverage import WEAKER_READING, coverage_of, decide_operations
 from .evidence import waive_evidence
 from .inference import InferenceResult, infer
 from .initial_state import (
@@ -132,8 +132,8 @@ def _count_upheld(assessment: Assessment) -> int:
 
 
 def _assess_as_timed(history: History, question: Question) -> Assessment:
-    others = [name for name in question.required if not _is_convergence(name)]
-    is_mixed = 0 < len(others) < len(question.required)
+    others = [name for name in question.names if not _is_convergence(family(name)[0])]
+    is_mixed = 0 < len(others) < len(question.names)
     assessor = _Assessor(history, replace(question, consistency=",".join(others)) if is_mixed else question)
     assessment = assessor.run()
     if is_mixed:
@@ -331,6 +331,7 @@ class _Assessor:
                 self._decide()
                 self._account_for_initial_state()
                 is_start_checked = True
+                self._check_stronger_readings()
                 if not self.question.is_summary or self._has_ambiguous_events():
                     self._confirm_counterexamples()
                 self._find_weakest_violated()
@@ -414,6 +415,8 @@ class _Assessor:
         if inferred.model is not None and not isinstance(verdict, Refuted):
             return None
         verdict = replace(verdict, notes=tuple(dict.fromkeys((*verdict.notes, *inferred.notes))))
+        if question.settle_ns is not None and inferred.name == "set":  # a time to settle allows stale reads
+            verdict = replace(verdict, coverage=verdict.coverage.accepting([WEAKER_READING]))
         is_proof = inferred.is_exact or verdict.evidence.get("linearizable")
         if is_named and isinstance(verdict, Upheld) and not is_proof:
             reason = f"only the rule of the checker {verdict.checker} is upheld; pass --model to check linearizability"
@@ -430,6 +433,23 @@ class _Assessor:
             self.models.found.update(dict.fromkeys(ids, unclear))
         else:
             self.models.found.update(decide(self.history, ids, outside=self.question.outside, edits=edits))
+
+    def _check_stronger_readings(self) -> None:
+        """Add an unchecked entry to the pass of each loosely named model whose stronger reading is refuted."""
+        for name in self.question.loose_ids:
+            verdict = self.models.found.get(name)
+            if not isinstance(verdict, Upheld):
+                continue
+            if _is_convergence(name):
+                from .convergence.overwrites import find_lost_overwrite  # noqa: PLC0415  # rarely needed
+
+                entry = find_lost_overwrite(self.history, verdict)
+            else:
+                from .reordered_writes import find_reordered_writes  # noqa: PLC0415  # rarely needed
+
+                entry = find_reordered_writes(self.models, name, verdict)
+            if entry is not None:
+                self.models.found[name] = replace(verdict, coverage=verdict.coverage.with_entries([entry]))
 
     def _confirm_counterexamples(self) -> None:
         """Ensure that each counterexample is refuted when it is checked by itself with the same options."""

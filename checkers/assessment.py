@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any, Literal, cast
+from typing import TYPE_CHECKING, Any, Final, Literal, cast
 
 from ..histories.coverage import Coverage
 from ..histories.errors import UsageError, no_such
@@ -27,6 +27,9 @@ if TYPE_CHECKING:
     import networkx as nx
 
     from .weakest import ViolatedModel
+
+TWO_READINGS: Final = ("eventual.visibility", "session.read-your-writes", "session.monotonic-reads")
+"""The models whose common names have a stronger reading. See `reordered_writes.py` and `convergence/overwrites.py`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -96,6 +99,18 @@ class Question:
     def ids(self) -> tuple[str, ...]:
         """The ids of the consistency models to check, without duplicates. For `causal`, these are all its variants."""
         return tuple(dict.fromkeys(model for name in self.required for model in family(name)))
+
+    @property
+    def names(self) -> list[str]:
+        """The requested models and families, as the user spelled them."""
+        return [name.strip() for name in (self.consistency or LINEARIZABLE).split(",")]
+
+    @property
+    def loose_ids(self) -> list[str]:
+        """The models that have a stronger usual reading, and that were not requested by their id or with `.*`."""
+        exact = {each for name in self.names if "." in name for each in family(name)}
+        loose = {family(name)[0] for name in self.names if name.lower() != "session"}  # it has its own stronger models
+        return [each for each in TWO_READINGS if each in loose - exact]
 
 
 def with_required_consistency(question: Question, header: Header) -> Question:

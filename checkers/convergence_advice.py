@@ -36,7 +36,7 @@ _NOT_STRONG: Final = (
 def narrow_family(assessment: Assessment) -> None:
     """Let `eventual` stand for eventual visibility alone, if the history cannot decide strong convergence."""
     question, found = assessment.question, assessment.models.found
-    names = [name.strip() for name in (question.consistency or "").split(",")]
+    names = question.names
     if "eventual" not in names or STRONG in names or not isinstance(found.get(STRONG), Undecided):
         return
     if isinstance(visibility := found[VISIBILITY], Upheld):
@@ -48,7 +48,7 @@ def narrow_family(assessment: Assessment) -> None:
 def add_convergence(assessment: Assessment, assess: Assess) -> None:
     """Add the verdicts on convergence to those on other models, which may interpret the history differently."""
     question = assessment.question
-    own = assess(replace(question, consistency="eventual", frontier=False, weakest=False))
+    own = assess(replace(question, consistency=_family_of(question), frontier=False, weakest=False))
     unchecked = assessment.coverage.unchecked  # of these, only what the other interpretation also lists applies
     lifted = Coverage(tuple(structs.replace(each, treatment="checked", reason="", remedy="") for each in unchecked))
     for name in (VISIBILITY, STRONG):
@@ -66,7 +66,7 @@ def advise_on_final_reads(assessment: Assessment, history: History, assess: Asse
     final_reads = FinalReads(history)
     if final_reads.has_marks or final_reads.has_phase:
         return
-    settled = _visibility(replace(assessment.question, settle_ns=0), assess)
+    settled = _visibility(replace(assessment.question, settle_ns=0), assess, _family_of(assessment.question))
     if isinstance(settled, Upheld | Refuted):
         outcome = "upheld" if isinstance(settled, Upheld) else "refuted"
         note = f"if all reads after the last write are final, pass --settle 0s; the verdict is then {outcome}"
@@ -94,8 +94,13 @@ def advise_on_convergence(assessment: Assessment, history: History, assess: Asse
             models.found[LINEARIZABLE] = replace(undecided, reason=f"{undecided.reason}, which is upheld")
 
 
-def _visibility(question: Question, assess: Assess) -> Verdict | None:
+def _family_of(question: Question) -> str:
+    """Return the name of the models of convergence that is as loose or as exact as the one in the question."""
+    return "eventual" if VISIBILITY in question.loose_ids else "eventual.*"
+
+
+def _visibility(question: Question, assess: Assess, name: str = VISIBILITY) -> Verdict | None:
     try:
-        return assess(replace(question, consistency=VISIBILITY, condition=None, frontier=False, weakest=False)).verdict
+        return assess(replace(question, consistency=name, condition=None, frontier=False, weakest=False)).verdicts[0]
     except UpheldError:
         return None

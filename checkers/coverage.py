@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Final, Literal
 
 import numpy as np
 from msgspec import structs
@@ -22,6 +22,9 @@ from .verdict import Anomaly, Checker, Refuted, Undecided, Upheld, Verdict, find
 
 FINAL_READS: Final = "final-reads"
 """The name of the coverage entry for the acknowledged writes."""
+
+WEAKER_READING: Final = "weaker-reading"
+"""The name of the coverage entry for a pass that a stronger reading refutes."""
 
 NAMED_ENTRIES_MAX: Final = 5
 """The number of unchecked entries that the reason of an undecided verdict describes."""
@@ -106,7 +109,39 @@ def add_entries(verdict: Verdict, entries: Iterable[CoverageEntry], *, accept: C
 def undecided_by_gaps(verdict: Verdict) -> Undecided:
     """Return an undecided verdict whose reason lists the unchecked entries of a verdict that found no violation."""
     gaps = verdict.coverage.unchecked
+    if is_weaker_reading(verdict):  # its remedy settles the question, so there is no advice to accept it
+        entry = Part(str(gaps[0]), "entry", gaps[0])
+        return Undecided("", **finding_fields(verdict)).with_reason("only the weaker of two readings holds:\n  ", entry)
     return _undecided(verdict, f"no violation was found, but unchecked input could hide one ({_names(gaps)}):", gaps)
+
+
+def weaker_reading_entry(stronger: str, violation: str, allow: Advice, forbid: Advice | None = None) -> CoverageEntry:
+    """Return the entry for a pass under the weaker of two usual readings, between which the user has not chosen.
+
+    Args:
+        stronger: The stronger reading, as the opening of a sentence, such as `as a FIFO queue`.
+        violation: The sentence that refutes it.
+        allow: The option that selects the weaker reading.
+        forbid: The option that selects the stronger one, if there is one.
+    """
+
+    def remedy(style: Literal["cli", "python"]) -> str:
+        allowing = f"{allow.render(style)} to allow that"
+        return allowing if forbid is None else f"{allowing}, or {forbid.render(style)} to forbid it"
+
+    return CoverageEntry(
+        kind="model",
+        name=WEAKER_READING,
+        treatment="unchecked",
+        reason=f"{stronger}, the history is refuted: {violation.rstrip(':.')}",
+        remedy=remedy("cli"),
+        keyword_remedy=remedy("python"),
+    )
+
+
+def is_weaker_reading(verdict: Verdict) -> bool:
+    """Return whether the entry of `weaker_reading_entry` is all that the verdict leaves unchecked."""
+    return [(each.kind, each.name) for each in verdict.coverage.unchecked] == [("model", WEAKER_READING)]
 
 
 def unread_writes_entry(count: int, cause: str, remedy: str) -> CoverageEntry:

@@ -27,7 +27,7 @@ from .final_reads import with_final_actions
 from .latency import visibility_latencies
 from .map_reads import is_map
 from .observed import NOTHING_ADDED, NOTHING_UPDATED
-from .registers import RegisterRecord, note_overwritten
+from .registers import RegisterRecord
 from .replicas import STICKY
 from .uncovered import UNKNOWN_START, account_for_duplicates, account_for_reads, cover_final_reads
 from .witness import FinalState
@@ -160,9 +160,6 @@ def _check_registers(history: History, outside: Outside, metadata: dict[str, Any
             account_for_reads("earlier-reads", earlier, UNKNOWN_START, history)
         )
     if result is None and registers.has_effective_write:
-        results = ((reads[0], reads[0].result) for reads in registers.finals.values())
-        settled = ((read, value) for read, value in results if not isinstance(value, Missing))
-        metadata["notes"] = (*metadata["notes"], *note_overwritten(settled, registers.writes))
         return Upheld(**metadata, witness=registers.final_values)
     if isinstance(result, Anomaly):
         metadata["evidence"] |= extent_of(result)

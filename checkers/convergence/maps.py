@@ -182,18 +182,6 @@ class MapRecord:
                 return put, proof
         return None
 
-    def note_lost_put(self) -> tuple[str, ...]:
-        """Return a note if a final read lacks a put that covers its siblings, which a delete or a clock may explain."""
-        for read, *_ in self.finals.values():
-            if lost := self._find_lost_put(read):
-                note = (
-                    f"the final read{format_place(read)} lacks {to_json(lost[0].argument)}, and has only values that "
-                    "its writer had read or written before. Eventual consistency allows any order of the writes; to "
-                    "forbid this, pass --consistency causal.convergence"
-                )
-                return (note,)
-        return ()
-
     def _prove_presence(
         self, read: Operation, puts: Sequence[Operation], deletes: Sequence[Operation]
     ) -> list[Operation]:

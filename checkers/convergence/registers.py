@@ -8,7 +8,7 @@ of a write that was invoked before the read completed. O(n).
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from textwrap import shorten
@@ -16,13 +16,12 @@ from typing import Final
 
 from ...histories.event import Kind, Missing, Operation
 from ...histories.history import History
-from ...histories.values import Value, identity, to_json
-from ..grouping import by_key, element_of, group_by
+from ...histories.values import identity, to_json
+from ..grouping import element_of
 from ..minimal import minimal_history
 from ..reads_from.relation import READS, WRITES
 from ..verdict import Anomaly, CheckResult, Refuted, Verdict, conclude
 from .anomalies import build_anomaly, extent_of, format_place, format_share
-from .covering import last_by_replica, prove_removal
 from .quiescence import Quiescence
 from .witness import InvalidFinalState
 
@@ -246,21 +245,6 @@ def find_divergence(
         closing=[f"{format_share(len(pairs), len(finals), 'key', 'has', 'have')} final reads that disagree."],
         beside=[write for write in sources if write is not None],
     )
-
-
-def note_overwritten(finals: Iterable[tuple[Operation, Value]], writes: Sequence[Operation]) -> tuple[str, ...]:
-    """Return a note if a final read returned a value of which every write was overwritten at its own replica."""
-    last = {key: last_by_replica(each) for key, each in by_key(writes).items()}
-    by_value = group_by(writes, element_of)
-    for read, value in finals:
-        key = identity(read.key)
-        if prove_removal(by_value.get((key, identity(value)), ()), last.get(key, {}), ()):
-            note = (
-                f"the final read{format_place(read)} returned {to_json(value)}, which its own writer overwrote. Eventual "
-                "consistency allows any order of the writes; to forbid this, pass --consistency causal.convergence"
-            )
-            return (note,)
-    return ()
 
 
 def _is_initial(read: Operation, history: History) -> bool:

@@ -13,10 +13,8 @@ from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .anomalies import extent_of
 from .edits import Edits
 from .lists import ListRecord
-from .map_reads import values_of
 from .maps import MapRecord
 from .observed import NOTHING_UPDATED
-from .registers import note_overwritten
 from .replicas import STICKY, account_for_editors
 from .uncovered import UNKNOWN_START, account_for_reads, cover_final_reads
 
@@ -37,13 +35,9 @@ def check_map(history: History, outside: Outside, metadata: dict[str, Any]) -> V
     entries = account_for_reads("unsettled-writes", record.unsettled, reason, history)
     if operations.has_siblings and all(each.action != "contains" for each in history.operations):
         entries.append(CoverageEntry(kind="value", name="siblings", treatment="ignored", reason=_SIBLINGS))
-    finals = ((reads[0], value) for reads in record.finals.values() for value in values_of(reads[0]))
-    notes = record.note_lost_put() if operations.has_siblings else note_overwritten(finals, operations.puts)
     evidence = {"writes": len(operations.puts), "deletes": len(operations.deletes)}
     metadata |= {"method": "final reads after quiescence, checked against the puts and deletes", "evidence": evidence}
-    return _conclude(
-        record, history, (operations.reads, operations.updates), outside, metadata, entries=entries, notes=notes
-    )
+    return _conclude(record, history, (operations.reads, operations.updates), outside, metadata, entries=entries)
 
 
 def check_lists(history: History, readings: Sequence[Edits], outside: Outside, metadata: dict[str, Any]) -> Verdict:
@@ -70,7 +64,7 @@ def _conclude(
     metadata: dict[str, Any],
     *,
     entries: list[CoverageEntry],
-    notes: Sequence[str],
+    notes: Sequence[str] = (),
 ) -> Verdict:
     """Run the check. `operations` are the reads and the updates, and `notes` qualify an upheld verdict."""
     result, (reads, updates) = record.find(), operations

@@ -80,7 +80,7 @@ def bank_workload(view: OperationView) -> KnownWorkload:
         case [Map() as first] if first and all(type(each) is int for each in first.values()):
             option = f"--initial {shell.quote(to_json(first))}" if len(first) <= QUOTED_ACCOUNTS_MAX else "--initial"
             stronger = StrongerReading(
-                "a linearizable bank that starts as the first read shows", BankModel(first), option
+                "a linearizable bank that starts as the first read shows", BankModel(first), option, "bank"
             )
     losses = LossCheck(find_lost_transfer, "bank", option)
     return KnownWorkload("bank", note, checker=Bank(), stronger=stronger, losses=losses)
@@ -89,7 +89,9 @@ def bank_workload(view: OperationView) -> KnownWorkload:
 def named_bank_workload(view: OperationView, model: BankModel) -> KnownWorkload:
     """Return the check of a bank that the user has named. Without its initial balances, it is Jepsen's checker."""
     has_balances = model.initial() or not isinstance(view.header.initial, Missing)
-    return KnownWorkload("bank", model=model) if has_balances else bank_workload(view)._replace(losses=None)
+    if has_balances:
+        return KnownWorkload("bank", model=model)
+    return bank_workload(view)._replace(stronger=None, losses=None)
 
 
 def _fields_beside_transfer(recorded: Value, _transfer: Value) -> Iterator[Field]:

@@ -82,15 +82,15 @@ def infer(
         UsageError: There is no model with the given name, or `actions` maps to an unknown action.
         MalformedHistory: The history is malformed.
     """
-    if isinstance(model, str) and model in NAMED_CHECKERS:
-        view = _view_of(history, None, actions or {})
-        return _result(view, choose_checker(view, model, _interpret(view, None)), is_guess=False)
     header_model = history.header.model if model is None else None
+    requested = model if header_model is None else header_model
+    if isinstance(requested, str) and requested in NAMED_CHECKERS:
+        view = _view_of(history, None, actions or {})
+        return _result(view, choose_checker(view, requested, _interpret(view, None)), is_guess=False)
     if header_model is not None and header_model not in MODELS:
         problem = f"the header names the unknown model {header_model}; the models are {', '.join(MODELS)}"
         is_register_history = OperationView(history).actions <= REGISTER_ACTIONS
         return InferenceResult(history=history, problem=problem, is_register_history=is_register_history)
-    requested = model if header_model is None else header_model
     resolved = model_named(requested) if isinstance(requested, str) else requested
     view = _view_of(history, resolved, actions or {})
     view.is_complete = is_complete
@@ -194,7 +194,7 @@ def _result(view: OperationView, workload: KnownWorkload, *, is_guess: bool) -> 
         is_exact=workload.is_exact,
         name=workload.name,
         notes=(*filter(None, (note,)), *view.notes),
-        coverage=view.coverage(),
+        coverage=(*view.coverage(), *workload.entries),
         problem=workload.problem,
         edits=workload.edits,
         is_transactional=workload.is_transactional and is_transactional and not workload.problem,

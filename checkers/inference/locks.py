@@ -144,21 +144,23 @@ def _choose_model(lock_ops: Sequence[_LockOperation]) -> KnownWorkload:
         note += "" if reacquire is None else f". A non-reentrant lock does not allow {reacquire}"
     elif reacquire is not None:
         model, note = ReentrantMutex(), f"treated as a reentrant lock because of {reacquire}"
-        stronger = StrongerReading("a non-reentrant lock", Mutex(), "--model mutex")
+        stronger = StrongerReading("a non-reentrant lock", Mutex(), "--model mutex", model.name)
     elif any(not isinstance(lock_op.holder, Missing) for lock_op in lock_ops):
         model, note = OwnedMutex(), "treated as a lock that only its holder may release: clients identify themselves"
     else:
         model, note = Mutex(), "treated as a lock"
         if _has_foreign_release(lock_ops):
-            stronger = StrongerReading("a lock that only its holder may release", OwnedMutex(), "--model owned-mutex")
+            stronger = StrongerReading(
+                "a lock that only its holder may release", OwnedMutex(), "--model owned-mutex", model.name
+            )
     return KnownWorkload(model.name, note, model=model, stronger=stronger)
 
 
 def _has_foreign_release(lock_ops: Sequence[_LockOperation]) -> bool:
-    """Return whether a process released a lock that it had not acquired since it last released it."""
+    """Return whether a session released a lock that it had not acquired since it last released it."""
     holders: set[object] = set()
     for each in lock_ops:
-        owner = (each.operation.process, identity(each.lock))
+        owner = (each.operation.session, identity(each.lock))
         if each.result is False or each.operation.outcome is Kind.FAIL:
             continue
         if each.action == "acquire":

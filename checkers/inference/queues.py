@@ -29,7 +29,7 @@ def infer_queue(view: OperationView) -> KnownWorkload:
     """Return the workload of a history of enqueues, dequeues, peeks and drains."""
     if "drain" not in view.actions and _is_fifo(view):
         return KnownWorkload("queue", "treated as a FIFO queue: the actions name opposite ends", model=Queue())
-    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue")
+    fifo = StrongerReading("a FIFO queue", Queue(), "--model queue", "bag")
     if "peek" in view.actions and "drain" not in view.actions:
         return KnownWorkload("queue", "treated as an unordered queue", model=Bag(), stronger=fifo)
     from .. import invariants  # noqa: PLC0415  # slow to import
@@ -46,16 +46,29 @@ def infer_queue(view: OperationView) -> KnownWorkload:
         note = "treated as a drained queue: every enqueued element must be dequeued"
         description = "a queue that keeps each client's order and has no duplicates"
         unordered = StrongerReading(
-            "an unordered queue without duplicates", None, "--model jepsen-queue", invariants.Queue(), is_exact=is_exact
+            "an unordered queue without duplicates",
+            None,
+            "--model jepsen-queue",
+            "total-queue",
+            invariants.Queue(),
+            is_exact=is_exact,
         )
         stronger = StrongerReading(
-            description, None, checker=invariants.Queue(fifo=True), otherwise=unordered, is_exact=is_exact
+            description,
+            None,
+            "",
+            "jepsen-queue",
+            checker=invariants.Queue(fifo=True),
+            otherwise=unordered,
+            is_exact=is_exact,
         )
         return KnownWorkload("queue", note, checker=invariants.TotalQueue(), stronger=stronger)
     if empty.any():
         decision = ignored("result", "an unordered queue may return nothing although it has elements")
         view.apply(decision._replace(remedy="to check it, pass --model bag or --model queue"), empty)
-        bag = StrongerReading("an unordered queue that returns nothing only if it is empty", Bag(), "--model bag")
+        bag = StrongerReading(
+            "an unordered queue that returns nothing only if it is empty", Bag(), "--model bag", "jepsen-queue"
+        )
         fifo = fifo._replace(otherwise=bag)
     losses = LossCheck(find_lost_enqueue, "jepsen-queue", "--model bag or --model queue") if empty.any() else None
     if (view.has_action("dequeue") & view.has_outcome(Kind.FAIL)).any():  # models ignore a failure that says "empty"

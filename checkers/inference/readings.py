@@ -5,18 +5,18 @@ See docs/reference/check-inference.md.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import starmap
-from typing import Any
+from typing import Any, TypeAlias
 
 from ...histories.coverage import CoverageEntry
 from ...histories.errors import MalformedHistory, UpheldError
 from ...histories.event import MISSING
 from ...histories.history import History
 from ...specs.model import Model
-from ..coverage import decide_operations
+from ..advice import Advice
+from ..coverage import decide_operations, weaker_reading_entry
 from ..linearizability import Linearizable
 from ..linearizability.portfolio import quick_step_limit
 from ..verdict import Checker, Refuted, Undecided, Upheld, Verdict
@@ -24,9 +24,11 @@ from .decisions import Decision
 from .view import OperationView
 from .workloads import Alternative, KnownWorkload, LossCheck, StrongerReading
 
+ReadingResult: TypeAlias = tuple[StrongerReading, Verdict | None]
+
 
 def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkload:
-    """Return the workload, or its alternative if only that fits, arranged so that a stronger reading is reported."""
+    """Return the workload, or its alternative if only that fits, arranged so that a stronger reading is checked."""
     history, alternative, stronger = view.history(), workload.alternative, workload.stronger
     if alternative is not None and workload.model is not None and alternative.is_fallback:
         checker = _linearizable(workload.model, history, explains=False)
@@ -44,7 +46,10 @@ def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkl
             return workload._replace(model=alternative.model, note=alternative.note or workload.note)
     if (stronger or workload.losses) and workload.checker is not None:
         return workload._replace(checker=WithStrongerReading(workload.checker, stronger, workload.losses))
-    view.notes += starmap(_describe, _check_readings(stronger, history))
+    results = list(_check_readings(stronger, history))
+    view.notes += _notes(results)
+    if (entry := _find_refuted(results)) and not is_refuted(history, workload):
+        return workload._replace(entries=(entry,))
     return workload
 
 
@@ -79,7 +84,7 @@ def is_refuted(history: History, workload: KnownWorkload) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class WithStrongerReading:
-    """A checker whose pass has notes on the stronger readings, and is undecided if they would find lost updates."""
+    """A checker whose pass is undecided if a stronger reading is refuted, or would find lost updates."""
 
     checker: Checker
     stronger: StrongerReading | None
@@ -90,11 +95,14 @@ class WithStrongerReading:
         if not isinstance(verdict, Upheld):
             return verdict
         results = list(_check_readings(self.stronger, history))
+        entry = _find_refuted(results)
         if not (self.losses and self.losses.is_implied and any(isinstance(result, Upheld) for _, result in results)):
-            verdict = replace(verdict, coverage=verdict.coverage.with_entries(self._account_for_losses(history)))
+            entry = next(self._account_for_losses(history), entry)  # a loss is the more serious finding
+        if entry is not None:
+            verdict = replace(verdict, coverage=verdict.coverage.with_entries([entry]))
         if any(isinstance(result, Upheld) and reading.is_exact for reading, result in results):
             verdict = replace(verdict, evidence={**verdict.evidence, "linearizable": True})
-        return replace(verdict, notes=(*verdict.notes, *starmap(_describe, results)))
+        return replace(verdict, notes=(*verdict.notes, *_notes(results)))
 
     def _account_for_losses(self, history: History) -> Iterator[CoverageEntry]:
         if self.losses is None or not history.header.has_real_time:
@@ -111,9 +119,7 @@ class WithStrongerReading:
             yield CoverageEntry(kind="model", name="lost-updates", treatment="unchecked", reason=reason, remedy=remedy)
 
 
-def _check_readings(
-    reading: StrongerReading | None, history: History
-) -> Iterator[tuple[StrongerReading, Verdict | None]]:
+def _check_readings(reading: StrongerReading | None, history: History) -> Iterator[ReadingResult]:
     """Yield a stronger reading with its verdict, and then ever weaker ones until one is upheld."""
     while reading is not None:
         checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
@@ -123,14 +129,24 @@ def _check_readings(
         reading = None if isinstance(verdict, Upheld) else reading.otherwise
 
 
-def _describe(reading: StrongerReading, verdict: Verdict | None) -> str:
-    subject = f"as {reading.description}" + (f" ({reading.option})" if reading.option else "")
-    match verdict:
-        case Refuted():
-            return f"{subject} the history is refuted: {_first_sentence(verdict)}"
-        case Upheld():
-            return f"{subject} the history is also upheld"
-    return f"{subject} the history was not decided by a quick check"
+def _find_refuted(results: Sequence[ReadingResult]) -> CoverageEntry | None:
+    """Return the entry for the weakest refuted reading, whose `allowed_by` therefore allows the history."""
+    for reading, verdict in reversed(results):
+        if isinstance(verdict, Refuted):
+            allow = Advice(f"pass --model {reading.allowed_by}")
+            forbid = Advice(f"pass {reading.option}") if reading.option else None
+            return weaker_reading_entry(f"as {reading.description}", _first_sentence(verdict), allow, forbid)
+    return None
+
+
+def _notes(results: Sequence[ReadingResult]) -> Iterator[str]:
+    """Yield a note on each stronger reading that is not refuted."""
+    for reading, verdict in results:
+        subject = f"as {reading.description}" + (f" ({reading.option})" if reading.option else "")
+        if isinstance(verdict, Upheld):
+            yield f"{subject} the history is also upheld"
+        elif not isinstance(verdict, Refuted):
+            yield f"{subject} the history was not decided by a quick check"
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:

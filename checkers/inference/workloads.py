@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from ...histories.coverage import CoverageEntry
 from ...histories.history import History
 from ...histories.values import identity
 from ...specs.model import Model, model_name
@@ -28,20 +29,22 @@ if TYPE_CHECKING:
 
 
 class StrongerReading(NamedTuple):
-    """A reading that promises more than the chosen one. Its verdict is reported in a note.
+    """A reading that promises more than the chosen one. If it is refuted, a pass becomes undecided.
 
     Attributes:
         description: What the object would be, such as `a FIFO queue`.
         model: Its model, or None if `checker` is given.
-        option: The option that selects it, or "".
+        option: The options that select it, or "".
+        allowed_by: The name by which `--model` selects the next weaker reading.
         checker: Its checker, if it has no model.
-        otherwise: A reading between this and the chosen one, which is reported unless this one is upheld.
+        otherwise: A reading between this and the chosen one, which is checked unless this one is upheld.
         is_exact: Whether its pass proves linearizability.
     """
 
     description: str
     model: Model[Any] | None
-    option: str = ""
+    option: str
+    allowed_by: str
     checker: Checker | None = None
     otherwise: StrongerReading | None = None
     is_exact: bool = True
@@ -95,6 +98,7 @@ class KnownWorkload(NamedTuple):
         is_unrecognized: Whether the problem is that no model has all of the actions.
         is_transactional: Whether the operations are transactions on lists and registers.
         edits: The plausible readings of the edits, if the object is a replicated list.
+        entries: The coverage entries that concern the whole history.
     """
 
     name: str
@@ -110,6 +114,7 @@ class KnownWorkload(NamedTuple):
     is_unrecognized: bool = False
     is_transactional: bool = False
     edits: tuple[Edits, ...] = ()
+    entries: tuple[CoverageEntry, ...] = ()
 
 
 _AMBIGUOUS_ARRAYS: Final = (
@@ -140,7 +145,9 @@ def long_forks() -> KnownWorkload:
         "long forks",
         note,
         checker=LongFork(),
-        stronger=StrongerReading("a strictly serializable store", MultiRegister(), "--model multi-register"),
+        stronger=StrongerReading(
+            "a strictly serializable store", MultiRegister(), "--model multi-register", "long-fork"
+        ),
         losses=LossCheck(find_lost_write, "long-fork", "--model multi-register"),
     )
 
@@ -192,7 +199,7 @@ def _match_set(view: OperationView) -> KnownWorkload | None:
     (add,) = adds
     checker = Set(adds=(add,)) if _reads_come_last(view) else SetFull(adds=(add,))
     # A broadcast promises no more than eventual delivery, but a set may promise that every read is current.
-    stronger = StrongerReading("a linearizable set", ElementSet(), "--model set") if add == "add" else None
+    stronger = StrongerReading("a linearizable set", ElementSet(), "--model set", "set-full") if add == "add" else None
     note = f"treated as a grow-only set: reads return the elements that {add} was given"
     return KnownWorkload("set", note, checker=checker, stronger=stronger)
 
@@ -219,7 +226,7 @@ def _match_write_set(view: OperationView) -> KnownWorkload | None:
     note = "treated as a set of writes whose order is checked: reads return arrays of written values"
     option = "--actions write=add --model set"
     current = SetFull(adds=("write",), linearizable=True)
-    stronger = StrongerReading("a set without stale reads", None, option, current, is_exact=False)
+    stronger = StrongerReading("a set without stale reads", None, option, "causal-reverse", current, is_exact=False)
     losses = LossCheck(find_lost_element, "causal-reverse", option)
     return KnownWorkload(WRITE_SET_NAME, note, checker=WriteOrder(), stronger=stronger, losses=losses)
 

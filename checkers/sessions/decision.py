@@ -27,7 +27,7 @@ from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .execution import WRITE_PAIRS_MAX, AbstractExecution, Outcome, SessionConflict, find_execution
 from .explain import explain_conflict, involved_rows
 from .graph import SessionGraph
-from .guarantees import FAILS_WITH_MONOTONIC_WRITES, MODELS, OWN_WRITES_IN_ORDER, Guarantees, Scope, combinations
+from .guarantees import MODELS, Guarantees, Scope, combinations
 from .lists import TooManyPairs
 from .vacuity import Vacuity
 from .witness import SessionWitness
@@ -50,9 +50,9 @@ def decide(history: History, ids: Sequence[str], *, outside: Outside = "nothing"
     return {name: _verdict(checker, *MODELS[name], history, name) for name in ids}
 
 
-def decide_guarantees(history: History, wanted: Guarantees) -> Verdict:
+def decide_guarantees(history: History, wanted: Guarantees, outside: Outside = "nothing") -> Verdict:
     """Return the verdict on any set of guarantees, with one arbitration order for all sessions."""
-    return _verdict(_make_checker(history, "nothing", search_limit("write-pairs")), wanted, "global", history)
+    return _verdict(_make_checker(history, outside, search_limit("write-pairs")), wanted, "global", history)
 
 
 def _make_checker(history: History, outside: Outside, limit: int) -> SessionChecker | NotApplicable:
@@ -86,8 +86,6 @@ def _verdict(
             return Undecided(assumption, **metadata)
         metadata["evidence"] = {**metadata["evidence"], "refuted": list(violated_subset.names)}
         return Refuted(anomaly, **metadata)
-    if wanted == Guarantees(read_your_writes=True) and checker.fails_with_monotonic_writes:
-        metadata["notes"] = (FAILS_WITH_MONOTONIC_WRITES, *metadata["notes"])
     return _upheld(checker, wanted, SessionWitness(wanted, outcome), **metadata)
 
 
@@ -151,15 +149,6 @@ class SessionChecker:
     def read_anomaly(self) -> Anomaly | None:
         """The first read anomaly, which violates every set of guarantees."""
         return find_read_anomaly(self.relation)
-
-    @cached_property
-    def fails_with_monotonic_writes(self) -> bool:
-        """Whether read-your-writes and monotonic writes are refuted together."""
-        conflict = self.outcome(OWN_WRITES_IN_ORDER, "global")
-        if not isinstance(conflict, SessionConflict) or self.outside == "nothing":
-            return isinstance(conflict, SessionConflict)
-        anomaly = self.anomaly(OWN_WRITES_IN_ORDER, "global", conflict)
-        return self.explaining_assumption(OWN_WRITES_IN_ORDER, "global", anomaly) is None
 
     def outcome(self, wanted: Guarantees, scope: Scope) -> Outcome | TooManyPairs:
         """Check the guarantees, reusing an earlier result if possible. Requires a history without read anomalies."""

@@ -65,7 +65,7 @@ class Guarantees:
     @property
     def title(self) -> str:
         """The names as a phrase for a sentence, or "" if there are none."""
-        names = [name.replace("monotonic-", "monotonic ") for name in self.names]
+        names = [name.removesuffix(".weak").replace("monotonic-", "monotonic ") for name in self.names]
         return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
 
 
@@ -76,12 +76,6 @@ def combinations(*, weak: bool = False) -> Iterator[Guarantees]:
         yield Guarantees(ryw, mr, mw, mw and not weak, wfr, wfr and not weak)
 
 
-OWN_WRITES_IN_ORDER: Final = Guarantees(read_your_writes=True, monotonic_writes=True, strong_monotonic_writes=True)
-"""What is often meant by read-your-writes: a session never reads a value that it has overwritten itself."""
-FAILS_WITH_MONOTONIC_WRITES: Final = (
-    "read-your-writes fails together with monotonic writes: by itself it holds only because it lets a session's writes "
-    "take effect in any order. To check the combination, pass --consistency session.three.global"
-)
 THREE_GUARANTEES: Final = Guarantees(
     read_your_writes=True, monotonic_reads=True, monotonic_writes=True, strong_monotonic_writes=True
 )

@@ -20,7 +20,7 @@ from ..reads_from.inference import reads_from
 from ..reads_from.relation import NO_CLOCK, NotApplicable, Outside
 from ..sequential import views
 from ..sessions import decision as sessions
-from ..sessions.guarantees import FAILS_WITH_MONOTONIC_WRITES, OWN_WRITES_IN_ORDER
+from ..sessions.guarantees import Guarantees
 from ..step_limits import scaled_limit
 from ..verdict import Anomaly, Refuted, Undecided, Upheld, Verdict
 from .accesses import Accesses, AccessIndex
@@ -90,19 +90,21 @@ class VisibilitySearch:
     def default_steps(self) -> int:
         return STEPS_DEFAULT + STEPS_PER_RESULT * (len(self.index.items) + len(self.index.observations))
 
-    def decide(self, name: str, steps_max: int | None = None) -> Verdict:
-        """Return the verdict on a model. The search takes at most about `steps_max` steps."""
+    def decide(self, name: str, steps_max: int | None = None, guarantees: Guarantees | None = None) -> Verdict:
+        """Return the verdict on a model, or on other `guarantees`. The search takes at most about `steps_max` steps."""
         axioms, steps_max = AXIOMS[name], scaled_limit(self.default_steps() if steps_max is None else steps_max)
+        if guarantees is not None:
+            axioms = axioms._replace(guarantees=guarantees)
         about = self._metadata(name)
         if axioms.has_real_time and not self.history.header.has_real_time:
             return Undecided(f"not applicable: {NO_CLOCK}", **about)
         if self.outside == "nothing" and (anomaly := find_unwritten(self.history, self.index)) is not None:
             return Refuted(anomaly, **about)
-        accesses, result = self.accesses, self._search(name, steps_max)
+        accesses, result = self.accesses, self._search(name, axioms, steps_max)
         if result.execution is None and self.outside != "nothing":
             result = search(accesses := with_likely_start(self.index), axioms, steps_max)
         if result.execution is not None:
-            return self._upheld(name, accesses, result, steps_max)
+            return self._upheld(name, accesses, result)
         if self.outside != "nothing":
             relaxed = with_any_start(accesses) if self.outside == "start" else None
             if relaxed is None or (result := search(accesses := relaxed, axioms, steps_max)).execution is not None:
@@ -118,16 +120,16 @@ class VisibilitySearch:
         counterexample = shrink(index, axioms, core, max(steps_max, SHRINK_STEPS_MIN))
         return Refuted(self._simplest(name, explain(self.history, index, axioms, counterexample)), **about)
 
-    def _search(self, name: str, steps_max: int) -> SearchResult:
+    def _search(self, name: str, axioms: Axioms, steps_max: int) -> SearchResult:
         """Search for an execution. A causal one satisfies the weaker models too, and is often easier to find."""
         if name not in weaker(_CAUSAL):
-            return search(self.accesses, AXIOMS[name], steps_max)
+            return search(self.accesses, axioms, steps_max)
         if self._causal is None:
             self._causal = search(self.accesses, AXIOMS[_CAUSAL], steps_max // 4)
         causal = self._causal
         if causal.execution is not None and not causal.excluded:
             return causal
-        result = search(self.accesses, AXIOMS[name], steps_max)
+        result = search(self.accesses, axioms, steps_max)
         is_open = result.execution is None and result.core is None
         return causal._replace(excluded=result.excluded) if is_open and causal.execution is not None else result
 
@@ -162,7 +164,7 @@ class VisibilitySearch:
             if entry.code == "unlike-writes":
                 yield msgspec.structs.replace(entry, treatment="checked", reason=reason, remedy="", ambiguous_events=())
 
-    def _upheld(self, name: str, accesses: Accesses, result: SearchResult, steps_max: int) -> Verdict:
+    def _upheld(self, name: str, accesses: Accesses, result: SearchResult) -> Verdict:
         axioms, about = AXIOMS[name], self._metadata(name)
         if accesses.unchecked is not None:
             return Undecided(
@@ -174,13 +176,13 @@ class VisibilitySearch:
         if len(accesses.items) <= VALIDATED_ACCESSES_MAX:
             witness.validate(accesses)
         about["evidence"] |= {"steps": result.steps, "reading": witness.reading}
-        about["notes"] += (*self._notes(name, accesses, result, steps_max),)
+        about["notes"] += (*self._notes(accesses, result),)
         upheld = Upheld(witness=witness, **about)
         if is_vacuous(self.index, axioms.guarantees):
             return vacuous(replace(upheld, evidence={**upheld.evidence, "vacuous": True}), sessions.VACUOUS)
         return upheld
 
-    def _notes(self, name: str, accesses: Accesses, result: SearchResult, steps_max: int) -> Iterator[str]:
+    def _notes(self, accesses: Accesses, result: SearchResult) -> Iterator[str]:
         readings = plausible_readings(accesses)
         if result.reading is not None and result.reading != readings[0]:
             outcome = "was ruled out" if readings[0] in result.excluded else "was not found"
@@ -195,9 +197,6 @@ class VisibilitySearch:
             )
         if accesses is not self.accesses:
             yield "the initial state is assumed to be what the first reads suggest"
-        if name == "session.read-your-writes" and self.outside == "nothing" and result is not self._causal:
-            together = search(accesses, Axioms(OWN_WRITES_IN_ORDER, "global"), steps_max // 10, only_existence=True)
-            yield from [FAILS_WITH_MONOTONIC_WRITES] if together.core is not None else []
 
     def _simplest(self, name: str, anomaly: Anomaly) -> Anomaly:
         """Return the anomaly that the checkers for unique values find in a counterexample, if they apply to it."""

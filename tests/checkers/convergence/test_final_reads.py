@@ -145,8 +145,8 @@ X, Y = {"key": "x"}, {"key": "y"}
 N1, N2 = {"node": "n1"}, {"node": "n2"}
 
 CASES = {
-    "a stale read before the final ones": ((add(1), read(1, []), final(1, [1]), final(2, [1])), "upheld", "upheld"),
-    "new processes make the final reads": ((add(1), read(1, []), final(8, [1]), final(9, [1])), "upheld", "upheld"),
+    "a stale read before the final ones": ((add(1), read(1, []), final(1, [1]), final(2, [1])), "undecided", "upheld"),
+    "new processes make the final reads": ((add(1), read(1, []), final(8, [1]), final(9, [1])), "undecided", "upheld"),
     "a stale reader makes no final read": (
         (add(1), read(1, []), final(0, [1]), final(2, [1])),
         "undecided",

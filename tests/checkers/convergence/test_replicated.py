@@ -255,13 +255,6 @@ def test_an_upheld_list_says_what_was_not_checked() -> None:
         verdict.witness.recheck(history(AB + "0 delete 0", 'read -> ["a"]'))
 
 
-@pytest.mark.parametrize("text", ["0 put x: 1; 0 put x: 2", "0 put x: 1; 0 put x: 2; 1 delete y:"])
-def test_an_overwritten_final_value_is_upheld_with_a_note(text: str) -> None:
-    verdict = check(history(text, "get x: -> 1; get y: -> null"))
-    assert isinstance(verdict, Upheld)
-    assert any("its own writer overwrote" in note for note in verdict.notes)
-
-
 def test_the_family_does_not_hide_an_explicit_question_about_strong_convergence() -> None:
     recorded = history("0 put x: 1; 1 put x: 2", "get x: -> 1")
     assert [each.consistency for each in assess(recorded, consistency="eventual").verdicts] == ["eventual.visibility"]
@@ -312,18 +305,17 @@ BOTH_READ = "0 put x: 1; 1 put x: 2; 0 get x: -> [1,2]"
 
 
 @pytest.mark.parametrize(
-    ("text", "final", "expected", "has_note"),
+    ("text", "final", "expected"),
     [
-        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[1,2]", LOST, False, id="lost to siblings that it had read"),
-        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[2]", LOST, False, id="lost to one of them"),
-        pytest.param(f"{BOTH_READ}; 0 put x: 9 -> ?", "[1,2]", "upheld", False, id="the put timed out"),
-        pytest.param(f"{BOTH_READ}; 0 put x: 9; 1 put x: 2", "[2]", "upheld", False, id="a later put may replace it"),
-        pytest.param(f"{BOTH_READ}; 1 put x: 9", "[1]", "upheld", False, id="its replica had not read the winner"),
-        pytest.param(f"{BOTH_READ}; 0 put x: 9; 2 delete x:", "[1,2]", "upheld", True, id="a delete may remove it"),
-        pytest.param("1 put x: 2; 0 get x: -> [2]; 0 put x: 9", "[2]", "upheld", True, id="a clock may decide"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[1,2]", LOST, id="lost to siblings that it had read"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9", "[2]", LOST, id="lost to one of them"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9 -> ?", "[1,2]", "upheld", id="the put timed out"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9; 1 put x: 2", "[2]", "upheld", id="a later put may replace it"),
+        pytest.param(f"{BOTH_READ}; 1 put x: 9", "[1]", "upheld", id="its replica had not read the winner"),
+        pytest.param(f"{BOTH_READ}; 0 put x: 9; 2 delete x:", "[1,2]", "upheld", id="a delete may remove it"),
+        pytest.param("1 put x: 2; 0 get x: -> [2]; 0 put x: 9", "[2]", "upheld", id="a clock may decide"),
     ],
 )
-def test_a_put_that_is_lost_to_older_siblings(text: str, final: str, expected: str, *, has_note: bool) -> None:
+def test_a_put_that_is_lost_to_older_siblings(text: str, final: str, expected: str) -> None:
     recorded = history(text, *[f"get x: -> {final}"] * 3)
     expect(recorded, expected)
-    assert any("lacks 9" in each for each in check(recorded).notes) == has_note

@@ -7,7 +7,6 @@ from shorthand import history
 
 from upheld import Consistent, Refuted, Undecided, Upheld, check_linearizability, parse, read_history
 from upheld.checkers.assess import assess
-from upheld.platforms.shell import quote
 
 JOBS = '0 add {"job":1} -> null; 0 add {"job":2} -> null; 1 read -> '
 
@@ -70,32 +69,51 @@ BALANCES = '1 read -> {"a":5,"b":0};'
 
 
 @pytest.mark.parametrize(
-    ("text", "note"),
+    ("text", "weaker", "stronger"),
     [
-        (QUEUE + "1 dequeue -> 2", "as a FIFO queue (--model queue) the history is refuted: After enqueue(1)"),
-        (QUEUE + "1 dequeue -> 1", "as a FIFO queue (--model queue) the history is also upheld"),
-        (QUEUE + "1 peek -> 2", "as a FIFO queue (--model queue) the history is refuted"),
-        (QUEUE + "1 drain -> [1,2,2]", "has no duplicates the history is refuted"),
-        ("0 add 1 -> null; 1 read -> []; 1 read -> [1]", "(--model set) the history is refuted"),
-        ("0 lock -> true; 0 lock -> true; 0 unlock -> true", "(--model mutex) the history is refuted"),
-        ("0 lock -> true; 1 unlock -> true; 1 lock -> true", "(--model owned-mutex) the history is refuted"),
-        (
-            BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES + '1 read -> {"a":3,"b":2}',
-            f"""(--initial {quote('{"a":5,"b":0}')}) the history is refuted""",
-        ),
+        (QUEUE + "1 dequeue -> 2", "bag", "queue"),
+        (QUEUE + "1 peek -> 2", "bag", "queue"),
+        (QUEUE + "1 dequeue -> null; 1 dequeue -> 1; 1 dequeue -> 2", "jepsen-queue", "bag"),
+        (QUEUE + "1 drain -> [1,2,2]", "total-queue", "jepsen-queue"),
+        (QUEUE + "1 dequeue -> 2; 1 drain -> [1]", "jepsen-queue", None),
+        ("0 add 1 -> null; 1 read -> []; 1 read -> [1]", "set-full", "set"),
+        ("0 lock -> true; 0 lock -> true; 0 unlock -> true", "reentrant-mutex", "mutex"),
+        ("0 lock -> true; 1 unlock -> true; 1 lock -> true", "mutex", "owned-mutex"),
+        (BALANCES + '0 transfer ["a","b",2] -> true;' + BALANCES + '1 read -> {"a":3,"b":2}', "bank", None),
+        ("0 write 1 -> 1; 0 write 2 -> 2; 1 read -> [1]; 1 read -> [1,2]", "causal-reverse", None),
         (
             (
                 '0 write [["w",8,1]] -> null; 1 read [["r",8,null],["r",9,null]] -> [["r",8,null],["r",9,null]];'
                 '1 read [["r",8,null],["r",9,null]] -> [["r",8,1],["r",9,null]]'
             ),
-            "(--model multi-register) the history is refuted",
+            "long-fork",
+            "multi-register",
         ),
     ],
 )
-def test_a_weak_reading_reports_the_verdict_of_a_stronger_one(text, note):
+def test_a_refuted_stronger_reading_leaves_the_choice_to_the_user(text, weaker, stronger):
+    verdict = assess(history(text)).verdict
+    assert isinstance(verdict, Undecided)
+    assert f"pass --model {weaker} to allow that" in verdict.reason
+    assert isinstance(assess(history(text), model=weaker).verdict, Upheld)
+    assert isinstance(assess(history(text, model=weaker)).verdict, Upheld)
+    if stronger:
+        assert f"pass --model {stronger} to forbid it" in verdict.reason
+        assert isinstance(assess(history(text), model=stronger).verdict, Refuted)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        QUEUE + "1 dequeue -> 1",
+        "0 invoke enqueue 1; 1 enqueue 2 -> null; 0 ok enqueue; 2 dequeue -> 2; 2 dequeue -> 1",
+        "0 invoke add 1; 1 read -> []; 0 ok add; 1 read -> [1]",
+    ],
+)
+def test_a_history_that_satisfies_both_readings_is_upheld(text):
     verdict = assess(history(text)).verdict
     assert isinstance(verdict, Upheld)
-    assert any(note in each for each in verdict.notes), verdict.notes
+    assert any("the history is also upheld" in each for each in verdict.notes), verdict.notes
 
 
 @pytest.mark.parametrize(
@@ -111,6 +129,11 @@ def test_a_weak_reading_reports_the_verdict_of_a_stronger_one(text, note):
 )
 def test_a_guess_refutes_only_if_every_plausible_reading_does(text, expected):
     assert isinstance(assess(history(text)).verdict, expected)
+
+
+def test_a_client_may_release_its_lock_after_a_timeout():
+    text = "0 invoke lock; 0 info lock; 5 invoke unlock session=0; 5 ok unlock true; 1 lock -> true; 2 lock -> false"
+    assert isinstance(assess(history(text)).verdict, Upheld)
 
 
 def transactions(*steps):
@@ -132,12 +155,13 @@ UNSEEN = '[["r",8,null],["r",9,null]]'
         ("0 write 1 -> 1; 0 write 2 -> 2; 0 write 3 -> 3; 1 read -> [1,2];", "causal-reverse", "1 read -> [1,2,3]"),
     ],
 )
-def test_a_guess_allows_delayed_updates_but_no_lost_ones(text, weak, later):
+def test_a_guess_tells_lost_updates_from_delayed_ones(text, weak, later):
     verdict = assess(history(text)).verdict
     assert isinstance(verdict, Undecided)
     assert f"--model {weak} to allow it" in verdict.reason
     assert isinstance(assess(history(text), model=weak).verdict, Upheld)
-    assert isinstance(assess(history(text + later)).verdict, Upheld)
+    assert isinstance(assess(history(text), accept=["lost-updates"]).verdict, Upheld)
+    assert isinstance(assess(history(text + later), accept=["weaker-reading"]).verdict, Upheld)
 
 
 @pytest.mark.sampled
@@ -145,7 +169,7 @@ def test_a_guess_allows_delayed_updates_but_no_lost_ones(text, weak, later):
     ("text", "expected"),
     [
         pytest.param(QUEUE + "1 drain -> [1,2]", Upheld, id="drained"),
-        pytest.param(QUEUE + "1 dequeue -> 2; 1 drain -> [1]", Upheld, id="reordered"),
+        pytest.param(QUEUE + "1 dequeue -> 2; 1 drain -> [1]", Undecided, id="reordered"),
         pytest.param(QUEUE + "1 drain -> [2]", Refuted, id="lost"),
         pytest.param(QUEUE + "1 dequeue -> 1; 1 dequeue -> null", Undecided, id="perhaps lost"),
         pytest.param("0 add 1 -> null; 1 read -> [1]", Upheld, id="set"),

@@ -98,8 +98,8 @@ def test_lengths_that_a_quick_search_does_not_decide_are_named(monkeypatch):
 
 def test_an_empty_dequeue_of_an_unordered_queue_is_accounted_for():
     verdict = check_linearizability(history("0 enqueue a -> ; 1 dequeue -> null; 1 dequeue -> a"))
-    assert isinstance(verdict, Upheld)
+    assert isinstance(verdict, Undecided)
     assert [(each.treatment, each.count) for each in verdict.coverage if each.name == "dequeue.result"] == [
         ("ignored", 1)
     ]
-    assert any("(--model bag) the history is refuted" in note for note in verdict.notes)
+    assert "--model bag to forbid it" in verdict.reason

@@ -160,8 +160,6 @@ def test_a_counterexample_leaves_out_unrelated_operations() -> None:
 @pytest.mark.parametrize(
     ("text", "name", "note"),
     [
-        pytest.param("0 put k: 1; 0 put k: 2; 0 get k: -> 1", OWN, "fails together with monotonic writes", id="unique"),
-        pytest.param("0 put k: 1; 0 delete k:; 0 get k: -> null; 0 put k: 2; 0 get k: -> null", OWN, "session.three.global", id="delete"),
         pytest.param(UNCOVERED, CAUSAL, "(last-writer-wins) was ruled out", id="another reading"),
         pytest.param("0 add 1; 0 read -> []; 1 remove 1", OWN, "invoked after the read had completed", id="the future"),
     ],
