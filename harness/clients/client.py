@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from ...checkers.assessment import Question
+from ...checkers.isolation.durability import FINAL_SESSION
 from ...checkers.verdict import Refuted, Verdict, with_keyword_advice
 from ...histories.acceptance import CLIENT_GAPS, describe_unmatched, gaps_of
 from ...histories.coverage import CoverageEntry, describe_omitted
@@ -21,7 +22,7 @@ from ...histories.files import read_history
 from ...histories.history import Header
 from ...histories.open_operation import describe_exception, freeze_for_recording
 from ...histories.recorder import record
-from ...histories.values import Value, to_json
+from ...histories.values import Map, Value, to_json
 from ...specs.model import Call, Model, get_with_initial, model_name
 from ...specs.objects import MODELS, MultiRegister
 from ...specs.workloads import Workload, workload_for
@@ -110,12 +111,15 @@ def exercise(
     question = Question(model=workload.model, consistency=consistency, accept=accept)
     if is_about_isolation(question) and not isinstance(workload.model, MultiRegister):
         raise UsageError(f"{consistency} is a level for transactions; use the model list-append or rw-register")
+    # Most levels allow stale reads, so only final reads that must be current reveal a dropped commit.
+    final_session = clients if is_about_isolation(question) else None
+    extra = Map({} if final_session is None else {FINAL_SESSION: final_session})
     with TemporaryDirectory() as folder:
         file = path or Path(folder) / "history.jsonl"
-        header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial)
+        header = Header(model=model if isinstance(model, str) else None, seed=seed, initial=initial, extra=extra)
         with record(file, header=header, definite=definite, fsync="close" if path else "never") as recorder:
             pool = [ThreadClient(invoke, workload, recorder, number, clients, seed) for number in range(clients)]
-            run = ClientRun(workload, pool, timeout)
+            run = ClientRun(workload, pool, timeout, final_session=final_session)
             run.perform(operations)
         history = read_history(file)
         if not len(history):

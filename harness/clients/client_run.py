@@ -8,6 +8,7 @@ from concurrent.futures import FIRST_EXCEPTION, Future, wait
 from functools import partial
 from typing import Any, Final
 
+from ...histories.event import Process
 from ...histories.open_operation import OpenOperation
 from ...histories.recorder import Recorder
 from ...specs.model import Call
@@ -90,7 +91,7 @@ class ClientRun:
     """One run of a workload.
 
     A client whose call does not return within `timeout_s` is stopped, and its operation stays pending. A `reader` makes
-    only the final reads; by default the first client that still runs does.
+    only the final reads; by default the first client that still runs does. It records them in `final_session`, if given.
 
     Attributes:
         stuck: The calls that did not return in time.
@@ -99,10 +100,16 @@ class ClientRun:
     """
 
     def __init__(
-        self, workload: Workload, clients: list[ThreadClient], timeout_s: float, reader: ThreadClient | None = None
+        self,
+        workload: Workload,
+        clients: list[ThreadClient],
+        timeout_s: float,
+        reader: ThreadClient | None = None,
+        final_session: Process | None = None,
     ) -> None:
         self._workload, self._clients, self._timeout_s = workload, clients, timeout_s
         self._reader = reader
+        self._final_session = final_session
         self.stuck: list[Call] = []
         self.uncovered, self.have_reads_failed = 0, False
 
@@ -138,6 +145,7 @@ class ClientRun:
             self._clients = [self._reader, *self._clients]
         for reader in self._running()[:1]:
             reader.has_given_up = False
+            reader.session = self._final_session
             (future,) = started = self._start(partial(self._workload.read_back, attempts=attempts), reader)
             self._wait(started)
             if not reader.is_stopped:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ...histories.errors import UsageError
-from ...histories.event import MISSING, Kind, Missing
+from ...histories.event import MISSING, Kind, Missing, Process
 from ...histories.open_operation import OpenOperation
 from ...histories.recorder import Recorder
 from ...histories.values import Value, freeze
@@ -27,6 +27,7 @@ class RecordingClient(Client):
         failed_assertions: A description of each assertion that failed in a call, and was not declared as definite.
         optional: Converts the results that the model does not require.
         seed: The seed of the run.
+        session: The session in which calls are recorded, or None for the client's own.
         stall_limit_s: The longest stall of the next call, or 0 for none. The client loop sets it.
     """
 
@@ -36,6 +37,7 @@ class RecordingClient(Client):
         self.failed_assertions: list[str] = []
         self.optional = OptionalResults(model)
         self._model, self._recorder = model, recorder
+        self.session: Process | None = None
         self.seed, self.stall_limit_s = seed, 0.0
 
     def skips(self, call: Call) -> bool:  # noqa: ARG002  # for subclasses
@@ -53,7 +55,7 @@ class RecordingClient(Client):
         argument = MISSING if call.argument is None else call.argument
         try:
             with self._recorder.operation(
-                process=process, action=call.action, key=call.key, argument=argument, node=node
+                process=process, action=call.action, key=call.key, argument=argument, session=self.session, node=node
             ) as operation:
                 result = invoke(operation)
                 required = self._required_value(call.action, result)

@@ -139,12 +139,26 @@ def forget_to_commit(call, _server=None):
 
 
 def test_client_that_never_commits_upholds_no_level():
-    run = partial(exercise, forget_to_commit, "rw-register", consistency="read-committed", operations=10)
-    verdict = run()
-    assert isinstance(verdict, Undecided)
-    assert [each.name for each in verdict.coverage.unchecked] == ["visibility"]
+    verdict = exercise(forget_to_commit, "rw-register", consistency="read-committed", operations=10)
+    assert isinstance(verdict, Refuted)
+    assert verdict.anomaly.kind == "lost-commit"
     assert not verdict.evidence["frontier"]["upheld"]
-    assert isinstance(run(accept=["visibility"]), Upheld)
+
+
+@pytest.mark.parametrize("drops", [False, True])
+def test_final_reads_show_a_dropped_commit(drops, tmp_path):
+    store, processes, path = Store("serializable"), set(), tmp_path / "history.jsonl"
+
+    def ask(call):
+        processes.add(call.process)
+        is_blind = all(kind == "append" for kind, _, _ in call.argument)
+        return call.argument if drops and is_blind else store.txn(call.argument)
+
+    options = {"consistency": "serializable", "operations": 10, "definite": (AbortedError,)}
+    verdict = exercise(ask, "list-append", clients=2, path=path, **options)
+    assert processes == {0, 1}  # the user may have a connection for each client, and no more
+    for each in (verdict, api.check_consistency(api.read_history(path), "serializable")):
+        assert_verdict(describe(each), {"lost-commit"} if drops else None)
 
 
 @pytest.mark.parametrize("definite", [(), (AbortedError,)])
