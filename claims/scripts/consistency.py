@@ -9,6 +9,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from ...checkers.assess import assess
+from ...checkers.assessment import TWO_READINGS
 from ...checkers.coverage import add_entries
 from ...checkers.evidence import vacuity_reason
 from ...checkers.staleness.decision import MODEL_OF, UNITS
@@ -20,6 +21,7 @@ from ...histories.event import Kind
 from ...histories.evidence import Evidence
 from ...histories.history import History
 from ...impl.node import SECOND
+from ...specs.consistency.elle_names import model_named
 from ...specs.consistency.lattice import family
 from ...specs.consistency.models import MODELS
 from ...specs.model import Model
@@ -44,6 +46,12 @@ def consistency_named(name: str) -> str:
     except UsageError:
         return next((each for each in MODELS if each.endswith(f".{name}")), "")
     return members[0] if len(members) == 1 else name
+
+
+def name_to_check(name: str) -> str:
+    """Return the result of `consistency_named`, but keep a loose name, which has a stronger reading than its id."""
+    model = consistency_named(name)
+    return name if model in TWO_READINGS and model_named(name) else model
 
 
 def require_unambiguous(name: str) -> None:

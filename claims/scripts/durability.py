@@ -49,7 +49,7 @@ def _decide(evidence: Evidence, ending: ServiceEnding) -> Verdict:
     record = RegisterRecord(evidence.history)
     if not all(map(_agree, record.finals.values())):  # an update that some node still has is not lost
         return Undecided('the final reads disagree, so lost updates cannot be identified; use check("eventual")')
-    verdict = check_final_reads("eventual", "", evidence, ending, is_finished=True)
+    verdict = check_final_reads("eventual.visibility", "", evidence, ending, is_finished=True)
     if isinstance(verdict, Refuted) and verdict.anomaly.kind != "missing-update":
         return Undecided('a read returned a result that no lost update explains; use check("eventual")')
     if isinstance(verdict, Undecided) and not verdict.is_vacuous:

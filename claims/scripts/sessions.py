@@ -23,7 +23,8 @@ def why_no_session_at_risk(name: str, check: ConsistencyCheck, effects: Effects)
         return ""
     if guarantees_at_risk(check.history, effects).isdisjoint(wanted):
         return why_sessions_too_short(check.history, wanted, effects) or describe_missing_calls(wanted[0])
-    if name in check.found and is_vacuous(check.found[name]):  # for registers, its own checker knows exactly
+    model, *others = family(name)
+    if not others and model in check.found and is_vacuous(check.found[model]):  # for registers, its checker knows
         combined = "session.four.local" if "writes-follow-reads" in wanted else "session.three.global"
         return f"nothing was proven: no results of these reads could violate this guarantee alone; check {combined}"
     return ""

@@ -10,12 +10,12 @@ from typing import Any, Final
 from ...checkers.assess import assess
 from ...checkers.assessment import Question, is_eventual
 from ...checkers.consistency import LINEARIZABLE
-from ...checkers.coverage import add_entries
+from ...checkers.coverage import add_entries, is_weaker_reading
 from ...checkers.grouping import group_by
 from ...checkers.runs.deadline import as_sent
 from ...checkers.runs.timeline import Timeline
 from ...checkers.runs.unread import call_of, describe_unread, find_unread
-from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous
+from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, finding_fields, is_vacuous, with_keyword_advice
 from ...harness.clients.update_results import set_aside_optional_results
 from ...harness.services.deadline import QUIET_SCALES
 from ...harness.services.debugging import format_time
@@ -162,7 +162,7 @@ class ServiceChecker:
             verdict = add_entries(assess(checked, self.question).verdict, [*set_aside, *entries])
             if isinstance(verdict, Refuted):
                 return verdict
-            verdicts.append(verdict)
+            verdicts.append(with_keyword_advice(verdict) if is_weaker_reading(verdict) else verdict)
         undecided = (each for each in verdicts if isinstance(each, Undecided) and not is_vacuous(each))
         return account_for_ended_sessions(next(undecided, verdicts[0]), history, self.question.ids)
 

@@ -224,8 +224,22 @@ def test_durable_finds_a_lost_overwrite(replay, name, verdict, status) -> None:
         assert "cluster.finish()" in str(unfinished)
         cluster.finish()
         assert cluster.check("durable").verdict == verdict
-        assert cluster.check("eventual")
+        assert cluster.check("eventual").verdict == ("undecided" if status else "upheld")
+        assert cluster.check("eventual.visibility")
         assert replay(cluster) == status
+
+
+@pytest.mark.parametrize(("name", "verdict"), [("PERSISTENT", "upheld"), ("VOLATILE", "undecided")])
+def test_a_loose_name_has_its_stronger_reading(name, verdict) -> None:
+    with cluster_of(name) as cluster:
+        cluster.call("put", "x", 1, at="n1")
+        cluster.sleep(1)
+        cluster.partition("n1")
+        cluster.call("put", "x", 2, at="n1")
+        cluster.crash("n1")
+        cluster.finish()
+        assert cluster.check("read-your-writes").verdict == verdict
+        assert cluster.check("session.read-your-writes")
 
 
 def test_durable_is_decided_on_one_node_with_one_client() -> None:
