@@ -82,7 +82,7 @@ class RunAccount:
         if names_service(self.campaign.group.origin):
             group, seeds = self.campaign.group, self.campaign.seeds[: self.totals.taken]
             calls = untried_calls(group, seeds, self.totals.successes)
-            untried = () if tally.failures else (*untried_faults(group), *calls)
+            untried = () if tally.failures else (*untried_faults(group, self.totals.fired), *calls)
             others = [*untried, *by_relevance(others)]
         return Coverage((*runs, *self._fault_entries(), *self.feature_entries(), *actions, *others))
 

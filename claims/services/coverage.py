@@ -11,7 +11,7 @@ from ...harness.campaigns.run_group import RunGroup
 from ...harness.faults import PROFILES
 from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.services.definition import DEFAULT_FAULTS
-from ...harness.services.plans.faults import RESET, has_power_loss, has_resets
+from ...harness.services.plans.faults import RESET, has_resets
 from ...histories.coverage import CoverageEntry
 
 NETWORK_ERROR: Final = re.compile(r"\w*(timeout|connect|oserror|brokenpipe|cancel|urlerror|readerror)", re.IGNORECASE)
@@ -28,12 +28,12 @@ def by_relevance(entries: Iterable[CoverageEntry]) -> list[CoverageEntry]:
     )
 
 
-def untried_faults(group: RunGroup) -> Iterator[CoverageEntry]:
-    """Yield an entry for the main kinds of fault that the runs leave out, if there are any."""
+def untried_faults(group: RunGroup, fired: Collection[str]) -> Iterator[CoverageEntry]:
+    """Yield an entry for the main kinds of fault that the runs leave out. `fired` has those with an effect."""
     tried = set(group.kinds)
     if has_resets(group.profile):
         tried.add(RESET)
-    if has_power_loss(group.profile) and "crash" in tried:
+    if POWER_LOSS in fired:
         tried.add(POWER_LOSS)
     if not tried.isdisjoint(PROFILES["clocks"]):
         tried.add("clocks")

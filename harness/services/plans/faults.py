@@ -34,7 +34,7 @@ SUPPORTED: Final = (
 )
 
 EFFECTS: Final = {
-    POWER_LOSS: "some crashes lose the changes to files that were not synced",
+    POWER_LOSS: "most crashes lose the changes to files that were not synced",
     "torn": "a power loss keeps a part of the unsynced changes to files, as ext4 may",
     ROT: "a file of a node that is down gets a flipped bit, is truncated, or has its tail zeroed",
     RESTART: "a node has three time scales to exit, and at least 5 s; the time of a pause does not count",
@@ -104,10 +104,12 @@ def has_resets(profile: str) -> bool:
 def fault_settings(seed: int, *profiles: str) -> dict[str, bool]:
     """Return the settings that change what crashes and lost segments do. Half of the runs still retransmit."""
     settings = {}
-    if any(map(has_power_loss, profiles)):
+    if any(map(names_power_loss, profiles)):
         settings["power_loss"] = True
-        if not any(map(names_power_loss, profiles)):
-            settings[OPTIONAL_POWER_LOSS] = True
+    elif any(map(has_power_loss, profiles)):
+        settings[OPTIONAL_POWER_LOSS] = True
+        if seed % 2 == 0:  # Power losses displace kills and disturb failovers, so every other plan has none.
+            settings["power_loss"] = True
     if any(map(has_resets, profiles)) and SeededRng(stream(seed, "resets")).happens(1, 2):
         settings["resets"] = True
     return settings
