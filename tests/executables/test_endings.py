@@ -130,6 +130,13 @@ def test_an_assertion_that_the_server_survives_withholds_the_pass(run, requests)
     assert (entry.code, entry.name) == (VANISHED, "failing continued after printing: assertion failed: a < b")
 
 
+def test_an_exit_at_sigterm_is_not_blamed_on_an_earlier_assertion(run):
+    restart = Fault(fault="restart", at_ns=SECOND // 2, amount_ns=SECOND)
+    evidence = run(at_start="complain await-sigterm", faults=(restart,)).evidence
+    assert find_violation(evidence) is None
+    assert list(survived_assertions(evidence))
+
+
 @pytest.mark.slow
 def test_a_survived_assertion_leaves_a_script_undecided(programs):
     description = programs.here / "complaining.py"

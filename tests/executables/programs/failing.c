@@ -78,6 +78,7 @@ static long perform(const char *line) {
     ON("poll") return poll(0, 0, 1), perform(rest);
     ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);
+    ON("await-sigterm") return signal(SIGTERM, _exit), pause();
     ON("terminate") raise(SIGTERM);
     ON("child") {
         if (!fork()) _exit(perform(rest));
