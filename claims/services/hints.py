@@ -55,4 +55,4 @@ def _blame_default(name: str, service: Service, plan: Plan) -> Hint:
     )
     others = ",".join(each for each in dict.fromkeys((*DEFAULT_FAULTS, *service.faults)) if each != name)
     advice = f'If the service need not survive that, set `faults="{others}"`.'
-    return Hint(f"{NEEDS[name]} {advice}", replace(plan, faults=tuple(faults)))
+    return Hint(f"{NEEDS[name]} {advice}", replace(plan, faults=tuple(faults)), awaits_late_work=True)

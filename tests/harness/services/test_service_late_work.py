@@ -82,6 +82,11 @@ def test_a_loss_is_not_shrunk_to_late_work(run, upheld):
 
 
 @pytest.mark.slow
+def test_a_loss_names_its_power_loss_although_the_work_would_be_late(run):
+    assert "This failure needs a power loss" in words(run("LATE_AND_UNSYNCED", "--runs", "10").out)
+
+
+@pytest.mark.slow
 def test_a_busy_service_is_not_waited_for_as_long(run, long_runs, monkeypatch):
     monkeypatch.setattr(observer, "LONG_WAIT_EVENTS_MAX", 10)
     assert run("VOLATILE", "--runs", "2", "--keep-going", "--no-shrink").status == 1

@@ -19,6 +19,7 @@ from functools import partial, wraps
 from pathlib import Path
 
 from upheld import Service
+from upheld.services import DEFAULT_FAULTS
 
 TASKS = set()
 VALUES = {}
@@ -321,6 +322,7 @@ def describe(arguments="spool", client=ask, **options):
 
 VOLATILE = describe("", eventually=is_posted)
 LATE = describe("spool late", eventually=is_posted)
+LATE_AND_UNSYNCED = describe("spool late", eventually=is_posted, faults=DEFAULT_FAULTS)
 LATE_OR_LOST = describe("spool late mixed", eventually=is_posted)
 LATER_THAN_STATED = describe("spool late", eventually=is_posted, settings={"recovery_bound_ns": 20 * 10**9})
 EXECUTABLE = describe(as_executable=True, eventually=is_posted)
