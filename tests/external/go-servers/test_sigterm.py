@@ -16,6 +16,7 @@ pytestmark = [pytest.mark.long, pytest.mark.linux("runs simulated services")]
     [
         ("NOTIFY", "exits", 1),
         ("CONTEXT", "exits", 1),
+        ("REPEAT", "exits", 1),
         ("DEFAULT", "exits", None),
         ("IGNORE", "is killed, 5 s after SIGTERM", None),
     ],

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 from errno import ESRCH
+from signal import SIG_DFL, SIGTERM
 
 from ..errors import refuse
-from ..linux.dispatch import GO, system_call
+from ..link import LINK
+from ..linux.dispatch import GO, refuse_feature, system_call
 from ..linux.ending import name_signal
 from ..linux.process import PROCESS
 from ..linux.system import PROCESSORS, WALL_CLOCKS, getpid, monotonic_ns, wall_ns
@@ -47,10 +49,20 @@ def _clock_gettime(clock: int, buffer: int) -> None:
 
 @system_call("kill", only=GO)
 def _kill(pid: int, signal: int) -> None:
-    if signal:
+    if LINK.has_sigterm and (pid, signal) == (getpid(), SIGTERM):  # a shutdown may end by repeating its signal
+        LINK.handlers["terminate"]()
+    elif signal:
         refuse(f"sending {name_signal(signal)}", "turn off the feature that sends it, or use `upheld live`")
     if pid != getpid():
         raise os_error(ESRCH)
+
+
+@system_call("rt_sigaction", only=GO)
+def _set_signal_action(signal: int, action: int, previous: int) -> None:
+    """Let a shutdown restore the default action of SIGTERM, as that of etcd does. Go's runtime keeps the handlers."""
+    is_default = action and PROCESS.unpack("Q", action) == (SIG_DFL,)
+    if not (LINK.has_sigterm and signal == SIGTERM and is_default and not previous):
+        refuse_feature("the system call rt_sigaction")
 
 
 @system_call("execve", only=GO)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"unsafe"
 )
 
 func main() {
@@ -21,7 +22,7 @@ func main() {
 	})
 	go server.ListenAndServe()
 	switch os.Args[2] {
-	case "notify":
+	case "notify", "repeat":
 		signals := make(chan os.Signal, 1)
 		signal.Notify(signals, syscall.SIGTERM)
 		<-signals
@@ -37,4 +38,11 @@ func main() {
 	}
 	server.Shutdown(context.Background())
 	os.WriteFile("value", value, 0o644)
+	if os.Args[2] == "repeat" {
+		signal.Reset(syscall.SIGTERM)
+		var action [4]uint64
+		syscall.Syscall6(syscall.SYS_RT_SIGACTION, uintptr(syscall.SIGTERM), uintptr(unsafe.Pointer(&action)), 0, 8, 0, 0)
+		syscall.Kill(os.Getpid(), syscall.SIGTERM)
+		select {}
+	}
 }

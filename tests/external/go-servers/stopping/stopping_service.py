@@ -19,5 +19,6 @@ def describe(mode):
 
 NOTIFY = describe("notify")
 CONTEXT = describe("context")
+REPEAT = describe("repeat")
 IGNORE = describe("ignore")
 DEFAULT = describe("default")
