@@ -32,13 +32,13 @@ def compare_readings(view: OperationView, workload: KnownWorkload) -> KnownWorkl
     history, alternative, stronger = view.history(), workload.alternative, workload.stronger
     if alternative is not None and workload.model is not None and alternative.is_fallback:
         checker = _linearizable(workload.model, history, explains=False)
-        if _allows(alternative, history) and not _is_inconclusive(_check_quickly(checker, history)):
+        if _allows(alternative, history) and not _is_inconclusive(_try_check(checker, history)):
             return workload
         for action, decision in alternative.decisions:
             _apply(view, alternative, action, decision)
         return workload._replace(model=alternative.model)
     if alternative is not None and workload.model is not None:
-        verdict = _check_quickly(_linearizable(workload.model, history, explains=bool(alternative.decisions)), history)
+        verdict = _try_check(_linearizable(workload.model, history, explains=bool(alternative.decisions)), history)
         if isinstance(verdict, Refuted) and _allows(alternative, history):
             for action, decision in alternative.decisions:
                 reason = f"{decision.reason} ({_first_sentence(verdict).rstrip('.')})"
@@ -79,7 +79,7 @@ def is_refuted(history: History, workload: KnownWorkload) -> bool:
     """Return whether a quick check refutes the history as this workload."""
     model = workload.model
     checkers = (workload.checker, None if model is None else _linearizable(model, history, explains=False))
-    return any(isinstance(_check_quickly(checker, history), Refuted) for checker in checkers if checker is not None)
+    return any(isinstance(_try_check(checker, history), Refuted) for checker in checkers if checker is not None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,9 +122,9 @@ class WithStrongerReading:
 def _check_readings(reading: StrongerReading | None, history: History) -> Iterator[ReadingResult]:
     """Yield a stronger reading with its verdict, and then ever weaker ones until one is upheld."""
     while reading is not None:
-        checker = reading.checker if reading.model is None else _linearizable(reading.model, history, explains=True)
+        checker = reading.checker if reading.model is None else Linearizable(reading.model)
         assert checker is not None, "a reading has a model or a checker"
-        verdict = _check_quickly(checker, history)
+        verdict = _try_check(checker, history)
         yield reading, verdict
         reading = None if isinstance(verdict, Upheld) else reading.otherwise
 
@@ -146,14 +146,14 @@ def _notes(results: Sequence[ReadingResult]) -> Iterator[str]:
         if isinstance(verdict, Upheld):
             yield f"{subject} the history is also upheld"
         elif not isinstance(verdict, Refuted):
-            yield f"{subject} the history was not decided by a quick check"
+            yield f"{subject} the history is undecided"
 
 
 def _linearizable(model: Model[Any], history: History, *, explains: bool) -> Checker:
     return Linearizable(model, steps_max=quick_step_limit(history), explains=explains)
 
 
-def _check_quickly(checker: Checker, history: History) -> Verdict | None:
+def _try_check(checker: Checker, history: History) -> Verdict | None:
     """Return the verdict, or None if the history is invalid for this checker."""
     with suppress(UpheldError):
         return decide_operations(checker, history)
