@@ -14,9 +14,9 @@ from ...harness.faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
-from ...harness.services.definition import DEFAULT_FAULTS, Service
+from ...harness.services.definition import Service
 from ...harness.services.nodes import ServiceClient
-from ...harness.services.plans.faults import ROT, fault_kinds, list_named
+from ...harness.services.plans.faults import BASIC_FAULTS, ROT, fault_kinds, list_named
 from ...harness.services.plans.suites import SuitePlanner, SuiteWorkload
 from ...harness.services.properties import refuse_properties
 from ...harness.system import Budget, Experiment, System
@@ -135,7 +135,7 @@ def _budget(service: Service, default: Budget) -> Budget:
     Leaving out `power-loss` or `restart` is no such choice, because neither is part of a budget.
     """
     kinds = default.faults
-    if {*service.faults, POWER_LOSS, RESTART} != set(DEFAULT_FAULTS):
+    if set(service.faults) - {POWER_LOSS, RESTART} != BASIC_FAULTS:
         profile = ",".join(service.faults) or "calm"
         kinds = frozenset(fault_kinds(service, profile))
         # The claims of a suite would refute a node that stops on damage, or that is still shutting down after the heal.

@@ -260,8 +260,9 @@ def test_a_run_at_the_event_limit_is_repeated(
 
 def test_a_fault_that_never_fired_is_named(define: Define) -> None:
     registry = define(budget=Budget(faults=frozenset({"disk-full"})))
-    assert first_screen_lines([run(registry)]) == ["not tested: these faults never had an effect: disk-full"]
-    assert [entry.name for entry in run(registry, keeps_going=True).coverage.unchecked] == ["disk-full"]
+    accepted = run(registry, accept=["disk-full"])
+    assert first_screen_lines([accepted]) == ["not tested: these faults never had an effect: disk-full"]
+    assert [entry.name for entry in run(registry).coverage.unchecked] == ["disk-full"]
 
 
 # --- the user's code

@@ -365,8 +365,8 @@ PASSES = {
 def test_the_table_has_each_kind_under_each_command() -> None:
     tested = {(name.partition(":")[0], command) for name, row in SHORTFALLS.items() for command in row.commands}
     possible = {(kind, command) for kind in get_args(ShortfallKind) for command in COMMANDS}
-    # `run` only names a fault that never fired, and a suite treats a panic like any other exception.
-    assert possible - tested == {("fault", RUN), ("panic", CONFORM)}
+    # A suite treats a panic like any other exception.
+    assert possible - tested == {("panic", CONFORM)}
 
 
 @pytest.mark.parametrize(("command", "row"), by_command(SHORTFALLS))

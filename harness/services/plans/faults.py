@@ -33,6 +33,9 @@ SUPPORTED: Final = (
     *PROFILES["clocks"],
 )
 
+BASIC_FAULTS: Final = frozenset(DEFAULT_FAULTS) - {POWER_LOSS, RESTART}
+"""The default faults without those that a correct service may not promise to survive."""
+
 EFFECTS: Final = {
     POWER_LOSS: "most crashes lose the changes to files that were not synced",
     "torn": "a power loss keeps a part of the unsynced changes to files, as ext4 may",
@@ -44,10 +47,11 @@ EFFECTS: Final = {
 
 
 def list_named(profile: str) -> tuple[str, ...]:
-    """Return the names that the user chose. A list that has all of `DEFAULT_FAULTS` names only what it adds to them."""
+    """Return the names that the user chose. A list with all of `DEFAULT_FAULTS` or `BASIC_FAULTS` names only the rest."""
     names = profile.split(",")
-    if set(DEFAULT_FAULTS).issubset(names):
-        return tuple(name for name in names if name not in DEFAULT_FAULTS)
+    for usual in (set(DEFAULT_FAULTS), BASIC_FAULTS):
+        if usual.issubset(names):
+            return tuple(name for name in names if name not in usual)
     return tuple(names)
 
 
