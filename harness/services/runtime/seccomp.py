@@ -3,9 +3,8 @@
 The kernel skips a trapped system call and raises SIGSYS in the calling thread. The handler is a ctypes callback, so it
 runs before the C code continues, and sees the Python stack. This catches accidents; it is not a security boundary.
 
-A sync is trapped too, to tell the journal that it does not see them all.
-
 On x86-64, a machine's first `socket` call hands the handler over to `drivers`, which simulates such sockets.
+Syncs are trapped there too; see `c_syncs`.
 """
 
 from __future__ import annotations
@@ -23,6 +22,7 @@ from functools import partial
 from signal import SIG_SETMASK, SIGKILL, SIGSYS
 from typing import Any, Final, NamedTuple
 
+from . import c_syncs
 from .c_calls import call_from_c
 from .fatal import refuse_from_any_thread
 from .link import LINK
@@ -61,18 +61,18 @@ NUMBERS: Final = {
     "pidfd_send_signal": (424, 424),
     "rt_sigprocmask": (14, 135),
     "io_uring_setup": (425, 425),
-    "fsync": (74, 82),
-    "fdatasync": (75, 83),
-    "msync": (26, 227),
-    "sync": (162, 81),
-    "syncfs": (306, 267),
+    "fsync": (74, None),
+    "fdatasync": (75, None),
+    "msync": (26, None),
+    "sync": (162, None),
+    "syncfs": (306, None),
 }
 ADVICE: Final = {
     **dict.fromkeys(("socket", "connect", "bind"), NETWORK_ADVICE),
     **dict.fromkeys(("execve", "execveat", "clone", "fork", "vfork"), PROCESS_ADVICE),
     **dict.fromkeys(("kill", "tgkill", "rt_sigqueueinfo", "pidfd_send_signal"), "use os.kill()"),
 }
-"""The calls that are refused if they are trapped."""
+"""The calls that can be trapped, other than syncs."""
 
 
 # From the kernel's headers.
@@ -86,6 +86,7 @@ SYSCALL_OFFSET: Final = 24  # in `siginfo_t`
 INSTRUCTION: Final = struct.Struct("HBBI")
 ALLOW: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x7FFF0000)
 TRAP: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000)
+TRAP_SYNC: Final = INSTRUCTION.pack(RETURN, 0, 0, 0x30000 | c_syncs.MARK)
 
 
 def _skip(error: int) -> bytes:
@@ -136,11 +137,13 @@ class Traps:
 
     Attributes:
         has_c_sockets: Whether the sockets of C code can be simulated on this computer.
+        has_sync_handler: Whether the handler of the traps is wrapped by `c_syncs`.
         on_first_socket: Answers that call, given the addresses of `siginfo_t` and `ucontext_t`. `libraries` sets it.
         refuse: The signal handler for a call that `drivers` does not simulate.
     """
 
     has_c_sockets: bool = False
+    has_sync_handler: bool = False
     on_first_socket: Callable[[int, int], None] = lambda *_: None
     refuse: Callable[[int, int, int], None] = lambda *_: None
 
@@ -164,8 +167,10 @@ class _Filters:
     def confine_machine(self) -> None:
         to_itself = when(FIRST_ARGUMENT, real_pid(), ALLOW) + TRAP  # as in `abort`
         rules = {**MACHINE_RULES, "tgkill": to_itself}
-        if JOURNAL.is_active and not LINK.passed_descriptors:  # a Python program, whose own syncs are simulated
-            rules |= dict.fromkeys(sorted(C_SYNCS), TRAP)
+        is_python = not LINK.passed_descriptors
+        if JOURNAL.is_active and is_python and TRAPS.has_sync_handler:
+            rules |= dict.fromkeys(sorted(C_SYNCS), TRAP_SYNC)
+            c_syncs.watch()
         if not self._add(rules):
             _note_missing()
 
@@ -176,12 +181,7 @@ class _Filters:
 
     def on_trap(self, _: int, info: int, context: int) -> None:
         number = ctypes.c_int.from_address(info + SYSCALL_OFFSET).value
-        name = next(name for name, each in self._numbers.items() if each == number)
-        result = ctypes.c_long.from_address(context + self._architecture.result_offset)
-        if name in C_SYNCS:
-            JOURNAL.on_c_sync()
-            result.value = 0
-            return
+        name = next(name for name in ADVICE if self._numbers[name] == number)
         if name == "socket":
             if not TRAPS.has_c_sockets:
                 refuse_from_any_thread("the system call socket() from C code", PLATFORM_ADVICE)
@@ -195,7 +195,7 @@ class _Filters:
             address = ctypes.c_ulong.from_address(context + self._architecture.second_argument_offset).value
             path = ctypes.string_at(address + 2) if address else b""
             if is_system_socket(path):
-                result.value = -errno.ENOENT
+                ctypes.c_long.from_address(context + self._architecture.result_offset).value = -errno.ENOENT
                 return
         refuse_from_any_thread(f"the system call {name}() from C code", ADVICE[name])
 
@@ -217,6 +217,10 @@ def add_filter_to_all_threads(rules: Mapping[int, bytes]) -> bool:
 
 def set_handler(address: int) -> None:
     """Make a C function handle the traps. While it waits, destructors and new threads may be trapped too."""
+    if os.uname().machine == "x86_64":
+        wrapped = c_syncs.wrap_handler(address, ARCHITECTURES["x86_64"].result_offset)
+        TRAPS.has_sync_handler = bool(wrapped)
+        address = wrapped or address
     _libc.sigaction(SIGSYS, struct.pack("P128xiP", address, SA_SIGINFO | SA_NODEFER, 0), None)
 
 

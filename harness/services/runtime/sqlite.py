@@ -54,7 +54,8 @@ def _on_connect(database: Any) -> None:
         (check_read if mode == "ro" else check_change)("sqlite3.connect()", path)
         if is_own(path) and path not in _databases:
             _databases.append(path)
-            LINK.before_wait = _stamp_databases
+            if _stamp_databases not in LINK.before_wait:
+                LINK.before_wait.append(_stamp_databases)
         if LINK.name and mode != "ro":
             LINK.emit("opened_database")
     note_machine_dependence("opens a database")

@@ -22,8 +22,7 @@ class Checksum:
         self._value = 0
         self._count = 0
         self._reported_count = 0
-        self._before_wait = LINK.before_wait
-        LINK.before_wait = self._report
+        LINK.before_wait.append(self._report)
 
     def add(self, thread: Thread, result: int) -> None:
         arguments = thread.arguments[: USED_ARGUMENTS.get(thread.call)]
@@ -34,7 +33,6 @@ class Checksum:
         self._count += 1
 
     def _report(self) -> None:
-        self._before_wait()
         if self._count > self._reported_count:
             self._reported_count = self._count
             LINK.effects.insert(0, ("calls", self._count, self._value))  # any other effect may end the machine

@@ -18,6 +18,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 PORT = 8080
+FSYNC_CALL = 74  # on x86-64
 
 
 def sync(name):
@@ -162,9 +163,8 @@ def create_in_c(name):
 
 def sync_in_c(name):
     """Sync a file that Python has created, by a system call that no name reveals."""
-    number = {"x86_64": 74, "aarch64": 82}[os.uname().machine]
     with Path(name).open("wb") as file:
-        assert ctypes.CDLL(None).syscall(number, file.fileno()) == 0
+        assert ctypes.CDLL(None).syscall(FSYNC_CALL, file.fileno()) == 0
 
 
 def bind_socket():
