@@ -148,7 +148,9 @@ def test_a_survived_assertion_leaves_a_script_undecided(programs):
     assert result.deciding["assertions"].reason.endswith("continued after printing: assertion failed: a < b")
 
 
-@pytest.mark.parametrize("action", ["complain exit 101", "child complain exit 101", "thread-complains exit 101"])
+@pytest.mark.parametrize(
+    "action", ["complain exit 101", "complain glance exit 101", "child complain exit 101", "thread-complains exit 101"]
+)
 def test_an_exit_after_a_failed_assertion_refutes(run, action):
     lines = find_violation(run(action).evidence).explanation
     assert re.match("An assertion failed on n1 .*, and failing exited with status 101", lines[0])

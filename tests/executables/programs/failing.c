@@ -75,6 +75,7 @@ static long perform(const char *line) {
         pthread_join(thread, 0);
         return perform(rest);
     }
+    ON("glance") return poll(0, 0, 0), perform(rest);
     ON("poll") return poll(0, 0, 1), perform(rest);
     ON("sleep") return usleep(1), perform(rest);
     ON("exit") exit(number);

@@ -33,6 +33,7 @@ SIGNAL_EXIT_CODES: Final = 128
 OUTPUT_LINES_MAX: Final = 6
 LINE_BYTES_MAX: Final = 4096
 INPUT_CALL: Final = re.compile(r"accept|recv|p?poll|p?select|epoll_p?wait")
+TIMEOUT_ARGUMENTS: Final = {"poll": 2, "epoll_wait": 3, "epoll_pwait": 3}
 
 VECTOR_PREFIXES: Final = frozenset({b"\x62", b"\xc4", b"\xc5"})
 """The first bytes of the instructions of AVX and later extensions, which only some processors have."""
@@ -142,7 +143,9 @@ FAILURES: Final = Failures()
 
 
 def asks_for_input(thread: Thread) -> bool:
-    """Return whether the running thread's call receives from a socket, or polls."""
+    """Return whether the running thread's call receives from a socket, or polls and may wait."""
+    if thread.call in TIMEOUT_ARGUMENTS:  # on its way out, libuv polls once more without waiting
+        return bool(thread.arguments[TIMEOUT_ARGUMENTS[thread.call]])
     if thread.call in {"read", "readv"}:
         return isinstance(TABLE.get(thread.arguments[0]), OpenSocket)
     return bool(INPUT_CALL.match(thread.call))
