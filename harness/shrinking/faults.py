@@ -70,7 +70,9 @@ def _merged_duration(earlier: Fault, later: Fault) -> int | None:
 def _simplification_candidates(plan: Plan, at: int) -> Iterator[Plan]:
     """Yield plans with one aspect of this fault simplified. No step can be reversed, so the process terminates."""
     fault = plan.faults[at]
-    for change in _simplifications(fault, plan.node_ids):
+    # A plan that allows only restarts may fail in another way after a kill.
+    plain_crash = [as_plain_crash(fault)] if "crash" in plan.profile.split(",") else []
+    for change in (*plain_crash, *_simplifications(fault, plan.node_ids)):
         simpler = replace(fault, **change)
         if simpler != fault and _is_valid(simpler):
             yield with_fault(plan, at, simpler)
@@ -88,7 +90,6 @@ def _simplifications(fault: Fault, nodes: tuple[str, ...]) -> Iterator[dict[str,
         yield {name: getattr(defaults, name) for name in sorted(unused)}
     if fault.fault in SINGLE_KINDS:
         yield {"fault": SINGLE_KINDS[fault.fault], "amount_ns": 0, "count": 0}
-    yield as_plain_crash(fault)
     if fault.undo_after_ns is not None:
         yield {"undo_after_ns": None}
     if fault.one_way:
