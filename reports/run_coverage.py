@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
+from ..harness.campaigns.late_work import LATE
 from ..histories.coverage import OMITTED_ACTION, UNCHECKED_RESULT, Coverage, CoverageEntry, describe_omitted
 from ..histories.text import counted
 from .text import format_counts, subject
@@ -165,7 +166,7 @@ def _caveat_lines(rows: Sequence[ClaimResult], *, about_results: bool = False) -
     return [
         prefix + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
         for prefix, each in _distinct_entries(rows, "caveat")
-        if (each.code == UNCHECKED_RESULT) == about_results
+        if (each.code in {UNCHECKED_RESULT, LATE}) == about_results
     ]
 
 

@@ -34,7 +34,8 @@ from ...impl.node import SECOND
 from .damage import excuse_if_damaged
 from .recovery import recovery_deadline
 
-LATER_ADVICE: Final = "If the work is retried even later, shorten that delay or raise `time_scale`."
+LATER_ADVICE: Final = "If the work is retried even later, shorten that delay, or set `time_scale` to a tenth of it."
+CUT_SHORT: Final = "The wait ended early, because the service is busy. If it polls less often, upheld waits longer."
 STATED_ADVICE: Final = f"The service sets `{RECOVERY_BOUND}`, so the deadline was not extended."
 
 
@@ -111,8 +112,10 @@ def _verdict_on_failure(
         ]
     details = {}
     if result.option == "eventually":
-        explanation.append(STATED_ADVICE if is_bound_stated else LATER_ADVICE)
         settings: Any = evidence.history.header.extra.get("settings", {})
+        if settings.get(LONG_WAIT) and waited_s * SECOND < LONG_WAIT_NS:
+            explanation.append(CUT_SHORT)
+        explanation.append(STATED_ADVICE if is_bound_stated else LATER_ADVICE)
         if not is_bound_stated and not settings.get(LONG_WAIT) and deadline.bound_ns < LONG_WAIT_NS:
             details[OVERDUE] = True
     cited = tuple(each for each in operations if each.invocation == result.cited)

@@ -11,6 +11,7 @@ import pytest
 
 from upheld import parse
 from upheld.checkers.assess import assess
+from upheld.checkers.assessment import Question
 from upheld.checkers.convergence.decision import decide
 from upheld.checkers.convergence.witness import FinalState, InvalidFinalState
 from upheld.checkers.invariants import FinalSums, Set, SetFull, WriteOrder
@@ -72,7 +73,8 @@ def subsets(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
 @pytest.mark.sampled
 def test_every_set_checker_agrees(text: str, initial: tuple[int, ...], expected: str) -> None:
     history = build(text, initial=initial)
-    verdicts = (Set().check(history), SetFull().check(history), visibility(history), assess(history).verdict)
+    guessed = assess(history, Question(accept=["weaker-reading"])).verdict  # some reads are stale
+    verdicts = (Set().check(history), SetFull().check(history), visibility(history), guessed)
     assert [verdict_name(each) for each in verdicts] == [expected] * 4
 
 
