@@ -10,7 +10,7 @@ import msgspec
 
 from ...checkers.coverage import add_entries
 from ...checkers.verdict import RunChecker, Verdict
-from ...harness.faults.crash_causes import OPTIONAL_POWER_LOSS, POWER_LOSS
+from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
 from ...harness.modules import resolve_model
 from ...harness.platform_support import Feature, require_platform
@@ -180,7 +180,4 @@ class WithCoverage:
 
     def __call__(self, evidence: Evidence, /) -> Verdict:
         verdict = with_service_coverage(unless_unsent(self.checker(evidence), evidence), evidence)
-        settings = settings_of(evidence)
-        if settings.get("power_loss") or settings.get(OPTIONAL_POWER_LOSS):
-            return verdict
-        return add_entries(verdict, [NO_POWER_LOSS])
+        return verdict if settings_of(evidence).get("power_loss") else add_entries(verdict, [NO_POWER_LOSS])

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from ....histories.errors import UsageError
 from ....impl.node import SECOND, Rng
 from ....specs.model import Model
+from ...faults.crash_causes import OPTIONAL_POWER_LOSS
 from ...plan import Plan, PlannedOperation
 from ...randomness import SeededRng
 from ...styles.calibration import Calibration
@@ -55,6 +56,8 @@ class SuitePlanner(Planner):
         plan = replace(plan, settings={**plan.settings, TIME_SCALE: max(timing.scale_ns, timing.startup_ns)})
         plan = workload.adjust(plan, kinds)
         added = fault_settings(plan.seed, plan.profile, ",".join(self._service.faults))
+        if OPTIONAL_POWER_LOSS in added:  # in every plan, because a suite's claims expect a crash to lose unsynced data
+            added["power_loss"] = True
         plan = replace(plan, settings={**plan.settings, **added})
         return self._with_environment(plan, self._interpreter(plan))
 
