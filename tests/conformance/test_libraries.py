@@ -115,11 +115,12 @@ def described(arguments):
 
 
 @pytest.mark.slow
-def test_a_claim_is_not_undecided_for_lack_of_delivery_after_restart(upheld):
+@pytest.mark.parametrize(("faults", "status"), [("storm", 0), ("crash,delivery-after-restart", 3)])
+def test_delivery_after_restart_must_have_an_effect_only_if_named(upheld, faults, status):
     silent_nodes = Path(__file__).parents[2] / "examples" / "suites" / "linearizable_store.py"
-    options = ("--claim=linearizable", "--runs=2", "--executor=inline", "--faults=crash,delivery-after-restart")
+    options = ("--claim=linearizable", "--runs=2", "--executor=inline", f"--faults={faults}")
     result = upheld("conform", "linearizable-store", str(silent_nodes), *options)
-    assert result.status == 0
+    assert result.status == status
 
 
 def test_deliveries_after_restart_without_restarts_are_refused(upheld):
@@ -128,9 +129,10 @@ def test_deliveries_after_restart_without_restarts_are_refused(upheld):
 
 
 @pytest.mark.slow
-def test_ordered_links_do_not_wait_for_the_faults_that_they_rule_out(upheld):
+def test_ordered_links_rule_out_duplication(upheld):
     command = described("ordered_links=True")
-    assert upheld(*command, "--faults", "delay,duplication,reordering").status == 0
+    assert upheld(*command, "--faults", "delay").status == 0
+    assert upheld(*command, "--faults", "delay,duplication").status == 3
     refused = upheld(*command, "--faults", "duplication")
     assert (refused.status, "ordered_links" in refused.err) == (2, True)
 
