@@ -23,7 +23,10 @@ def start(machine):
 def perform(_, call):
     with socket.create_connection((call.node, 80)) as connection:
         connection.sendall(json.dumps([call.action, call.argument]).encode() + b"\n")
-        return json.loads(connection.makefile().read())
+        reply = connection.makefile().read()
+    if reply == "not the leader":
+        raise LookupError(reply)
+    return json.loads(reply)
 
 
 DECLINING = Service(

@@ -31,6 +31,8 @@ def perform(_, call):
     with socket.socket(type=socket.SOCK_DGRAM) as client:
         client.sendto(json.dumps(call).encode(), (call.node, 53))
         reply = client.recv(1000)
+    if reply == b"not the leader":
+        raise LookupError(reply)
     return reply if call.action == "write" else json.loads(reply)
 
 
@@ -87,13 +89,7 @@ def start_with_lease(machine):
     start_with_standby(machine)
 
 
-def perform_or_raise(machine, call):
-    if (result := perform(machine, call)) == b"not the leader":
-        raise LookupError(result)
-    return result
-
-
-STANDBY = replace(FORGETFUL, start=start_with_standby, perform=perform_or_raise, nodes=2, never_crash="n1")
+STANDBY = replace(FORGETFUL, start=start_with_standby, nodes=2, never_crash="n1")
 HUNG_STANDBY = replace(STANDBY, settings={"hangs": True})
 WAITS_FOR_LEASE = replace(STANDBY, start=start_with_lease, time_scale=0.2, settings={"lease_s": 4})
 EXITS_DURING_LEASE = replace(WAITS_FOR_LEASE, settings={"lease_s": 4, "exits": True})
