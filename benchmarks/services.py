@@ -26,8 +26,9 @@ from typing import Any
 from aiohttp import ClientSession, web
 
 import upheld
-from upheld.services import DEFAULT_FAULTS, Machine, Service, ServiceCall
+from upheld.services import Machine, Service, ServiceCall
 
+FAULTS = "partition,crash,pause,delay,loss,reset"
 NODES = 3
 REQUESTS_PER_S = 10
 SECOND = 10**9
@@ -145,11 +146,11 @@ def tree_cpu_s() -> float:
 
 
 def run_cpu_s(origin: str, nodes: int, seed: int) -> float:
-    """Return the CPU time of a run with the default faults, without measuring the service or checking the run."""
+    """Return the CPU time of a run with `FAULTS`, without measuring the service or checking the run."""
     from upheld.claims.registry import open_registry  # noqa: PLC0415  # every machine imports this file
 
     system = open_registry([origin]).system(origin)
-    plan = upheld.generate_plan(system, workload="service", profile=",".join(DEFAULT_FAULTS), nodes=nodes, seed=seed)
+    plan = upheld.generate_plan(system, workload="service", profile=FAULTS, nodes=nodes, seed=seed)
     start_s = tree_cpu_s()
     upheld.run_plan(plan, system)
     return tree_cpu_s() - start_s
