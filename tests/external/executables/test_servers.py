@@ -102,7 +102,8 @@ def test_a_failover_of_sentinel_repeats():
 
 def test_redis_is_upheld_where_cpuid_cannot_be_trapped(monkeypatch):
     monkeypatch.setenv("UPHELD_TRAP_CPUID", "0")
-    assert "cpuid cannot be trapped" in command("run", "redis_service.py:ALWAYS", "--runs", 3, status=0).stdout
+    options = ("--faults", "crash", "--runs", 3)  # a power loss can undo what Redis serves after a kill
+    assert "cpuid cannot be trapped" in command("run", "redis_service.py:ALWAYS", *options, status=0).stdout
 
 
 def test_the_python_runtime_names_the_setting():
