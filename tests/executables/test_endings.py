@@ -108,6 +108,10 @@ def test_a_failed_assertion_refutes(run, action):
     assert anomaly.explanation[2] == "  Its last output:"
 
 
+def test_a_failed_assertion_refutes_if_standard_error_is_a_file(run):
+    assert "zero == 1" in find_violation(run("redirect assert").evidence).explanation[1]
+
+
 def test_a_thread_may_wait_between_a_failed_assertion_and_its_abort(run):
     assert find_violation(run("complain sleep abort").evidence).explanation[1].endswith("assertion failed: a < b")
 

@@ -67,6 +67,7 @@ static long perform(const char *line) {
     ON("recovered") return perform(sigsetjmp(recovery, 1) ? rest : "caught jump");
     ON("abort") abort();
     ON("assert") assert(zero == 1);
+    ON("redirect") return freopen("errors.log", "w", stderr), setbuf(stderr, 0), perform(rest);
     ON("reported-assert") return signal(SIGABRT, report_and_raise), perform("assert");
     ON("complain") return fputs("assertion ", stderr), fputs("failed: a < b\n", stderr), perform(rest);
     ON("thread-complains") {
