@@ -15,6 +15,7 @@ from ...histories.event import Event
 from ...histories.trace import LIFECYCLE, Note
 from ..faults import ALL_FAULTS
 from ..faults.crash_causes import as_plain_crash
+from ..faults.nodes import RESTART
 from ..plan import LEADER, Fault, Occurrence, Plan
 from .edits import UNITS_NS, with_fault, with_faults
 from .failure import Failure, Proposals, descend_greedily
@@ -71,7 +72,8 @@ def _simplification_candidates(plan: Plan, at: int) -> Iterator[Plan]:
     """Yield plans with one aspect of this fault simplified. No step can be reversed, so the process terminates."""
     fault = plan.faults[at]
     # A plan that allows only restarts may fail in another way after a kill.
-    plain_crash = [as_plain_crash(fault)] if "crash" in plan.profile.split(",") else []
+    must_stay = fault.fault == RESTART and "crash" not in plan.profile.split(",")
+    plain_crash = [] if must_stay else [as_plain_crash(fault)]
     for change in (*plain_crash, *_simplifications(fault, plan.node_ids)):
         simpler = replace(fault, **change)
         if simpler != fault and _is_valid(simpler):

@@ -33,7 +33,7 @@ def run(upheld, name, *options):
         pytest.param(DEFAULT, "", True, id="default"),
         pytest.param(f"{DEFAULT},rot", "rot", True, id="added"),
         pytest.param(f"{DEFAULT},torn", "torn", False, id="a tear needs a power loss"),
-        pytest.param(f"{OTHERS},power-loss", "power-loss", False, id="restart left out"),
+        pytest.param(f"{OTHERS},power-loss", "", True, id="restart left out"),
         pytest.param("crash,power-loss", "crash,power-loss", False, id="own list"),
     ],
 )
