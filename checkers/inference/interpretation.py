@@ -111,6 +111,8 @@ def infer(
     if versioned is not None:
         return replace(versioned, coverage=(*view.coverage(), *versioned.coverage))
     workload = _weigh(view, _interpret(view, resolved), resolved)
+    if resolved is None and not workload.problem and view.actions == {"put", "get"} and not view.has_keys:
+        workload = _unless_queue(view, workload, infer(history, "queue", actions=actions))
     if resolved is None and not for_convergence and (workload.problem or _may_be_list(view)):
         from .convergent import interpret_replicated
 
@@ -127,6 +129,19 @@ def infer(
         # The weaker consistency models need no model, so they still apply.
         return replace(_result(view, workload, is_guess=False), problem=_find_unknown_actions(view, workload.model))
     return _result(view, workload, is_guess=resolved is None)
+
+
+def _unless_queue(view: OperationView, store: KnownWorkload, queue: InferenceResult) -> KnownWorkload:
+    """Withhold a refutation of a store without keys if a queue, which also has `put` and `get`, allows the history."""
+    from .readings import is_refuted
+
+    if queue.problem or is_refuted(queue.history, KnownWorkload(queue.name, model=queue.model)):
+        return store
+    if not is_refuted(view.history(), store):
+        return store
+    return store._replace(
+        problem="without keys, put and get fit a queue but not a store; pass --model queue or --model kv"
+    )
 
 
 def _may_be_list(view: OperationView) -> bool:

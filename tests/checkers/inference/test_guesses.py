@@ -240,3 +240,12 @@ def test_a_failed_dequeue_of_unknown_cause_may_have_found_nothing(cause, expecte
         )
     )
     assert isinstance(assess(read_history(path)).verdict, expected)
+
+
+def test_put_and_get_without_keys_may_be_those_of_a_queue():
+    fifo = history("0 put 1 -> null; 0 put 2 -> null; 1 get -> 1; 1 get -> 2")
+    assert "--model queue or --model kv" in assess(fifo).verdict.reason
+    assert isinstance(assess(fifo, model="queue").verdict, Upheld)
+    assert isinstance(assess(fifo, model="kv").verdict, Refuted)
+    assert isinstance(assess(history("0 put 1 -> null; 0 put 2 -> null; 1 get -> 1; 1 get -> 1")).verdict, Refuted)
+    assert isinstance(assess(history("0 put 1 -> null; 1 get -> 1")).verdict, Upheld)
