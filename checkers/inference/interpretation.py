@@ -135,6 +135,8 @@ def _unless_queue(view: OperationView, store: KnownWorkload, queue: InferenceRes
     """Withhold a refutation of a store without keys if a queue, which also has `put` and `get`, allows the history."""
     from .readings import is_refuted
 
+    if len({*view.distinct_results("get")} - {None}) < 2:  # one element shows no order, so it is just a stale read
+        return store
     if queue.problem or is_refuted(queue.history, KnownWorkload(queue.name, model=queue.model)):
         return store
     if not is_refuted(view.history(), store):

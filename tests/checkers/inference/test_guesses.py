@@ -248,4 +248,5 @@ def test_put_and_get_without_keys_may_be_those_of_a_queue():
     assert isinstance(assess(fifo, model="queue").verdict, Upheld)
     assert isinstance(assess(fifo, model="kv").verdict, Refuted)
     assert isinstance(assess(history("0 put 1 -> null; 0 put 2 -> null; 1 get -> 1; 1 get -> 1")).verdict, Refuted)
+    assert isinstance(assess(history("0 put 1 -> null; 0 put 2 -> null; 1 get -> 1")).verdict, Refuted)
     assert isinstance(assess(history("0 put 1 -> null; 1 get -> 1")).verdict, Upheld)
