@@ -112,7 +112,6 @@ class PartialHistory:
         time_units: The units in which a table's times were read, or `date` for dates and Unix times.
         has_guessed_unit: Whether the name of a time column lacks its unit.
         is_part: Whether other files belong to the same history, so that a constant column may differ there.
-        is_code_page: Whether the file was assumed to be in a legacy code page.
     """
 
     def __init__(
@@ -140,7 +139,7 @@ class PartialHistory:
         self.anonymous, self.uses_index = False, True
         self.time_origin: int | None = None
         self.time_units: set[str | None] = set()
-        self.is_part = self.is_code_page = self.has_guessed_unit = False
+        self.is_part = self.has_guessed_unit = False
         self._builder = ColumnsBuilder()
         self._lines, self._indices = array("q"), array("q")
         self._open: dict[Process, str | None] = {}
@@ -317,7 +316,7 @@ class PartialHistory:
 
     @property
     def _lookalikes(self) -> Lookalikes:
-        return Lookalikes(is_code_page=self.is_code_page, has_final_commas=self.log_lines.has_final_commas)
+        return Lookalikes(has_final_commas=self.log_lines.has_final_commas)
 
     def final_header(self, header: Header) -> Header:
         """Return `header` with what the finished events reveal about real-time order."""

@@ -17,14 +17,11 @@ from ..coverage import CoverageEntry
 from ..errors import MalformedHistory
 from ..event import Missing
 from ..header import key_name
-from ..io.encodings import CODE_PAGE
 from ..values import Value, to_json
 from .log_lines import repr_to_json
 from .parsing.cells import parse_cell
 
 _DASH_BEFORE_DIGIT: Final = re.compile("[\u2010-\u2015\u2212](?=[0-9])")
-_CONSOLE_CODE_PAGES: Final = ("cp437", "cp850", "mac_roman")
-"""The code pages that are commonly mixed with Windows-1252."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,18 +29,16 @@ class Lookalikes:
     """Finds the lookalikes that are possible, given how a history was read.
 
     Attributes:
-        is_code_page: Whether a file was assumed to be in a legacy code page.
         has_final_commas: Whether an unquoted value in a log ends with a comma.
         is_joined: Whether the history consists of several files.
     """
 
-    is_code_page: bool
     has_final_commas: bool
     is_joined: bool = False
 
     def find(self, columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
         """Yield an unchecked entry for each doubt. `lines` has the line of each event."""
-        yield from _find_lookalike_keys(columns, lines, is_code_page=self.is_code_page)
+        yield from _find_lookalike_keys(columns, lines)
         if self.is_joined:
             yield from _find_keys_of_two_types(columns, lines)
         if self.has_final_commas:
@@ -75,41 +70,37 @@ class Lookalikes:
         yield from self.find(sample.columns(), sample_lines)
 
     def _list_suspects(self, columns: Columns) -> Iterator[str]:
-        """Yield the name of each key or value that has other spellings, and those spellings."""
+        """Yield the name of each key or value that has another spelling, and that spelling."""
         for code in distinct_codes(columns.key[columns.key != ABSENT]):
             key = columns.values[code]
-            if spellings := _other_spellings(key, is_code_page=self.is_code_page):
-                yield from (key_name(key), *spellings)
+            if plain := _with_plain_dashes(key):
+                yield from (key_name(key), plain)
         if self.has_final_commas:
             for value in columns.values:
                 if (name := _name_without_comma(value)) is not None:
                     yield from (key_name(value), name)
 
 
-def _other_spellings(key: Value, *, is_code_page: bool) -> list[str]:
-    """Return what a key becomes if its dashes, or its guessed code page, are replaced."""
-    if type(key) is not str or key.isascii():
-        return []
-    spellings = [_DASH_BEFORE_DIGIT.sub("-", key)]
-    if is_code_page:
-        spellings += [key.encode(CODE_PAGE, "replace").decode(page) for page in _CONSOLE_CODE_PAGES]
-    return [each for each in spellings if each != key]
+def _with_plain_dashes(key: Value) -> str:
+    """Return what a key becomes if its typographic dashes are replaced, or "" if it has none."""
+    if type(key) is not str or not _DASH_BEFORE_DIGIT.search(key):
+        return ""
+    return _DASH_BEFORE_DIGIT.sub("-", key)
 
 
-def _find_lookalike_keys(columns: Columns, lines: Sequence[int], *, is_code_page: bool) -> Iterator[CoverageEntry]:
-    """Yield an entry for each key that becomes another one if its dashes, or its guessed code page, are replaced."""
+def _find_lookalike_keys(columns: Columns, lines: Sequence[int]) -> Iterator[CoverageEntry]:
+    """Yield an entry for each key that becomes another one if its dashes are replaced."""
     keys = {code: columns.values[code] for code in distinct_codes(columns.key[columns.key != ABSENT])}
     unusual = {code: key for code, key in keys.items() if type(key) is str and not key.isascii()}
     codes = {key_name(key): code for code, key in keys.items()} if unusual else {}
     for code, key in unusual.items():
-        spellings = _other_spellings(key, is_code_page=is_code_page)
-        if other := next((each for each in spellings if each in codes), None):
+        if (other := _with_plain_dashes(key)) and other in codes:
             rows = np.flatnonzero(np.isin(columns.key, [code, codes[other]]))
             yield CoverageEntry(
                 kind="value",
                 name=key,
                 treatment="unchecked",
-                reason=f"may be the key {other} with a typographic dash or in another code page",
+                reason=f"may be the key {other} with a typographic dash",
                 line=lines[int(np.argmax(columns.key == code))],
                 remedy="spell each key in one way",
                 ambiguous_events=tuple(columns.index[rows].tolist()),

@@ -52,7 +52,6 @@ def join(parts: Sequence[Part]) -> History:
     columns = History.of_events(_events(parts)).columns
     lines = [line for history in histories for line in history.lines]
     lookalikes = Lookalikes(
-        is_code_page=any(part.draft.is_code_page for part in parts),
         has_final_commas=any(part.draft.log_lines.has_final_commas for part in parts),
         is_joined=True,
     )

@@ -15,7 +15,7 @@ def log(*rows):
 
 
 def events(*keys):
-    """Return the lines of a write to each key. The keys are bytes, so that they can be in different code pages."""
+    """Return the lines of a write to each key."""
     line = b'{"process": 0, "type": "%s", "f": "put", "key": "%s", "value": 1}\n'
     return b"".join(line % (kind, key) for key in keys for kind in (b"invoke", b"ok"))
 
@@ -28,7 +28,6 @@ DOUBTFUL = {
     "final comma of a key": LOST_WRITE,
     "final comma of a value": log("op=put key=x value=1,", *OTHER, "op=get key=x value=1"),
     "typographic dash": events("k\u20131".encode(), b"a", b"b", b"k-1"),
-    "code page": events("Köln".encode("cp1252"), b"a", b"b", "Köln".encode("cp437")),
     "field of the enclosing object": json.dumps(ENCLOSED).encode(),
     "column that may be the key": b"client,op,thing,value,start,end\n0,put,a,1,0,1\n0,put,b,2,2,3\n0,get,a,1,4,5\n",
 }

@@ -150,8 +150,8 @@ BAD = {
     "not UTF-8": (
         WRITE.encode() + b'{"process":0,"type":"ok","f":"wr\xffte","node":"\xc3\xa9"}\n',
         (
-            "{path}, line 2: not UTF-8 at byte 33 of the line; it may be windows-1252, a legacy Windows code page, in "
-            'which it reads \'k","f":"wrÿte","node\'. Save it as UTF-8, or name its encoding, as in --encoding cp1252'
+            "{path}, line 2: not UTF-8 at byte 33 of the line. "
+            "Save it as UTF-8, or name its encoding, as in --encoding cp1252"
         ),
     ),
     "an image": (

@@ -16,8 +16,6 @@ from unicodedata import normalize
 
 import pytest
 
-from upheld.checkers.assess import assess
-from upheld.checkers.verdict import Upheld
 from upheld.histories.errors import MalformedHistory, UsageError
 from upheld.histories.files import read_history, write_history
 from upheld.histories.loading.directories import find_histories
@@ -105,17 +103,15 @@ def test_a_pipe_may_bring_a_zip_file(tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.parametrize("encoding", ["windows-1252", "latin-1", "cp437", "cp850", "mac_roman"])
-def test_an_old_code_page_keeps_equal_texts_equal(tmp_path: Path, encoding: str) -> None:
-    """Nothing says which it is, so that a text may look odd; the story is right once somebody names it."""
+def test_a_code_page_must_be_named(tmp_path: Path, encoding: str) -> None:
     path = file(tmp_path, PLAIN.encode(encoding))
-    history = read_history(path)
-    assert isinstance(assess(history).verdict, Upheld)
-    assert history.notes == ("the file is not UTF-8 and was read as windows-1252; pass --encoding to override",)
+    with pytest.raises(MalformedHistory, match=r"line 1: not UTF-8 at byte .* --encoding cp1252"):
+        read_history(path)
     assert read_history(path, encoding=encoding) == HISTORY
 
 
 def test_the_colours_of_a_terminal_are_no_part_of_a_log(tmp_path: Path) -> None:
-    coloured = "".join(f"\x1b[1;32mINFO\x1b[0m {line}\x1b[0m\n" for line in SHORT)
+    coloured = "".join(f"\x1b[1;32m\x1b[KINFO\x1b[m\x1b[K {line}\x1b[0m\n" for line in SHORT)
     assert read_history(file(tmp_path, coloured * 1000)) == read_history(
         file(tmp_path, ("\n".join(SHORT) + "\n") * 1000)
     )
@@ -125,7 +121,9 @@ def test_the_colours_of_a_terminal_are_no_part_of_a_log(tmp_path: Path) -> None:
 def test_the_first_odd_character_may_come_late(tmp_path: Path) -> None:
     plain = "0 invoke write 7\n0 ok write\n" * 50_000
     path = file(tmp_path, plain.encode() + '0 invoke write "Köln"\n'.encode("cp1252"))
-    assert read_history(path)[-1].value == "Köln"
+    assert read_history(path, encoding="cp1252")[-1].value == "Köln"
+    with pytest.raises(MalformedHistory, match=r"line 100,?001: not UTF-8"):
+        read_history(path)
 
 
 @pytest.mark.parametrize(("text", "encoding"), [("東京表", "shift_jis"), ("Сёмга", "cp1251")])
@@ -142,9 +140,6 @@ def test_files_in_several_encodings_that_were_joined_are_refused(tmp_path: Path)
     """A text would be another one in the other half."""
     with pytest.raises(MalformedHistory, match="line 5: not UTF-8 at byte"):
         read_history(file(tmp_path, PLAIN.encode() + PLAIN.encode("cp1252")))
-    far = '{"process":0,"type":"info","f":"é"}\n' + '{"process":0,"type":"info","f":"e"}\n' * 50_000
-    with pytest.raises(MalformedHistory, match="not in windows-1252, or mixes encodings"):
-        read_history(file(tmp_path, far.encode("cp1252") + PLAIN.encode()))
 
 
 @pytest.mark.parametrize("prefix", ["", "2026-03-01 10:00:00 INFO "], ids=["events", "log"])

@@ -235,10 +235,10 @@ def test_a_typographic_dash_does_not_hide_an_event_of_jepsen() -> None:
         read("".join(LOGS["jepsen"]) + LOGS["jepsen"][0].replace("-", "\u2013"))
 
 
-def test_a_key_in_two_code_pages_is_unchecked() -> None:
-    other = "caf\u00e9".encode("cp437").decode("cp1252")
-    text = f"client,op,key,value,start,end\nA,put,caf\u00e9,1,1,2\nA,get,caf\u00e9,1,3,4\nA,get,{other},,5,6\n"
-    assert (verdict(read(text, "cp1252")), verdict(read(text))) == ("undecided", "upheld")
+def test_a_table_in_a_code_page_needs_its_encoding() -> None:
+    text = "client,op,key,value,start,end\nA,put,café,1,1,2\nA,get,café,1,3,4\n"
+    with pytest.raises(MalformedHistory, match=r"line 2: not UTF-8 .* --encoding"):
+        read(text, "cp1252")
 
 
 ROWS = [json.loads(line) for line in lines(get(7), put(1), get(1)).splitlines()]

@@ -11,7 +11,7 @@ from ...columnar.columns import NO_TIME
 from ...coverage import CoverageEntry
 from ...errors import MalformedHistory
 from ...event import MISSING, NOTHING, Kind, Process
-from ...io.encodings import CODE_PAGE, ENCODING_HINT
+from ...io.encodings import ENCODING_HINT
 from ...values import Map, Value, freeze, normalize_numbers, to_json
 from ..codec import PartialHistory
 from ..parsing.key_value_pairs import TRANSACTION
@@ -142,11 +142,7 @@ def spaced_line_error(line: int) -> MalformedHistory:
 def _not_utf8(line: bytes, at: int) -> str:
     """Describe the invalid UTF-8 at byte `at` of `line`."""
     problem = f"not UTF-8 at byte {at + 1} of the line"
-    if b"\0" in line:
-        return f"{problem}; the file looks binary"
-    begin = max(at - 10, 0)
-    excerpt = line[begin : at + 10].decode(CODE_PAGE, errors="replace")
-    return f"{problem}; it may be {CODE_PAGE}, a legacy Windows code page, in which it reads {excerpt!r}"
+    return f"{problem}; the file looks binary" if b"\0" in line else problem
 
 
 def decode_lines(lines: Sequence[bytes], first: int) -> str:
