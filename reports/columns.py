@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 from ..histories.event import RETRIES, Event, Kind, Missing, Operation, Process, echoes_argument
 from ..histories.session_names import client_of_session
 from ..histories.values import to_json
-from .text import cell_text, truncate
+from .text import cell_text, truncate, width_of
 
 TEXT_MAX: Final = 36
 """Maximum width of an event's text; longer values are truncated."""
@@ -77,7 +77,7 @@ def columns_of(shown: Sequence[Event], owners: Owners, marked: Collection[int]) 
         owner = owners[event.index]
         column = by_process[owner.process]
         texts = [column.heading, f"  {column.text(event, owner)}", PENDING_LABEL if owner.completion is None else ""]
-        column.preferred_width = max(column.preferred_width, *map(len, texts))
+        column.preferred_width = max(column.preferred_width, *map(width_of, texts))
         column.is_marked |= owner.invocation in marked
     return by_process
 

@@ -12,7 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from ..histories.text import escape
-from .text import Headed, Indented, cell_text
+from .text import Headed, Indented, cell_text, width_of
 
 GAP: Final = 2
 SHORT_CELL_MAX: Final = 36
@@ -34,7 +34,7 @@ class Rows:
 
     @cached_property
     def _widths(self) -> list[int]:
-        return [max(map(len, column)) for column in zip(self.headings, *self.rows, strict=True)]
+        return [max(map(width_of, column)) for column in zip(self.headings, *self.rows, strict=True)]
 
     def _table(self) -> Table:
         table = Table(box=None, pad_edge=False, padding=(0, GAP, 0, 0), header_style="bold")

@@ -12,7 +12,7 @@ from ..histories.text import counted, escape
 from ..histories.trace import format_direction
 from .columns import PENDING_LABEL, Column, Owners, columns_of, fit_columns
 from .faults import ShownFault
-from .text import truncate
+from .text import pad, truncate
 
 LIGHT: Final = "┌│└"
 HEAVY: Final = "┏┃┗"
@@ -76,7 +76,7 @@ class Sheet:
 
     def heading(self) -> Text:
         """Return the line of column names."""
-        names = (" " * 2).join(truncate(column.heading, column.width).ljust(column.width) for column in self._columns)
+        names = (" " * 2).join(pad(truncate(column.heading, column.width), column.width) for column in self._columns)
         return Text((str(self._gutter("event", "time")) + names).rstrip(), style="bold")
 
     def line(self, event: Event) -> Text:
@@ -153,7 +153,7 @@ class Sheet:
             return Text(" " * column.width)
         is_marked = self._open[column] in self._marked
         text = HEAVY[1] if is_marked and text == LIGHT[1] else text
-        return Text(truncate(text, column.width).ljust(column.width), style="bold red" if is_marked else "")
+        return Text(pad(truncate(text, column.width), column.width), style="bold red" if is_marked else "")
 
 
 def _time(event: Event) -> str:

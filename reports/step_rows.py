@@ -11,7 +11,7 @@ from ..histories.steps import Change, Effect, Line, Raised, Step, StepRecord, fi
 from ..histories.text import counted
 from .compact_values import count_items
 from .step_text import format_change, format_compact_change, format_effect, format_outcome, format_step, format_time
-from .text import TEXT_MIN, Prose, cell_text, truncate
+from .text import TEXT_MIN, Prose, cell_text, pad, truncate, width_of
 
 if TYPE_CHECKING:
     from rich.console import Console, ConsoleOptions
@@ -64,10 +64,11 @@ class StepRows(Prose):
         place = place and f"  {place}"
         if not self.is_shortened:
             return text + remark, place
-        available = width - len(place)
-        if row.aside and len(text + remark) > available:
+        available = width - width_of(place)
+        if row.aside and width_of(text + remark) > available:
             return self._fit(row._replace(aside=""), width)
-        return (truncate(text, max(available - len(remark), TEXT_MIN)) + remark).ljust(available if place else 0), place
+        shortened = truncate(text, max(available - width_of(remark), TEXT_MIN)) + remark
+        return pad(shortened, available if place else 0), place
 
 
 def place_of(record: StepRecord, line: Line | None) -> str:

@@ -81,8 +81,26 @@ def cell_text(text: str) -> str:
 
 
 def truncate(text: str, width_max: int) -> str:
-    """Truncate text to `width_max` characters, ending with an ellipsis."""
-    return text if len(text) <= width_max else text[: width_max - 1] + "…"
+    """Truncate text to `width_max` columns of a terminal, ending with an ellipsis."""
+    if width_of(text) <= width_max:
+        return text
+    from rich.cells import set_cell_size
+
+    return set_cell_size(text, width_max - 1) + "…"
+
+
+def width_of(text: str) -> int:
+    """Return the number of columns that text takes in a terminal. A Chinese character takes two."""
+    if text.isascii():
+        return len(text)
+    from rich.cells import cell_len
+
+    return cell_len(text)
+
+
+def pad(text: str, width: int) -> str:
+    """Append spaces to text until it takes `width` columns."""
+    return text + " " * (width - width_of(text))
 
 
 class Prose(ABC):

@@ -23,7 +23,7 @@ from ..histories.values import to_json
 from .columns import Owners
 from .faults import ShownFault
 from .sheet import HEAVY, LIGHT, OPEN, TEXT_MIN, Sheet
-from .text import cell_text, truncate
+from .text import cell_text, truncate, width_of
 from .transactions import READS, format_micro_operation, micro_operations, written_values
 
 LANES_MAX: Final = 12
@@ -51,7 +51,7 @@ class TransactionSheet(Sheet):
         operations = {owners[each.index].invocation: owners[each.index] for each in shown if each.index in owners}
         self._lanes = _assign_lanes([operations[each] for each in sorted(operations)], marked)
         self._in_lane: list[Operation | None] = [None] * (max(self._lanes.values(), default=0) + 1)
-        self._process_width = max(map(len, ["process", *map(_process, operations.values())]))
+        self._process_width = max(map(width_of, ["process", *map(_process, operations.values())]))
         self._written = written_values(each for each in operations.values() if each.invocation in marked)
         if len(self._margin(None)) > width // 2:  # the text matters more than the times
             self._time_width = 0
@@ -88,7 +88,8 @@ class TransactionSheet(Sheet):
     def _margin(self, event: Event | None) -> Text:
         """Return everything to the left of an event's text, or of a continuation line."""
         line = self._event_gutter(event) if event else self._gutter("", "")
-        line.append(f"{_process(self._transactions[event.index]) if event else '':>{self._process_width}}  ")
+        process = _process(self._transactions[event.index]) if event else ""
+        line.append(" " * (self._process_width - width_of(process)) + f"{process}  ")
         for each in self._in_lane:
             if each is None:
                 line.append(" ")
