@@ -30,3 +30,8 @@ def escape(text: str) -> str:
     if text.isprintable():
         return text
     return "".join(letter if letter.isprintable() else letter.encode("unicode_escape").decode() for letter in text)
+
+
+def escape_lines(text: str) -> str:
+    """Like `escape`, but keep line breaks, and turn tabs into spaces."""
+    return "\n".join(escape(line.expandtabs().removesuffix("\r")) for line in text.split("\n"))

@@ -19,7 +19,7 @@ from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
 from ..histories.errors import UpheldError, UsageError, no_such
-from ..histories.text import as_names
+from ..histories.text import as_names, escape_lines
 from ..platforms.terminal import encodable
 from ..usercode.stopping import RunControl
 
@@ -139,7 +139,7 @@ class CampaignFixture:
             with keywords.control() as control:
                 yield keywords, control
         except UpheldError as error:
-            raise pytest.fail.Exception(f"upheld: {error}", pytrace=False) from None
+            raise pytest.fail.Exception(f"upheld: {escape_lines(str(error))}", pytrace=False) from None
 
 
 def take_keywords(options: dict[str, Any]) -> dict[str, Any]:
