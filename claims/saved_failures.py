@@ -63,8 +63,11 @@ def require_store(store: Path) -> None:
         raise UsageError(f"the store {display_path(store)} is not a directory; name one in which runs were saved")
 
 
-def replay_failures(options: ReplayOptions) -> Iterator[FailureReplay]:
-    """Replay each failure in `options.store`. The runs that replays saved are not failures of their own."""
+def replay_failures(options: ReplayOptions, *, trust: bool = True) -> Iterator[FailureReplay]:
+    """Replay each failure in `options.store`. The runs that replays saved are not failures of their own.
+
+    Without `trust`, a run that needs the user's consent is an error.
+    """
     options = dataclasses.replace(options, saves_copy=False)
     for folder in Store(options.store).folders(*PLAN_FILES):
         if is_replay_name(folder.name):
@@ -77,7 +80,7 @@ def replay_failures(options: ReplayOptions) -> Iterator[FailureReplay]:
             elif run.was_killed:
                 yield replace(entry, reason="it was killed, and may hang again; replay it by name")
             elif "refuted" in run.known_world().summarize(run).verdicts.values():
-                yield _replay(entry, run, options)
+                yield _replay(entry, run, dataclasses.replace(options, untrusted=None if trust else run.plan_file))
         except UpheldError as error:
             yield replace(entry, outcome="error", reason=str(error))
         if options.control and options.control.stopped_by:

@@ -35,6 +35,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Final
 import click
 
 from ..histories.errors import UsageError
+from .consent import TrustOption, with_consent
 from .options import STORE, StoreOption
 from .output import Output
 from .parameters import Argument, Option
@@ -44,7 +45,7 @@ from .status import Status
 from .worlds import PRINTERS, print_verdict
 
 if TYPE_CHECKING:
-    from ..harness.world import ReplayOptions
+    from ..harness.world import ReplayOptions, SavedPlan
 
 ADVANCE_WAIT_S: Final = 0.2
 
@@ -70,6 +71,7 @@ def replay(
         list[str] | None,
         Option(metavar="outdated", help="Let a failure pass even if a change of upheld may be why it is gone."),
     ] = None,
+    trust: TrustOption = False,
     store: StoreOption = STORE,
 ) -> Status:
     """Run a saved plan again and report whether it still fails.
@@ -78,10 +80,11 @@ def replay(
     is refuted (for any variant), 0 if the failure no longer occurs, 2 if the run differs although the code is
     unchanged, and 3 if the failure may be gone only because upheld has changed.
 
-    A plan can name code to import or run, which is listed on standard error. Replay only plans that you trust.
+    The code that a plan imports or runs is listed on standard error. upheld asks first if it came with a run from
+    elsewhere: a command, or a file in the run's folder.
     """
     from ..harness.campaigns.outdated import OUTDATED
-    from ..harness.world import ReplayOptions, find_plan, load_world
+    from ..harness.world import ReplayOptions, find_plan
     from ..histories.acceptance import describe_unmatched
 
     accept = accept or []
@@ -92,10 +95,9 @@ def replay(
     if replays_all:
         if plan or as_test or debug or debug_at is not None:
             raise UsageError("--all takes no run, --as-test or --debug; choose the store with --store")
-        return _replay_all(output, options)
+        return _replay_all(output, options, trust=trust)
     plan = Path(resolve_run(str(plan or "latest"), store))
     saved = find_plan(plan)
-    is_service = saved.world == "services"
     is_debugged = debug or debug_at is not None
     if is_debugged and saved.world not in {"simulator", "exhaustive", "services"}:
         option = "--debug" if debug else "--debug-at"
@@ -105,8 +107,18 @@ def replay(
     if as_test:
         return _print_test(output, saved.path, modules or [])
     options = replace(options, modules=modules or (), exact=exact or is_debugged)
+    work = partial(_replay_one, output, saved, debug=debug, debug_at=debug_at)
+    return with_consent(work, options, saved.path, trust=trust)
+
+
+def _replay_one(
+    output: Output, saved: SavedPlan, options: ReplayOptions, *, debug: bool, debug_at: str | None
+) -> Status:
+    from ..harness.world import load_world
+
+    is_debugged = debug or debug_at is not None
     run = partial(load_world(saved.world, options.modules).replay, saved.path, options)
-    if is_service:
+    if saved.world == "services":
         return _replay_service(output, saved.path, run, debug=debug, debug_at=debug_at)
     try:
         with output.progress(f"replaying {saved.path}"):
@@ -176,7 +188,7 @@ def _is_simulation_advancing() -> bool:
     return read_progress() != before
 
 
-def _replay_all(output: Output, options: ReplayOptions) -> Status:
+def _replay_all(output: Output, options: ReplayOptions, *, trust: bool) -> Status:
     """Replay the failures of a store. A failure that cannot be replayed is a usage error, after the others have run."""
     from ..checkers.verdict import most_severe_name
     from ..claims.saved_failures import FailureReplay, replay_failures, require_store
@@ -187,7 +199,7 @@ def _replay_all(output: Output, options: ReplayOptions) -> Status:
         require_store(store)
     replays: list[FailureReplay] = []
     with output.progress(f"replaying the failures in {store}") as line, output.control.stoppable():
-        for each in replay_failures(options):
+        for each in replay_failures(options, trust=trust):
             replays.append(each)
             line.text = f"replaying the failures in {store}: {len(replays):,} done"
     output.show(lambda: render_replays(store, replays))

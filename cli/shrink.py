@@ -7,15 +7,19 @@ from __future__ import annotations
 
 from functools import partial
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 from ..histories.errors import UsageError
+from .consent import TrustOption, with_consent
 from .options import STORE, StoreOption
 from .output import Output
 from .parameters import Argument, Option
 from .resolving import resolve_run
 from .status import Status
 from .worlds import PRINTERS
+
+if TYPE_CHECKING:
+    from ..harness.world import ReplayOptions, SavedPlan
 
 
 def shrink(
@@ -29,6 +33,7 @@ def shrink(
     max_time: Annotated[  # noqa: ARG001  # it is passed as `output.control`
         float | None, Option("--max-time", "--time-limit", "--budget", unit="s", help="Time limit of shrinking.")
     ] = None,
+    trust: TrustOption = False,
     store: StoreOption = STORE,
 ) -> Status:
     """Continue to shrink a saved failure.
@@ -40,11 +45,8 @@ def shrink(
     The result is saved as `shrunk-DIGEST`, also after Ctrl-C or at the time limit. The output and the exit status are
     those of `upheld replay` for that run.
 
-    A plan can name code to import or run, which is listed on standard error. Shrink only plans that you trust.
+    Like `replay`, it asks before it runs code that came with a run from elsewhere.
     """
-    from ..claims.shrinking import shrink_saved_run
-    from ..claims.worlds import ServicesWorld, SimulatorWorld
-    from ..harness.maelstrom import campaign
     from ..harness.world import ReplayOptions, find_plan
 
     saved = find_plan(Path(resolve_run(str(run), store)))
@@ -56,6 +58,14 @@ def shrink(
     options = ReplayOptions(
         store=store, modules=modules or (), warn=output.print_error, control=output.control, saves_copy=False
     )
+    return with_consent(partial(_shrink, output, saved), options, saved.path, trust=trust)
+
+
+def _shrink(output: Output, saved: SavedPlan, options: ReplayOptions) -> Status:
+    from ..claims.shrinking import shrink_saved_run
+    from ..claims.worlds import ServicesWorld, SimulatorWorld
+    from ..harness.maelstrom import campaign
+
     result: object
     with output.progress(f"shrinking {saved.path}") as line:
         if saved.world == "maelstrom":

@@ -13,6 +13,7 @@ has a coverage entry whose `code` is `excused`.
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
@@ -20,6 +21,7 @@ from ..histories.acceptance import MODEL_GAPS, gaps_of
 from ..histories.errors import UsageError
 from ..platforms import shell
 from .accepting import note_unknown_accepts
+from .consent import TrustOption, with_consent
 from .output import Output
 from .parameters import Argument, Option
 from .resolving import resolve_run
@@ -30,6 +32,7 @@ if TYPE_CHECKING:
     from rich.console import RenderableType
 
     from ..harness.threads import StressResult
+    from ..harness.world import ReplayOptions
 
 RUNS: Final = 1000
 
@@ -100,6 +103,7 @@ def stress(
     replay: Annotated[
         Path | None, Option(metavar="RUN", help="Replay a saved failure, such as latest; runs its code.")
     ] = None,
+    trust: TrustOption = False,
     details: Annotated[bool, Option("--details", help="List the calls, guesses and excused exceptions.")] = False,
     shared: SharedOptions,
 ) -> Status:
@@ -111,8 +115,6 @@ def stress(
     from ..checkers.verdict import describe
     from ..harness.campaigns.executors import available_cores
     from ..harness.threads.campaign import stress as run_stress
-    from ..harness.threads.campaign import undecided_result
-    from ..harness.threads.world import ThreadsWorld
     from ..harness.world import ReplayOptions, find_plan
 
     if (factory is None) is (replay is None):
@@ -121,15 +123,13 @@ def stress(
         output.print_note("--runs, --jobs, --keep-going and --accept have no effect on a replay")
     elif preemptions is not None and shared.jobs:
         output.print_note("--jobs has no effect with --preemptions, where each schedule follows from earlier ones")
-    with output.progress(f"stressing {factory or replay}"):
-        if replay is not None:
-            path = Path(resolve_run(str(replay), shared.store))
-            path = find_plan(path).path if path.is_dir() else path
-            with output.control.stoppable():
-                result = ThreadsWorld.replay(path, ReplayOptions(store=shared.store, warn=output.print_error))
-            if output.control.stopped_by:
-                result = undecided_result(output.control.reason)
-        else:
+    if replay is not None:
+        path = Path(resolve_run(str(replay), shared.store))
+        path = find_plan(path).path if path.is_dir() else path
+        options = ReplayOptions(store=shared.store, warn=output.print_error)
+        result = with_consent(partial(_replay, output, path), options, path, trust=trust)
+    else:
+        with output.progress(f"stressing {factory}"):
             result = run_stress(
                 factory or "",
                 model,
@@ -166,6 +166,15 @@ def stress(
         gaps = (*MODEL_GAPS, *gaps_of("run", "full-object", "worker-failure"))
         note_unknown_accepts(output, shared.accept, map(describe, [result.verdict]), gaps, actions=result.calls)
     return print_stress_result(output, factory or str(replay), result, details=details or replay is not None)
+
+
+def _replay(output: Output, path: Path, options: ReplayOptions) -> StressResult:
+    from ..harness.threads.campaign import undecided_result
+    from ..harness.threads.world import ThreadsWorld
+
+    with output.progress(f"stressing {path}"), output.control.stoppable():
+        result = ThreadsWorld.replay(path, options)
+    return undecided_result(output.control.reason) if output.control.stopped_by else result
 
 
 def _usage_hint(factory: str | None, replay: Path | None) -> str:

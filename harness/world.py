@@ -29,6 +29,7 @@ from ..histories.text import escape
 from ..histories.trace import Trace
 from ..usercode.loading import load_object
 from ..usercode.stopping import RunControl
+from .consent import CLUSTER_FILE, require_own_code
 from .modules import import_plugin, names_service, origin_of_file
 from .old_verdicts import infer_sometimes
 from .plan import Plan, read_plan
@@ -63,6 +64,7 @@ class ReplayOptions:
             nearby plans, in the worlds that have one.
         saves_copy: Whether to save the run of the saved plan again. A nearby failure is always saved.
         accept: The names of `--accept`. With `outdated`, a replay may pass even if upheld has changed it.
+        untrusted: The plan file, if code that came with it from elsewhere must not run. See `harness.consent`.
     """
 
     store: Path
@@ -72,13 +74,25 @@ class ReplayOptions:
     exact: bool = False
     saves_copy: bool = True
     accept: Collection[str] = ()
+    untrusted: Path | None = None
 
     def saving(self) -> AbstractContextManager[None]:
         """Return the context in which a world saves the new run."""
         return nullcontext() if self.control is None else self.control.saving(self.store)
 
-    def announce(self, *, imports: Iterable[str] = (), command: str = "") -> None:
-        """Tell the user which code the plan is about to import or run. A world calls this before it does either."""
+    def announce(self, *, imports: Iterable[str] = (), command: str = "", origins: Iterable[str] = ()) -> None:
+        """Tell the user which code the plan is about to import or run. A world calls this before it does either.
+
+        Args:
+            imports: A description of each import.
+            command: A description of the command.
+            origins: The files, modules and folders of the imports.
+
+        Raises:
+            UsageError: The code needs the user's consent.
+        """
+        if self.untrusted:
+            require_own_code(self.untrusted, origins, command)
         actions = [f"imports {each}" for each in dict.fromkeys(imports) if each]
         for action in (*actions, *([f"runs {command}"] if command else [])):
             # A plan must not be able to erase this line with control characters.
@@ -431,7 +445,7 @@ def _infer_plan(path: Path) -> SavedPlan:
         path = next((path / name for name in PLAN_FILES if (path / name).exists()), path / PLAN_FILE)
     if path.name in _WORLD_BY_PLAN_FILE:
         return SavedPlan(path, _WORLD_BY_PLAN_FILE[path.name])
-    if (path.parent / "live.json").is_file():
+    if (path.parent / CLUSTER_FILE).is_file():
         return SavedPlan(path, "servers")
     try:
         fields = msgspec.json.decode(path.read_bytes(), type=dict[str, msgspec.Raw])

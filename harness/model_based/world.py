@@ -158,7 +158,8 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
         if not source and not plan.command:
             raise UsageError(f"{path} names no driver; pass one, as in `upheld replay RUN driver.py:Driver`")
         command = () if source else plan.command
-        options.announce(imports=[locate_source(source, folder)], command=shell.join(command))
+        origin = source.rpartition(":")[0]
+        options.announce(imports=[locate_source(source, folder)], command=shell.join(command), origins=[origin])
         with redirect_stdout(sys.stderr):  # the user's code may print
             counterexample = _decode_steps(plan, path, options)
             factory, source = load_driver(source, Path()) if source else (None, "")
@@ -238,7 +239,7 @@ def _decode_steps(plan: _Plan, path: Path, options: ReplayOptions) -> Counterexa
     @cache
     def announce(origin: str) -> None:
         if not origin.startswith(f"{__name__.partition('.')[0]}."):
-            options.announce(imports=[locate_module(origin, path.parent)])
+            options.announce(imports=[locate_module(origin, path.parent)], origins=[origin])
 
     @cache
     def find_class(reference: str) -> Any:

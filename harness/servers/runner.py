@@ -30,6 +30,7 @@ from ...usercode.stopping import RunControl
 from ..campaigns.store import write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
 from ..commands.server import Answer, takes_server
+from ..consent import record_as_own
 from ..modules import resolve_model
 from ..plan import Plan, write_plan
 from ..stopped_runs import UNFINISHED, check_after_stop, stopped_verdict
@@ -98,6 +99,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}
         (self.folder / "plan.json").write_bytes(write_plan(plan))
+        record_as_own(self.folder / "plan.json")  # now, because the run may be killed
         self.has_finding = True
         required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})
         header = Header(

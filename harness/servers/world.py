@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass, replace
 from functools import partial
 from itertools import count
 from pathlib import Path
-from typing import Any, Final
+from typing import Any
 
 import msgspec
 
@@ -26,6 +26,7 @@ from ...usercode.stopping import RunControl, controlling
 from ..campaigns.store import Store
 from ..clients.update_results import set_aside_optional_results
 from ..commands.server import REFUSED
+from ..consent import CLUSTER_FILE
 from ..plan import read_plan
 from ..platform_support import Feature, require_platform
 from ..services.definition import definite_errors
@@ -36,7 +37,6 @@ from .remote import SSH
 from .runner import ServerPlan, ServerRunner
 from .starting import cluster
 
-CONFIG_FILE: Final = "live.json"
 """The file next to a plan that holds its `ClusterConfig` and, as `here`, the relative working directory."""
 
 
@@ -92,14 +92,14 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
     @classmethod
     def save(cls, checked: ServersResult, store: Path, name: str, /) -> Path:
         """Add the run to the store. Its plan, history and logs were written there while it ran."""
-        files = {CONFIG_FILE: _encode_config(checked.config, checked.folder)}
+        files = {CLUSTER_FILE: _encode_config(checked.config, checked.folder)}
         return Store(store).write(SYSTEM, name, files, world=cls.name)
 
     @classmethod
     def replay(cls, path: Path, options: ReplayOptions, /) -> ServersResult:
         """Start new servers from the original working directory, run the plan, and save the new run."""
         require_platform(Feature.SERVERS)
-        plan, file, store = read_plan(path), path.with_name(CONFIG_FILE), options.store.absolute()
+        plan, file, store = read_plan(path), path.with_name(CLUSTER_FILE), options.store.absolute()
         try:
             fields = msgspec.json.decode(file.read_bytes(), type=dict[str, Any])
             config, directory = msgspec.convert(fields, ClusterConfig), msgspec.convert(fields.get("here"), str)
@@ -107,10 +107,11 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
         folder = file.resolve().parent
         with chdir(folder / directory), controlling(options.control) as control:
-            sources = (*config.sources, plan.settings.get("model"))
+            sources = [each for each in (*config.sources, plan.settings.get("model")) if isinstance(each, str)]
             options.announce(
-                imports=[locate_source(each, folder) for each in sources if isinstance(each, str)],
+                imports=[locate_source(each, folder) for each in sources],
                 command=_describe_commands(config),
+                origins=[each.rpartition(":")[0] for each in sources],
             )
             faults = [fault.fault for fault in plan.faults]
             result = run_on_new_cluster(
@@ -194,7 +195,7 @@ def run_on_new_cluster(
         if config.service:
             servers.runner.unchecked = unchecked_entries(service)
         servers.runner.show_progress = lambda text: control.show_progress(f"{SYSTEM}/{folder.name}: {text}")
-        (folder / CONFIG_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
+        (folder / CLUSTER_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
         verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
     if control.stopped_by and not isinstance(verdict, Refuted):
         warn(f"{control.reason}; the partial run is saved in {display_path(folder)}")

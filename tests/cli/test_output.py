@@ -233,3 +233,17 @@ def test_a_note_on_a_terminal_breaks_neither_words_nor_commands(
         "  as-written is saved, and",
         "  `upheld replay runs/x` shows it",
     ]
+
+
+def test_an_error_cannot_control_the_terminal(capsys):
+    from upheld.cli.output import print_error
+
+    print_error("first \x1b]0;title\x07\n\tsecond")
+    assert capsys.readouterr().err == "upheld: first \\x1b]0;title\\x07\n        second\n"
+
+
+def test_wide_characters_take_two_columns():
+    from upheld.reports.text import pad, truncate
+
+    assert pad("键值", 6) == "键值  "
+    assert truncate("键值键值", 5) == "键值…"

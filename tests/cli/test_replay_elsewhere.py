@@ -89,13 +89,15 @@ def test_a_command_is_announced_without_control_characters(upheld: Upheld) -> No
     plan = json.loads(next(KEPT.glob("worlds/maelstrom/*/plan.json")).read_text())
     plan["program"] |= {"command": ["./missing", "\r\x1b[2K"], "home": "."}
     Path("plan.json").write_text(json.dumps(plan))
-    assert upheld("replay", "plan.json").err.startswith(r"upheld: the plan runs `./missing '\r\x1b[2K'` from")
+    shown = r"runs `./missing '\r\x1b[2K'` from"
+    assert shown in upheld("replay", "plan.json").err
+    assert upheld("replay", "plan.json", "--trust").err.startswith(f"upheld: the plan {shown}")
 
 
 @pytest.mark.linux("replays real servers")
 def test_the_code_of_servers_is_announced_before_it_is_imported(upheld: Upheld) -> None:
     shutil.copytree(KEPT / "worlds" / "live", "runs/live")  # without the files that it names
-    assert upheld("replay", "runs/live/1").err.splitlines() == [
+    assert upheld("replay", "runs/live/1", "--trust").err.splitlines() == [
         "upheld: the plan imports ask from the file documented/kv.py",
         f"upheld: the plan runs `python3 documented/kv.py {{port}} {{peers}}` from {Path.cwd()}",
         "upheld: no such file: documented/kv.py",

@@ -15,6 +15,6 @@ def list_runs(store: Path) -> list[str]:
 
 def replay(run: Path, upheld: Callable[..., Any]) -> dict[str, Any]:
     """Replay a failure on its unchanged program, assert that it does not pass, and return the JSON output."""
-    done = upheld("replay", run, "--json")
+    done = upheld("replay", run, "--json", "--trust")
     assert done.status in {1, 3}, done
     return json.loads(done.out)

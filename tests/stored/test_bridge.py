@@ -61,7 +61,7 @@ def test_a_log_gets_its_verdicts_and_events(
     log = tmp_path / "events.jsonl"
     monkeypatch.setenv("EVENT_LOG", str(log))
     monkeypatch.delenv("PYTHONSAFEPATH", raising=False)
-    done = upheld("replay", HERE / "programs" / "bridge" / f"{plan}.plan.json", "--exact")
+    done = upheld("replay", HERE / "programs" / "bridge" / f"{plan}.plan.json", "--exact", "--trust")
     assert done.status == 0, done
     check_events(plan, log)
 

@@ -95,7 +95,9 @@ def check_fields(request: pytest.FixtureRequest) -> Iterator[Callable[[str, Any]
 def test_a_command_ends_as_it_did(
     status: str, command: str, upheld: Callable[..., Any], check_fields: Callable[[str, Any], None]
 ) -> None:
-    done = upheld(*shlex.split(command))
+    words = shlex.split(command)
+    consent = ["--trust"] if words[0] in {"replay", "shrink"} else []  # another user has saved these runs
+    done = upheld(*words, *consent)
     assert (done.status, "Traceback" in done.err) == (int(status), False), done
     if "--json" in command:
         output = json.loads(done.out)

@@ -67,7 +67,7 @@ def test_a_replay_names_a_changed_processor_and_does_not_blame_the_code(
     done = upheld(*command)
     assert done.status == 1, done
     path = Path("runs/latest/plan.json").resolve()
-    assert "was saved with" not in upheld("replay", path, "--exact").err
+    assert "was saved with" not in upheld("replay", path, "--exact", "--trust").err
 
     plan = json.loads(path.read_text())
     assert (
@@ -77,7 +77,7 @@ def test_a_replay_names_a_changed_processor_and_does_not_blame_the_code(
     plan["expect"]["toolchain"]["processor"] = "Z80"
     plan["expect"]["digest"] = "0" * 32
     path.write_text(json.dumps(plan))
-    done = upheld("replay", path, "--exact")
+    done = upheld("replay", path, "--exact", "--trust")
     assert done.status == 1, done
     assert "the run was saved with processor Z80 (now " in done.err
     assert not re.search("has changed|program changed|unchanged", done.out + done.err)
