@@ -138,3 +138,20 @@ else:
         """Send a signal to the group that `process` leads, if any of it is left."""
         with suppress(ProcessLookupError, PermissionError):  # macOS gives the latter if all members are zombies
             os.killpg(process.pid, number)
+
+
+def list_descendants(pid: int) -> list[int]:
+    """Return the descendants of a process. On Linux, the cost does not depend on the computer's other processes."""
+    if not Path("/proc/thread-self/children").exists():
+        import psutil  # noqa: PLC0415  # slow to import
+
+        with suppress(psutil.Error):
+            return [each.pid for each in psutil.Process(pid).children(recursive=True)]
+        return []
+    found = [pid]
+    for parent in found:  # the list grows
+        with suppress(OSError):  # it has ended
+            for thread in Path(f"/proc/{parent}/task").iterdir():
+                with suppress(OSError):
+                    found += map(int, (thread / "children").read_bytes().split())
+    return found[1:]

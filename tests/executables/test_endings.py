@@ -18,6 +18,7 @@ from upheld.harness.plan import Occurrence, Phases
 from upheld.harness.services import stub, watchdog
 from upheld.harness.services.diagnostics import describe_waiting
 from upheld.harness.services.executable_process import ExecutableProcess
+from upheld.harness.services.processes import MachineProcess
 from upheld.harness.services.startup import CommandClient
 from upheld.histories.errors import UsageError
 from upheld.histories.node_error import VANISHED
@@ -233,6 +234,21 @@ def test_a_real_lack_of_memory_is_not_blamed_on_the_server(run, before_request, 
     before_request(lambda server: server.rlimit(psutil.RLIMIT_AS, (1 << 29, 1 << 29)))
     with pytest.raises(UsageError, match=r"mmap exceeded a limit of this computer \(Cannot allocate memory"):
         run(action)
+
+
+def test_the_children_of_a_server_are_reaped_before_it_ends(run, monkeypatch):
+    kill = MachineProcess.kill
+    children = []
+
+    def count_and_kill(process):
+        if isinstance(process, ExecutableProcess):
+            children.append(psutil.Process(process._program.pid).children())
+        return kill(process)
+
+    monkeypatch.setattr(MachineProcess, "kill", count_and_kill)
+    run("helper", "helper")
+    assert children
+    assert not any(children)
 
 
 def test_the_real_limit_on_open_files_does_not_reach_the_server(run, monkeypatch):
