@@ -39,6 +39,16 @@ def test_the_message_names_a_setting_that_allows_more_writes(run_in_each_runtime
     assert results(run_in_each_runtime(script, settings={"writes_max": 200}))[0][-1] == "30"
 
 
+def test_writes_through_a_map_count(run_in_each_runtime):
+    pokes = "; ".join(f"poke {4096 * page} x" for page in range(300))
+    script = (
+        f"open f a O_RDWR|O_CREAT; ftruncate f {64 * MIB}; mmap f {64 * MIB} PROT_READ|PROT_WRITE MAP_SHARED; {pokes}"
+    )
+    with pytest.raises(UsageError, match=r"storing more than 1 MiB .*settings=dict\(disk_mib_max=2\)"):
+        run_in_each_runtime(script, settings={"disk_mib_max": 1})
+    run_in_each_runtime(script, settings={"disk_mib_max": 2})
+
+
 @pytest.mark.parametrize("limit", [0, "many", True])
 def test_an_invalid_limit_is_rejected(limit):
     with pytest.raises(UsageError, match="`writes_max` is a positive integer"):
