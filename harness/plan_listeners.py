@@ -20,6 +20,7 @@ class Progress(NamedTuple):
     now_ns: int = 0
     end_ns: int = 0
     obstacle: str = ""  # see `report_obstacle`
+    folder: str = ""  # see `report_folder`
 
 
 @dataclass
@@ -28,6 +29,7 @@ class _Current:
     plan: Plan | None = None
     read_now_ns: Callable[[], int] | None = None
     obstacle: str = ""
+    folder: str = ""
 
 
 _LISTENERS: Final[list[Callable[[Plan], None]]] = []
@@ -70,13 +72,19 @@ def report_obstacle(text: str) -> None:
     _CURRENT.obstacle = text
 
 
+def report_folder(path: str) -> None:
+    """Record where the machines of the current run have their files, which count toward its memory."""
+    _CURRENT.folder = path
+
+
 def read_progress() -> Progress:
     """Return the progress of this process. Any thread may call this."""
     plan = _CURRENT.plan
     read_now_ns = _CURRENT.read_now_ns
     if plan is None:
         return Progress(_CURRENT.runs, obstacle=_CURRENT.obstacle)
-    return Progress(_CURRENT.runs, read_now_ns() if read_now_ns else 0, plan.phases.end_ns, _CURRENT.obstacle)
+    now_ns = read_now_ns() if read_now_ns else 0
+    return Progress(_CURRENT.runs, now_ns, plan.phases.end_ns, _CURRENT.obstacle, _CURRENT.folder)
 
 
 def reset_progress() -> None:

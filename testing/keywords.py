@@ -13,12 +13,13 @@ from typing import Any, Final, Self
 import pytest
 from rich.console import Console, Group, RenderableType
 
-from ..harness.campaigns.executors import create_executor
+from ..harness.campaigns.executors import MEMORY_MAX, create_executor
 from ..harness.campaigns.options import Options, choose_seed
 from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
 from ..histories.errors import UpheldError, UsageError, no_such
+from ..histories.sizes import parse_size
 from ..histories.text import as_names, escape_lines
 from ..platforms.terminal import encodable
 from ..usercode.stopping import RunControl
@@ -29,6 +30,7 @@ VERDICTS: Final = ("upheld", "refuted")
 """The verdicts that a test may expect. An undecided one never passes."""
 
 NO_TIMED_SEARCH: Final = "only tests in the simulator search for a given time; max_time sets a limit"
+NO_MEMORY_LIMIT: Final = "only tests in the simulator have a limit on memory"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -44,6 +46,7 @@ class Keywords:
         search_for: The time to spend on new seeds, in the same form. The default seed is then random, and `runs` is the
             minimum for a pass.
         jobs: The number of worker processes. With 1, runs use the test's process.
+        memory: The limit on all processes and files of a simulated run, such as `8G`.
         keep_going: Whether to continue after a failure.
         accept: The names of the unchecked parts that must not make the verdict undecided, or `all`.
         store: The directory in which to save failures, or None to save nothing.
@@ -58,6 +61,7 @@ class Keywords:
     max_time: float | str | None = None
     search_for: float | str | None = None
     jobs: int = 1
+    memory: str | None = None
     keep_going: bool = False
     accept: str | Collection[str] = ()
 
@@ -83,13 +87,14 @@ class Keywords:
         """Return the options of a campaign in the simulator. `undecided="accept"` is the same as `accept="all"`."""
         check_choice("undecided", undecided, ("fail", "accept"))
         check_counts(nodes=others.get("nodes"))
+        memory_max = MEMORY_MAX if self.memory is None else parse_size(str(self.memory), "memory")
         return Options(
             seed=self.seed,
             runs=self.runs,
             search_s=None if self.search_for is None else parse_duration(self.search_for, "search_for"),
             faults=None if self.faults is None else ",".join(as_names(self.faults)) or "calm",
             mutants=tuple(filter(None, mutant.split("+"))),
-            engine=create_executor("inline" if self.jobs == 1 else "local", jobs=self.jobs),
+            engine=create_executor("inline" if self.jobs == 1 else "local", jobs=self.jobs, memory_max=memory_max),
             keeps_going=self.keep_going,
             accept=(ACCEPT_ALL,) if undecided == "accept" else as_names(self.accept),
             store=None if self.store is None else Store(Path(self.store)),

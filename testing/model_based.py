@@ -18,7 +18,7 @@ from ..histories.text import as_names
 from ..reports.model_based import render_spec_test
 from ..usercode.loading import split_source
 from ..usercode.naming import source_of
-from .keywords import NO_TIMED_SEARCH, VERDICTS, CampaignFixture, conclude, take_keywords
+from .keywords import NO_MEMORY_LIMIT, NO_TIMED_SEARCH, VERDICTS, CampaignFixture, conclude, take_keywords
 from .saved_failures import SavedFailures
 
 __all__ = ["SpecTest"]
@@ -29,6 +29,7 @@ _PROGRAMMING_ERROR: Final = re.compile(
 )
 _REFUSED: Final = {
     "search_for": NO_TIMED_SEARCH,
+    "memory": NO_MEMORY_LIMIT,
     "jobs": "the behaviors are played in order through one driver",
     "faults": "only the actions of the specification are played; model a fault as an action",
     "keep_going": "the first failure decides the test's only verdict",

@@ -37,6 +37,8 @@ POLL_S: Final = 0.1
 DELAY_MAX_S: Final = 86_400.0
 """The longest single wait. The system's timers overflow on very large values."""
 
+_WATCHDOG_SIGNAL: Final = getattr(signal, "SIGXFSZ", signal.SIGABRT)
+
 _NOW: Final[dict[Clock, Callable[[], float]]] = {"wall": monotonic, "cpu": process_time}
 
 
@@ -60,7 +62,21 @@ def time_limit(
         elapsed_s: A slower measure of the block's time, which must reach the limit too. It is polled only once `clock`
             has reached it, because a signal can make a system call in native code fail.
     """
-    return _Limit(seconds, clock, repeat_s, elapsed_s) if seconds else nullcontext()
+    if not seconds:
+        return nullcontext()
+    timer = _Timer(_NOW[clock]() + seconds, repeat_s, _interrupt)
+    if elapsed_s is not None:
+        timer.is_early = lambda: elapsed_s() < seconds
+    return _Limit(timer, clock, may_use_alarm=True)
+
+
+def polled_limit(is_reached: Callable[[], bool], delay_s: float) -> AbstractContextManager[None]:
+    """Return a context that interrupts its block once and raises `TimeUp` when `is_reached` returns true.
+
+    Another thread calls that function regularly after `delay_s`, so the block gets no signal until it must end.
+    """
+    timer = _Timer(monotonic() + delay_s, 0, _interrupt, is_early=lambda: not is_reached())
+    return _Limit(timer, "wall", may_use_alarm=False)
 
 
 def repeat_caught_limit() -> None:
@@ -131,12 +147,12 @@ _ACTIVE: Final = _ActiveLimits()
 
 
 class _Limit(AbstractContextManager[None]):
-    def __init__(self, seconds: float, clock: Clock, repeat_s: float, elapsed_s: Callable[[], float] | None) -> None:
+    def __init__(self, timer: _Timer, clock: Clock, *, may_use_alarm: bool) -> None:
         is_main = threading.current_thread() is threading.main_thread()
-        self._timer = _Timer(_NOW[clock]() + seconds, repeat_s, _interrupt)
-        if elapsed_s is not None:
-            self._timer.is_early = lambda: elapsed_s() < seconds
-        self._source = _ALARMS[clock] if is_main and _ALARMS else _Watchdog(_NOW[clock], is_main=is_main)
+        self._timer = timer
+        self._source = (
+            _ALARMS[clock] if may_use_alarm and is_main and _ALARMS else _Watchdog(_NOW[clock], is_main=is_main)
+        )
         self._retrying = retrying_if_discarded(_Expired, self._retry) if is_main else nullcontext()
 
     def _retry(self) -> bool:
@@ -227,8 +243,8 @@ if sys.platform != "win32":
 class _Watchdog:
     """A thread that interrupts the current thread when one timer is due.
 
-    It interrupts the main thread with a simulated signal, because native code checks for signals but not for
-    asynchronous exceptions. SIGABRT exists on every platform, and a real one still ends the process.
+    It interrupts the main thread with a signal, because native code checks for signals but not for asynchronous
+    exceptions. On Unix that is SIGXFSZ, which Python otherwise ignores. On Windows it is a simulated SIGABRT.
     """
 
     def __init__(self, now: Callable[[], float], *, is_main: bool) -> None:
@@ -237,7 +253,7 @@ class _Watchdog:
 
     def add(self, timer: _Timer) -> None:
         if self._is_main:
-            self._previous_handler = signal.signal(signal.SIGABRT, partial(self._handle, timer)) or signal.SIG_DFL
+            self._previous_handler = signal.signal(_WATCHDOG_SIGNAL, partial(self._handle, timer)) or signal.SIG_DFL
         self._thread = threading.Thread(target=self._watch, args=(timer,), name="upheld-time-limit", daemon=True)
         self._thread.start()
 
@@ -245,9 +261,11 @@ class _Watchdog:
         self._is_removed.set()
         self._thread.join()
         if self._is_main:
-            signal.signal(signal.SIGABRT, self._previous_handler)
+            signal.signal(_WATCHDOG_SIGNAL, self._previous_handler)
 
     def _handle(self, timer: _Timer, _number: int, frame: FrameType | None) -> None:
+        if not any(each.has_fired for each in _ACTIVE.timers):  # the kernel sent it
+            return
         if not _is_changing_limits(frame):
             raise _Expired
         timer.due = -inf  # try again
@@ -262,7 +280,9 @@ class _Watchdog:
             if _is_changing_limits(frame):
                 continue
             timer.fire(self._now())
-            if self._is_main:
-                _thread.interrupt_main(signal.SIGABRT)
-            else:
+            if not self._is_main:
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._target), ctypes.py_object(_Expired))
+            elif sys.platform == "win32":
+                _thread.interrupt_main(_WATCHDOG_SIGNAL)
+            else:
+                signal.pthread_kill(self._target, _WATCHDOG_SIGNAL)  # this also ends a blocking call

@@ -210,7 +210,7 @@ def test_seeds_that_end_their_worker_are_named_and_nothing_else_is_lost(registry
     lost = {line["seed"]: line["lost"] for line in lines(path)[1:] if "lost" in line}
     assert lost.keys() == {11, 17}
     assert lost[11] == "seed 11 killed its process (signal SIGKILL)"
-    assert re.fullmatch(r"seed 17 needed more than 512 MB of memory at .*doomed\.py:\d+", lost[17])
+    assert re.fullmatch(r"seed 17 needed more than 512 MB of memory at .*doomed\.py:\d+ \(--memory\)", lost[17])
     assert [line["seed"] for line in lines(path)[1:]] == list(range(24))
     (row,) = found.claims
     assert (row.verdict, row.runs, row.runs_undecided) == ("undecided", 22, 2)

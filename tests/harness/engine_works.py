@@ -81,6 +81,29 @@ def holds_memory(greedy: int, size: int, seed: int) -> int:
     return seed
 
 
+def forks(count: int, size: int, seed: int) -> int:
+    """Seed 0 waits until it is killed, with children that each hold `size` bytes."""
+    if seed:
+        return seed
+    reader, writer = os.pipe()
+    children = []
+    try:
+        for _ in range(count):
+            if not (child := os.fork()):
+                os.close(writer)
+                _held = b"y" * size
+                os.read(reader, 1)
+                os._exit(0)
+            children.append(child)
+        time.sleep(600)
+    finally:
+        os.close(writer)
+        os.close(reader)
+        for child in children:
+            os.waitpid(child, 0)
+    return seed
+
+
 WORKED_OFF: list[int] = []
 
 

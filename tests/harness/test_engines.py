@@ -156,7 +156,8 @@ def test_a_seed_that_needs_more_memory_than_there_is_is_named_and_no_other_is_lo
     with started(engines.create_executor(name, jobs=2, memory_max=512 * MB)) as engine:
         engine.submit(Job("greedy", partial(works.needs_memory, 4, 600 * MB), range(10)))
         results = by_seed(list(engine.completed()))
-    assert results.pop(("greedy", 4)) == f"seed 4 needed more than 512 MB of memory at {line_of('len(bytes(size')}"
+    line = line_of("len(bytes(size")
+    assert results.pop(("greedy", 4)) == f"seed 4 needed more than 512 MB of memory at {line} (--memory)"
     assert results == {("greedy", n): n for n in range(10) if n != 4}
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import io
 import os
 import re
 import subprocess
@@ -10,7 +9,6 @@ import sys
 import time
 from collections.abc import Iterable, Mapping
 from functools import partial
-from mmap import mmap
 from typing import Any
 
 import engine_works as works
@@ -18,7 +16,6 @@ import psutil
 import pytest
 
 from upheld.harness.campaigns.executors import Job, Local, processes
-from upheld.harness.campaigns.executors.worker import Worker
 
 
 def have_ended(pids: Iterable[int]) -> bool:
@@ -91,26 +88,17 @@ def test_the_parent_enforces_a_memory_limit_that_the_kernel_does_not(monkeypatch
     local.submit(Job("greedy", partial(works.holds_memory, 1, 250 << 20), range(3)))
     results = {each.seed: each.lost or each.result for each in local.completed()}
     local.cancel()
-    assert re.fullmatch(r"seed 1 needed more than 200 MB of memory at .*engine_works\.py:\d+", results.pop(1))
+    assert re.fullmatch(
+        r"seed 1 needed more than 200 MB of memory at .*engine_works\.py:\d+ \(--memory\)", results.pop(1)
+    )
     assert results == {0: 0, 2: 2}
 
 
-@pytest.mark.parametrize(("memory_max", "reason"), [(1 << 40, ""), (0, "needed more than 0 MB of memory")])
-def test_a_worker_without_a_kernel_limit_is_killed_if_it_is_too_large(memory_max: int, reason: str) -> None:
-    process, connection = processes.start_process("import time; time.sleep(600)", os.environ)
-    worker = Worker(process, connection, io.BytesIO(), mmap(-1, 8), memory_max, [], needs_memory_checks=True)
-    try:
-        while not processes.memory_of(process) and process.poll() is None:
-            time.sleep(0.001)
-        assert (worker.exit_reason(), process.poll() is None) == (reason, not reason)
-    finally:
-        worker.close()
-
-
 @pytest.mark.posix("Windows has no resource limits")
-def test_a_refused_memory_limit_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_refused_memory_limit_is_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(*_: object) -> None:
         raise ValueError("current limit exceeds maximum limit")
 
     monkeypatch.setattr("resource.setrlimit", refuse)
-    assert not processes.limit_memory(4 << 30)
+    with processes.limiting_memory(4 << 30):
+        pass

@@ -48,7 +48,7 @@ class SeedResult:
         result: The return value of the job's function, or None if the seed was lost.
         lost: Why there is no result (the seed killed its process, timed out or ran out of memory), or "".
         plan: The JSON of the last plan that a lost seed ran, or empty.
-        is_stuck: Whether it was lost because it was still in the user's code at the timeout.
+        is_stuck: Whether it was lost because it was still in the user's code at the timeout, or filled its memory.
     """
 
     key: str

@@ -32,8 +32,8 @@ SLOW_S: Final = 10.0
 NOTICES_MAX: Final = 3
 """Number of such notices, beyond which the code is evidently slow throughout."""
 
-MEMORY_POLL_S: Final = 0.1
-"""Interval at which we read the memory use of the workers that the kernel does not limit."""
+LEFTOVER_SHARE_MAX: Final = 1 / 16
+"""A seed that exceeds the memory limit is not repeated if earlier seeds left at most this share of it in use."""
 
 UNEXPLAINED_EXITS_MAX: Final = 5
 """Number of consecutive workers that may exit between seeds before the executor raises an error."""
@@ -61,7 +61,7 @@ class Local:
         hash_seed: str | None = None,
         setup: Callable[[], object] | None = None,
     ) -> None:
-        """Use up to `jobs` workers, each limited to `memory_max` bytes of data.
+        """Use up to `jobs` workers, each limited to `memory_max` bytes together with its descendants.
 
         Each worker first calls `setup`. By default, it pins the user's files as they are when the first worker starts,
         so that an edit during a campaign does not reach the workers that start later.
@@ -93,7 +93,7 @@ class Local:
         """Yield the result of each seed as it finishes, until `is_abandoned`, which is called every second."""
         while not is_abandoned() and self._dispatch():
             busy = [worker for worker in self._workers if worker.seeds]
-            poll_s = MEMORY_POLL_S if any(worker.needs_memory_checks for worker in busy) else 1.0
+            poll_s = min((each.meter.delay_s for each in busy if each.monitor and each.has_started), default=1.0)
             wait_for_message([worker.connection for worker in busy], poll_s)
             for worker in busy:
                 yield from self._collect(worker)
@@ -106,6 +106,7 @@ class Local:
                     yield from self._kill(worker, self._hang_s, line)
                 else:
                     self._notify_if_slow(worker, limit_s)
+                    yield from self._check_memory(worker)
 
     def cancel(self, key: str | None = None) -> None:
         """Drop the seeds of a job that are not yet assigned to a worker, or stop everything if `key` is None."""
@@ -139,6 +140,15 @@ class Local:
         kill_tree(worker.process)
         reason = worker.seed_timer.describe_timeout(limit_s, line)
         yield from self._replace(worker, reason, is_certain=True, is_stuck=bool(line))
+
+    def _check_memory(self, worker: Worker) -> Iterator[SeedResult]:
+        if not worker.seeds:
+            return
+        sampled_seed = worker.culprit()
+        if reason := worker.kill_if_too_large():
+            was_small = worker.earlier_bytes <= LEFTOVER_SHARE_MAX * self._memory_max
+            is_certain = was_small and worker.culprit() == sampled_seed
+            yield from self._replace(worker, reason, is_certain=is_certain, is_stuck=True)
 
     def _notify_if_slow(self, worker: Worker, limit_s: float) -> None:
         slow_s = worker.block.timeout_factor * SLOW_S

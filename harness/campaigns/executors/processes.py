@@ -12,11 +12,11 @@ import re
 import signal
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
-from contextlib import ExitStack, suppress
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from multiprocessing import connection, reduction
 from pathlib import Path
-from threading import Thread
+from threading import Lock, Thread
 from time import sleep
 from typing import Any, Final
 
@@ -38,6 +38,12 @@ OTHER_HANDLES_POLL_S: Final = 0.01
 PARENT_POLL_S: Final = 0.25
 CLEANUP_S: Final = 0.5
 """Time for descendants outside of a worker's process group to end by themselves. Some remove temporary files first."""
+DYING_S: Final = 10.0
+"""Time for a killed process to release its memory."""
+
+PR_SET_CHILD_SUBREAPER: Final = 36
+PR_GET_CHILD_SUBREAPER: Final = 37
+_SUBREAPER_LOCK: Final = Lock()
 
 
 class WorkerProcess(subprocess.Popen[bytes]):
@@ -101,68 +107,78 @@ def wait_for_message(connections: Sequence[Any], timeout_s: float) -> None:
     connection.wait(connections, timeout_s)
 
 
-def limit_memory(memory_max: int) -> bool:
-    """Limit the data size of this process, and return whether the kernel enforces that limit.
+@contextmanager
+def limiting_memory(memory_max: int) -> Iterator[None]:
+    """Let the kernel limit the data size of this process, and of each that it starts, in case samples come too late.
 
     The kernel allows a quarter more, so that `peak_memory` shows an excess even if the code catches the `MemoryError`.
     Windows has no such limit. macOS refuses realistic values, and we do not rely on it to enforce the others.
     """
-    if sys.platform != "win32" and sys.platform != "darwin":
-        with suppress(ImportError, ValueError, OSError):  # a lower hard limit stays in effect
-            import resource  # an optional module, even on Unix
+    with ExitStack() as stack:
+        if sys.platform != "win32" and sys.platform != "darwin":
+            with suppress(ImportError, ValueError, OSError):  # a lower hard limit stays in effect
+                import resource  # an optional module, even on Unix
 
-            limit = min(memory_max + memory_max // 4, sys.maxsize)
-            resource.setrlimit(resource.RLIMIT_DATA, (limit, resource.getrlimit(resource.RLIMIT_DATA)[1]))
-            return True
-    return False
+                soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
+                resource.setrlimit(resource.RLIMIT_DATA, (min(memory_max + memory_max // 4, sys.maxsize), hard))
+                stack.callback(resource.setrlimit, resource.RLIMIT_DATA, (soft, hard))
+        yield
 
 
 def peak_memory() -> int:
     """Return the most bytes that this process has had resident, or 0 except on Linux."""
-    # `getrusage` would include the peak of the parent.
+    return _read_own_size(b"VmHWM")  # `getrusage` would include the peak of the parent
+
+
+def data_size() -> int:
+    """Return the bytes that count toward `limiting_memory` now, or 0 except on Linux."""
+    return _read_own_size(b"VmData")
+
+
+def _read_own_size(name: bytes) -> int:
     with suppress(OSError):
-        if peak := re.search(rb"VmHWM:\s*(\d+) kB", Path("/proc/self/status").read_bytes()):
-            return int(peak[1]) * 1024
+        if size := re.search(name + rb":\s*(\d+) kB", Path("/proc/self/status").read_bytes()):
+            return int(size[1]) * 1024
     return 0
-
-
-def lift_memory_limit() -> None:
-    """Undo `limit_memory`, so that a process that has reached the limit can still report where."""
-    if sys.platform != "win32":
-        with suppress(ImportError, ValueError, OSError):
-            import resource
-
-            hard = resource.getrlimit(resource.RLIMIT_DATA)[1]
-            resource.setrlimit(resource.RLIMIT_DATA, (hard, hard))
-
-
-def memory_of(process: subprocess.Popen[bytes]) -> int:
-    """Return the bytes that a process has committed (Windows) or has resident (elsewhere), or 0 if it has ended."""
-    import psutil
-
-    try:
-        memory = psutil.Process(process.pid).memory_info()
-    except psutil.Error:
-        return 0
-    return int(memory.vms if sys.platform == "win32" else memory.rss)
 
 
 def kill_tree(process: WorkerProcess) -> None:
     """Kill a process from `start_process` and its descendants, and wait for them."""
     import psutil
 
+    if sys.platform != "win32":
+        process_groups.signal_group(process, signal.SIGSTOP)  # so that the list of descendants stays complete
     descendants = []
     with suppress(psutil.Error):
         descendants = psutil.Process(process.pid).children(recursive=True) if process.poll() is None else []
-    if sys.platform == "win32":
-        process.job.close()
-    else:
-        process_groups.signal_group(process, signal.SIGKILL)  # the group includes the orphans of a crashed process
-    process.kill()
-    process.wait()
-    for survivor in psutil.wait_procs(descendants, CLEANUP_S)[1]:
-        with suppress(psutil.Error):
-            survivor.kill()
+    with _adopting_orphans():
+        if sys.platform == "win32":
+            process.job.close()
+        else:
+            process_groups.signal_group(process, signal.SIGKILL)  # the group includes the orphans of a crashed process
+        process.kill()
+        process.wait()
+        survivors = psutil.wait_procs(descendants, CLEANUP_S)[1]
+        for survivor in survivors:
+            with suppress(psutil.Error):
+                survivor.kill()
+        psutil.wait_procs(survivors, DYING_S)
+
+
+@contextmanager
+def _adopting_orphans() -> Iterator[None]:
+    """Become the parent of the descendants that lose theirs, so as to reap them. A container may have no init."""
+    with ExitStack() as stack:
+        if sys.platform == "linux":
+            import ctypes
+
+            stack.enter_context(_SUBREAPER_LOCK)  # the flag is one for all threads
+            prctl = ctypes.CDLL(None).prctl
+            was_set = ctypes.c_int()
+            prctl(PR_GET_CHILD_SUBREAPER, ctypes.byref(was_set), 0, 0, 0)
+            prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+            stack.callback(prctl, PR_SET_CHILD_SUBREAPER, was_set.value, 0, 0, 0)
+        yield
 
 
 def kill_own_tree() -> None:

@@ -2,10 +2,10 @@
 
 The two share a file, which outlives a killed worker:
 
-    position of the seed (see `worker`) | request flag | size of the plan | progress | plan | stacks, appended
+    position of the seed (see `worker`) | two flags | size of the plan | progress | plan | stacks, appended
 
 The worker copies each plan there before it runs. A thread in the worker keeps the progress up to date. It also polls
-the flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it
+a flag, and appends the stacks when the parent sets it. If native code holds the GIL, that thread cannot run, so it
 keeps postponing a timer of `faulthandler`, which then appends the stacks instead.
 
 A run cannot notice any of this. `faulthandler` takes no reference to a frame, so no object lives longer. The thread
@@ -29,11 +29,12 @@ from ...plan import Plan, write_plan
 from ...plan_listeners import Progress, read_progress
 
 REQUEST: Final = 8
+OVER_MEMORY: Final = 9
 PLAN_SIZE: Final = slice(12, 16)
-PROGRESS: Final = slice(16, 2040)
-PROGRESS_FORMAT: Final = Struct("3d2000s")
+PROGRESS: Final = slice(16, 3040)
+PROGRESS_FORMAT: Final = Struct("3d2000s1000s")
 """The fields of `Progress`. The numbers are floats, since the times of a plan have no upper bound."""
-PLAN_START: Final = 2040
+PLAN_START: Final = 3040
 MAPPED_BYTES: Final = 4 << 20
 """The offset of the stacks. A plan that does not fit before it is not recorded."""
 
@@ -65,6 +66,10 @@ class Watchdog(_SharedFile):
         self._descriptor = descriptor
         Thread(target=self._watch, name="upheld-watchdog", daemon=True).start()
 
+    @property
+    def is_over_memory(self) -> bool:
+        return bool(self._memory[OVER_MEMORY])
+
     def record_plan(self, plan: Plan | None) -> None:
         """Record the plan that is about to run, or forget the last one."""
         self._record_progress()
@@ -83,8 +88,9 @@ class Watchdog(_SharedFile):
         os.write(self._descriptor, (STACK_HEADER + frames).encode("ascii", "backslashreplace"))
 
     def _record_progress(self) -> None:
-        *numbers, obstacle = read_progress()
-        self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*numbers, str(obstacle).encode(errors="replace"))
+        *numbers, obstacle, folder = read_progress()
+        texts = str(obstacle).encode(errors="replace"), os.fsencode(str(folder))
+        self._memory[PROGRESS] = PROGRESS_FORMAT.pack(*numbers, *texts)
 
     def _watch(self) -> None:
         while True:
@@ -109,8 +115,13 @@ class WorkerMonitor(_SharedFile):
 
     def read_progress(self) -> Progress:
         """Return how far the current seed has got."""
-        runs, now_ns, end_ns, obstacle = PROGRESS_FORMAT.unpack(self._memory[PROGRESS])
-        return Progress(int(runs), int(now_ns), int(end_ns), obstacle.rstrip(b"\0").decode(errors="ignore"))
+        runs, now_ns, end_ns, *texts = PROGRESS_FORMAT.unpack(self._memory[PROGRESS])
+        obstacle, folder = (each.rstrip(b"\0").decode(errors="ignore") for each in texts)
+        return Progress(int(runs), int(now_ns), int(end_ns), obstacle, folder)
+
+    def mark_over_memory(self) -> None:
+        """Keep the worker from replying, in case its run finishes before it is killed."""
+        self._memory[OVER_MEMORY] = 1
 
     def sample_line(self) -> str:
         """Return the user's line that the worker is running, as `path:line`, or "" if there is none."""

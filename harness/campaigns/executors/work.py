@@ -19,7 +19,7 @@ from .backlog import Backlog
 from .contract import SeedResult
 
 MEMORY_MAX: Final = 4 << 30
-"""Default data size limit of a worker in bytes, far more than a run should need."""
+"""Default limit on the memory of a run in bytes, far more than it should need; see `memory_meter`."""
 
 HANG_TIMEOUT_S: Final = 120.0
 """Time after which a seed is considered hung."""

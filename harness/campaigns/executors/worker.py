@@ -27,7 +27,8 @@ from typing import IO, Final
 from ....platforms.watchdog import HangTimer
 from ....usercode.search_path import search_path_variables
 from ...plan_listeners import Progress, reporting_plans, reset_progress
-from .contract import Job, add_line
+from .contract import Job
+from .memory_meter import MemoryMeter
 from .processes import (
     OUT_OF_MEMORY,
     WorkerProcess,
@@ -35,9 +36,7 @@ from .processes import (
     end_with_parent,
     kill_own_tree,
     kill_tree,
-    lift_memory_limit,
-    limit_memory,
-    memory_of,
+    limiting_memory,
     peak_memory,
     start_process,
 )
@@ -68,11 +67,11 @@ class Worker:
     Attributes:
         process, connection: The process and the connection to it.
         shared, position: The file and the shared memory that hold the position of the current seed.
-        memory_max: The worker's data size limit in bytes.
+        meter: Measures the memory of the worker and its descendants.
         block: The most recently assigned block.
         seeds: The seeds of that block that have no reply yet.
         has_started: Whether the worker has sent any message.
-        needs_memory_checks: Whether the worker has reported that the kernel does not enforce its memory limit.
+        earlier_bytes: The last sample of `meter` before the current seed.
         monitor: The connection to its watchdog, or None if it has none.
         is_loading: Whether the worker is unpickling a job.
         is_sampled: Whether the parent has checked where the current seed is, because it is slow.
@@ -83,12 +82,12 @@ class Worker:
     connection: Connection
     shared: IO[bytes]
     position: mmap
-    memory_max: int
+    meter: MemoryMeter
     _unsent: list[object]
     block: Job = EMPTY_JOB
     seeds: deque[int] = field(default_factory=deque)
     has_started: bool = False
-    needs_memory_checks: bool = False
+    earlier_bytes: int = 0
     monitor: WorkerMonitor | None = None
     is_loading: bool = False
     is_sampled: bool = False
@@ -107,7 +106,8 @@ class Worker:
         script = f"from {__name__} import serve; serve({arguments})"
         process, connection = start_process(script, {**os.environ, **SINGLE_THREADED, **overrides})
         position = mmap(shared.fileno(), POSITION_BYTES)
-        return cls(process, connection, shared, position, memory_max, [setup], monitor=monitor)
+        meter = MemoryMeter(process.pid, memory_max)
+        return cls(process, connection, shared, position, meter, [setup], monitor=monitor)
 
     def assign(self, block: Job) -> None:
         """Send a block to the worker. If it cannot be pickled, the worker stays idle."""
@@ -132,11 +132,12 @@ class Worker:
                 self._restart_timer()
                 self.is_sampled = False
                 if isinstance(reply, WorkerReply):
+                    self.earlier_bytes = self.meter.used_bytes
                     yield self.seeds.popleft(), reply
                 elif isinstance(reply, str):
                     self.is_loading = reply == LOADING
                 else:  # sending only now keeps a large message from blocking us while the worker starts
-                    self.has_started, self.needs_memory_checks = True, not reply
+                    self.has_started = True
                     self.shared.close()
                     for message in self._unsent:
                         self._send(message)
@@ -173,13 +174,17 @@ class Worker:
         """Return the user's line that the worker is running, or "" if there is none."""
         return self.monitor.sample_line() if self.monitor and self.has_started else ""
 
+    def kill_if_too_large(self) -> str:
+        """Kill the worker and return the reason if a sample exceeds its memory limit. Otherwise return ""."""
+        if not (self.monitor and self.has_started and self.meter.poll(self.monitor.read_progress().folder)):
+            return ""
+        self.monitor.mark_over_memory()
+        line = self.sample_line()
+        kill_tree(self.process)
+        return self.meter.describe_excess(line)
+
     def exit_reason(self) -> str:
-        """Describe how the process exited, or return "" if it is still running. Kill it if it uses too much memory."""
-        out_of_memory = f"needed more than {self.memory_max >> 20:,} MB of memory"
-        if self.needs_memory_checks and memory_of(self.process) > self.memory_max:
-            line = self.sample_line()
-            kill_tree(self.process)
-            return add_line(out_of_memory, line)
+        """Describe how the process exited, or return "" if it is still running."""
         if self.process.poll() is None and not self._is_disconnected:
             return ""
         try:
@@ -188,7 +193,7 @@ class Worker:
             kill_tree(self.process)
             status = self.process.wait()
         if status == OUT_OF_MEMORY:
-            return add_line(out_of_memory, self.monitor.read_line() if self.monitor else "")
+            return self.meter.describe_excess(self.monitor.read_line() if self.monitor else "")
         return f"killed its process ({_format_status(status)})"
 
     def close(self) -> None:
@@ -211,7 +216,6 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
     """Run the worker's main loop: process blocks from the parent until it closes the connection."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     end_with_parent(parent)
-    is_limited = limit_memory(memory_max)
     try:
         descriptor = os.open(shared, os.O_RDWR | os.O_APPEND | getattr(os, "O_TEMPORARY", 0))
     except FileNotFoundError:  # Windows deletes it when the parent is killed
@@ -221,23 +225,23 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
     with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
         runner = SeedRunner(partial(_load, connection))
         try:
-            connection.send(is_limited)
-            connection.recv()()  # the setup
-            while True:
-                pickled, seeds = connection.recv()
-                for number, seed in enumerate(seeds, start=1):
-                    position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
-                    reply = _run_seed(runner, watchdog, pickled, seed)
-                    # The seed may have caught its `MemoryError`, or stayed below the kernel's higher limit.
-                    if watchdog and peak_memory() > memory_max:
-                        os._exit(OUT_OF_MEMORY)
-                    position[:] = bytes(POSITION_BYTES)
-                    connection.send(reply)
+            with limiting_memory(memory_max):  # It ends before a `MemoryError` is reported, which needs memory.
+                connection.send(None)
+                connection.recv()()  # the setup
+                while True:
+                    pickled, seeds = connection.recv()
+                    for number, seed in enumerate(seeds, start=1):
+                        position[:] = number.to_bytes(POSITION_BYTES, sys.byteorder)
+                        reply = _run_seed(runner, watchdog, pickled, seed)
+                        # The seed may have caught its `MemoryError`, or stayed below the kernel's higher limit.
+                        if watchdog and (watchdog.is_over_memory or peak_memory() > memory_max):
+                            os._exit(OUT_OF_MEMORY)
+                        position[:] = bytes(POSITION_BYTES)
+                        connection.send(reply)
         except (EOFError, BrokenPipeError, ConnectionResetError):
             kill_own_tree()  # the parent is gone
         except MemoryError as error:
             try:
-                lift_memory_limit()
                 if watchdog:
                     watchdog.record_error(error)
             finally:
