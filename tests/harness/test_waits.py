@@ -20,6 +20,7 @@ from upheld.harness.campaigns.executors import Job, Local, NoWorkers, SeedResult
 from upheld.harness.campaigns.options import Options
 from upheld.harness.campaigns.policy import choose_run_policy
 from upheld.harness.campaigns.runner import Runner
+from upheld.histories.errors import UsageError
 from upheld.usercode.stopping import RunControl
 
 SCHEDULER = """
@@ -114,7 +115,7 @@ def test_a_process_that_answers_no_more_and_does_not_end_is_ended(monkeypatch: p
     monkeypatch.setattr("upheld.harness.campaigns.executors.worker.ENDING_S", 0.1)
     local = Local(1)
     local.submit(Job("mute", works.answers_no_more, range(3)))
-    with pytest.raises(RuntimeError, match="6 workers in a row ended between two seeds"):
+    with pytest.raises(UsageError, match="6 workers in a row ended between two seeds"):
         list(local.completed())
     local.cancel()
 

@@ -10,6 +10,7 @@ from functools import partial
 from math import inf
 from typing import Final
 
+from ....histories.errors import UsageError
 from ....usercode.sources import record_imports, sources_on_disk
 from ...plan_listeners import Progress
 from ...temporary_space import require_temporary_space
@@ -215,10 +216,12 @@ class Local:
     def _check_exit(self, worker: Worker, culprit: int | None, reason: str) -> None:
         """Raise an error if the worker failed to start, or if too many workers exited between seeds."""
         self._unexplained_exits += culprit is None
+        advice = "check --memory, `ulimit -a` and the free memory"
         if not worker.has_started:
-            raise RuntimeError(f"cannot start a worker process: {sys.executable}: {reason}")
+            raise UsageError(f"cannot start a worker process: {sys.executable}: {reason}; {advice}")
         if self._unexplained_exits > UNEXPLAINED_EXITS_MAX:
-            raise RuntimeError(f"{self._unexplained_exits} workers in a row ended between two seeds; the last {reason}")
+            problem = f"{self._unexplained_exits} workers in a row ended between two seeds"
+            raise UsageError(f"{problem}; the last {reason}; {advice}")
 
 
 def _set_up(sources: Mapping[str, bytes], environment: Mapping[str, str] | None) -> None:

@@ -220,7 +220,10 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
         descriptor = os.open(shared, os.O_RDWR | os.O_APPEND | getattr(os, "O_TEMPORARY", 0))
     except FileNotFoundError:  # Windows deletes it when the parent is killed
         return
-    watchdog = Watchdog(descriptor) if is_watched else None
+    try:
+        watchdog = Watchdog(descriptor) if is_watched else None
+    except (MemoryError, RuntimeError):  # its thread has no room for a stack
+        os._exit(OUT_OF_MEMORY)
     recording = reporting_plans(watchdog.record_plan) if watchdog else nullcontext()
     with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
         runner = SeedRunner(partial(_load, connection))
