@@ -53,8 +53,8 @@ class Machine:
       tasks, coroutines, functions and methods. Garbage cycles are collected at fixed points.
     - Signal handlers, alarms and signals to the process itself work. `os._exit` and `abort` are crashes. A node that
       exits is restarted after 0.1 s, and the delay doubles up to 1.6 s.
-    - Standard input is empty, and output is recorded. The environment is inherited without proxy settings,
-      `os.cpu_count()` is 4, and the load average is 0.
+    - Standard input is empty, and output is recorded. The environment is inherited without proxy settings and
+      PostgreSQL's variables, the umask is 022, `os.cpu_count()` is 4, and the load average is 0.
     - Installed packages are imported before the processes are forked (see docs/reference/services.md). Machines share no
       module state, and none survives a crash. Nothing is replaced in the process that runs the test.
     - A process that is killed or exits closes its connections, and its ports refuse new ones. A dead machine is silent.

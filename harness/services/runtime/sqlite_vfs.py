@@ -1,7 +1,7 @@
 """Replaces parts of SQLite's interface to the operating system, the VFS.
 
-SQLite gets the machine's clock and randomness, so that waiting for a locked database lets other threads run. If a crash
-is a power loss, its files and syncs are reported like those of Python code.
+SQLite gets the machine's clock and randomness, so that waiting for a locked database lets other threads run. Its paths
+and failed writes are checked like those of Python code. If a crash is a power loss, its files and syncs are reported too.
 """
 
 from __future__ import annotations
@@ -9,21 +9,24 @@ from __future__ import annotations
 import ctypes
 import os
 import sys
-from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_int64, c_void_p
+from ctypes import CFUNCTYPE, POINTER, c_char_p, c_int, c_int64, c_size_t, c_ssize_t, c_void_p
 from functools import cache, partial
 from typing import Any, Final
 
 from .c_calls import call_from_c
 from .files import file_status_at, forget_file
 from .link import LINK
-from .paths import is_own, resolve
+from .paths import check_change, check_read, is_own, resolve
 from .scheduler import wait
+from .shortages import check_error
 from .syncs import JOURNAL
 
 UNIX_EPOCH_JULIAN_MS: Final = 210_866_760_000_000
+OPEN_READWRITE: Final = 2
 
 _Open: Final = CFUNCTYPE(c_int, c_char_p, c_int, c_int, use_errno=True)
 _Unlink: Final = CFUNCTYPE(c_int, c_char_p, use_errno=True)
+_Write: Final = CFUNCTYPE(c_ssize_t, c_int, c_void_p, c_size_t, c_int64, use_errno=True)
 
 
 class _Methods(ctypes.Structure):
@@ -76,6 +79,31 @@ def _sleep(_: int, duration_us: int) -> int:
 def _current_time(_: int, result: Any) -> int:
     result[0] = UNIX_EPOCH_JULIAN_MS + (LINK.now_ns + LINK.wall_offset_ns) // 10**6
     return 0
+
+
+class _FileChecker:
+    """Refuses files outside the machine's folders, as of `ATTACH` and `VACUUM INTO`, and writes to a full disk."""
+
+    def __init__(self, address: int) -> None:
+        self._vfs = vfs = _Vfs.from_address(address)  # it keeps the callback alive after `_FileReporter` replaces it
+        self._real_open_file = _replace(vfs, "xOpen", self._open_file)
+        self._write_callback = _Write(partial(call_from_c, self._write))
+        for name in (b"pwrite", b"pwrite64"):  # a build has one of them
+            if function := vfs.xGetSystemCall(address, name):
+                self._real_write = _Write(function)
+                vfs.xSetSystemCall(address, name, self._write_callback)
+
+    def _open_file(self, vfs: int, name: int | None, file: int, flags: int, out_flags: int | None) -> int:
+        if name:  # a temporary file has none
+            check = check_change if flags & OPEN_READWRITE else check_read
+            check("SQLite's open()", resolve(ctypes.string_at(name)))
+        return int(self._real_open_file(vfs, name, file, flags, out_flags))
+
+    def _write(self, *arguments: int) -> int:
+        written: int = self._real_write(*arguments)
+        if written < 0:
+            check_error(ctypes.get_errno())
+        return written
 
 
 class _FileReporter:
@@ -152,4 +180,4 @@ def replace_vfs() -> object:
     for name, callback in (("xRandomness", _randomness), ("xSleep", _sleep), ("xCurrentTimeInt64", _current_time)):
         _replace(vfs, name, callback)
     library.sqlite3_randomness(0, None)  # discards the seed
-    return vfs, JOURNAL.is_active and _FileReporter(vfs)
+    return vfs, _FileChecker(ctypes.addressof(vfs)), JOURNAL.is_active and _FileReporter(vfs)
