@@ -141,7 +141,7 @@ def test_a_worker_that_ends_while_it_answers_is_nobodys_fault(works: ModuleType,
 
 
 @pytest.mark.slow
-def test_workers_that_end_between_seeds_again_and_again_are_a_fault_of_the_engine(works: ModuleType) -> None:
+def test_workers_that_end_between_seeds_again_and_again_give_no_verdict(works: ModuleType) -> None:
     with started(Local(1)) as engine:
         engine.submit(Job("mute", works.cannot_be_sent, range(3)))
         with pytest.raises(UsageError, match="6 workers in a row ended between two seeds; the last killed its"):
