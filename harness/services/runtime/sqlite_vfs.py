@@ -22,7 +22,7 @@ from .shortages import check_error
 from .syncs import JOURNAL
 
 UNIX_EPOCH_JULIAN_MS: Final = 210_866_760_000_000
-OPEN_READWRITE: Final = 2
+OPEN_READWRITE, OPEN_MAIN_JOURNAL = 2, 0x800
 
 _Open: Final = CFUNCTYPE(c_int, c_char_p, c_int, c_int, use_errno=True)
 _Unlink: Final = CFUNCTYPE(c_int, c_char_p, use_errno=True)
@@ -94,7 +94,7 @@ class _FileChecker:
                 vfs.xSetSystemCall(address, name, self._write_callback)
 
     def _open_file(self, vfs: int, name: int | None, file: int, flags: int, out_flags: int | None) -> int:
-        if name:  # a temporary file has none
+        if name and not flags & OPEN_MAIN_JOURNAL:  # a temporary file has no name, and a journal is beside its database
             check = check_change if flags & OPEN_READWRITE else check_read
             check("SQLite's open()", resolve(ctypes.string_at(name)))
         return int(self._real_open_file(vfs, name, file, flags, out_flags))
