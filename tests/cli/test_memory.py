@@ -44,10 +44,11 @@ def test_a_correct_history_is_not_refuted_under_a_memory_limit(tmp_path: Path, m
 
 @pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux enforces the limit")
-def test_a_worker_that_cannot_start_within_the_limit_is_no_internal_error(upheld) -> None:
-    result = upheld("run", "raft-kv", "--runs", "1", "--jobs", "1", "--executor", "local", "--memory", "5M")
-    assert result.status == 2
-    assert "needed more than 5 MB of memory" in result.err
+def test_a_worker_that_cannot_start_within_the_limit_is_no_internal_error(tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "upheld", "run", "raft-kv", "--runs", "1", "--jobs", "1", "--memory", "5M"]
+    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert ended.returncode == 2
+    assert "needed more than 5 MB of memory" in ended.stderr
 
 
 def test_a_signal_during_a_finalizer_is_repeated() -> None:
