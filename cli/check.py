@@ -25,6 +25,7 @@ from .options import (
     StoreOption,
 )
 from .output import Output
+from .output_files import require_replaceable
 from .parameters import FilesArgument, Option
 from .reading import Reading, suggest_parse_function
 from .resolving import resolve_run
@@ -106,6 +107,8 @@ def check(
     session = _Session(output, reading, question, given, store, details=details, dot=dot)
     if dot is not None and (follow or (len(histories) > 1 and not join) or not dot.endswith((".dot", ".gv"))):
         raise UsageError("--dot takes a file that ends in .dot or .gv, and needs a single history without --follow")
+    if dot is not None:
+        require_replaceable(dot, "graph", histories)
     if join and follow:
         raise UsageError("--follow takes one file; omit --join")
     if join:

@@ -11,6 +11,7 @@ from typing import Annotated, Final
 from ..histories.errors import UsageError
 from .options import STORE, StoreOption
 from .output import Output
+from .output_files import remember_conversion, require_replaceable
 from .parameters import Argument, Option
 from .reading import Reading
 from .resolving import resolve_run
@@ -57,8 +58,10 @@ def convert(
         raise UsageError("--json and - both write to standard output; give an output file")
     output_format = to or format_of(target)
     source = resolve_run(source, store, file="history.jsonl")
+    require_replaceable(target, "converted history", [source])
     warnings: list[str] = []
     result = convert_history(source, target, format=output_format, options=reading.options(), warn=warnings.append)
+    remember_conversion(target)
     for warning in () if output.json else warnings:  # the file cannot say so
         output.print_error(warning)
     output.emit_json(

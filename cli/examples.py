@@ -27,6 +27,7 @@ def examples(
     If a file already exists with different content, nothing is written.
     """
     from ..histories.errors import UsageError
+    from ..histories.io.sinks import open_atomically
     from ..reports.rows import Rows
 
     files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*.*")) if _is_example(path)}
@@ -35,7 +36,8 @@ def examples(
         raise UsageError(f"{folder / changed[0]} already exists with different content; choose another directory")
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(content)
+        with open_atomically(folder / name) as file:
+            file.write(content)
     output.show(lambda: Rows(("path", "content"), list(_describe(folder, files))))
     output.emit_json({"folder": str(folder.absolute()), "files": [name.as_posix() for name in files]})
     return Status.UPHELD

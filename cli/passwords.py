@@ -6,9 +6,11 @@ import re
 from collections.abc import Sequence
 from pathlib import PurePath
 
+from ..histories.masking import redact
+
 
 def hide_passwords(message: str, arguments: Sequence[str]) -> str:
-    """Return `message` with `***` in place of each argument that may hold a password."""
+    """Return `message` without secrets, and with `***` in place of each argument that may hold a password."""
     if "sql" in arguments[:1]:  # the shell splits an unquoted password at its spaces
         message = re.sub(r"(?s)(unexpected extra arguments?) \(.*", r"\1; give one URL, in quotes", message)
         message = re.sub(
@@ -22,4 +24,4 @@ def hide_passwords(message: str, arguments: Sequence[str]) -> str:
             path = str(PurePath(value))
             for spelling in (repr(value)[1:-1], value, repr(path)[1:-1], path):
                 message = message.replace(spelling, "***")
-    return message
+    return redact(message)

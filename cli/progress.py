@@ -9,6 +9,8 @@ from time import monotonic
 from types import TracebackType
 from typing import Final, Self
 
+from ..histories.masking import redact
+
 INITIAL_DELAY_S: Final = 2.0
 """Delay before the first progress line; faster commands print none."""
 
@@ -62,7 +64,7 @@ class ProgressLine:
             if self._is_advancing and not self._is_advancing():
                 continue
             wait = PERIOD_S[terminal]
-            line = f"{self.text} ... {monotonic() - self._started:.0f} s"
+            line = f"{redact(self.text)} ... {monotonic() - self._started:.0f} s"
             sys.stderr.write(f"\r\x1b[K{line[: get_terminal_size().columns - 1]}" if terminal else f"{line}\n")
             sys.stderr.flush()
             self._has_printed = True

@@ -42,6 +42,7 @@ from .conform import report_not_applicable, require_features
 from .listing import registry_of
 from .options import name_completer
 from .output import Output, one_of
+from .output_files import choose_free_path
 from .parameters import FilesArgument, Option
 from .shared_options import SharedOptions, Use, takes_shared_options
 from .status import Status
@@ -149,7 +150,7 @@ def _report(output: Output, results: list[ClaimResult], table: SystemTable, stor
     from ..reports.page.write import report_on_claims
     from .report import save
 
-    path = store / "report.html"
+    path = choose_free_path(store / "report.html", "report")
     try:
         with collector_paused():  # the recorded steps are many small objects without cycles
             save(path, report_on_claims(results, load_runs(results), table))

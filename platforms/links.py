@@ -7,6 +7,7 @@ cannot be replaced atomically. Git stores a link in the same way where it cannot
 from __future__ import annotations
 
 import os
+import re
 import sys
 from contextlib import suppress
 from pathlib import Path
@@ -18,7 +19,12 @@ _LINK_BYTES_MAX: Final = 4096
 
 
 def write_link(link: Path, folder: Path) -> None:
-    """Point `link` at a folder below its parent. If that fails, remove the old link, which would be out of date."""
+    """Point `link` at a folder below its parent. If that fails, remove the old link, which would be out of date.
+
+    Anything else of that name is left unchanged.
+    """
+    if is_taken(link):
+        return
     temporary, target = link.with_name(f".{link.name}-{os.getpid()}"), folder.relative_to(link.parent)
     try:
         temporary.unlink(missing_ok=True)
@@ -32,6 +38,17 @@ def write_link(link: Path, folder: Path) -> None:
             with suppress(OSError):
                 each.unlink()
         raise
+
+
+def is_taken(link: Path) -> bool:
+    """Return whether something other than a link to a run, `SYSTEM/RUN`, has this path."""
+    if link.is_symlink():
+        target = link.readlink().as_posix()
+    elif link.is_file() and link.stat().st_size <= _LINK_BYTES_MAX:
+        target = link.read_text(encoding="utf-8", errors="replace")
+    else:
+        return link.exists()
+    return not re.fullmatch(r"(?!\.\./)[^/\n]+/[^/\n]+", target)
 
 
 def _try_symlink(link: Path, target: Path) -> bool:

@@ -19,6 +19,7 @@ from ..harness.campaigns.store import Store
 from ..histories.coverage import ACCEPT_ALL
 from ..histories.durations import parse_duration
 from ..histories.errors import UpheldError, UsageError, no_such
+from ..histories.masking import redact
 from ..histories.sizes import parse_size
 from ..histories.text import as_names, escape_lines
 from ..platforms.terminal import encodable
@@ -171,7 +172,7 @@ def warn_of_exceptions(text: str) -> None:
     if not text:
         return
     try:
-        warnings.warn(text, stacklevel=3)
+        warnings.warn(redact(text), stacklevel=3)
     except UserWarning as warning:
         # A node may crash on purpose, so `-W error` must not fail the test.
         warnings.showwarning(warning, UserWarning, "upheld", 0)
@@ -194,4 +195,4 @@ def render_text(parts: Iterable[RenderableType]) -> str:
     with console.capture() as captured:
         console.print(Group(*parts))
     text = "\n".join(line.rstrip() for line in captured.get().splitlines())
-    return encodable(text, sys.__stdout__)  # pytest reports there, and would escape the whole line
+    return encodable(redact(text), sys.__stdout__)  # pytest reports there, and would escape the whole line

@@ -13,7 +13,8 @@ import msgspec
 from msgspec.structs import replace
 
 from ...harness.campaigns.source import code_digest, load_user_code
-from ...harness.campaigns.store import Store, write_atomically
+from ...harness.campaigns.store import Store
+from ...histories.io.sinks import write_atomically
 from ..digests import file_digest, implementation_digest
 from ..registry import BUILT_IN, Registry
 from ..results import ClaimResult

@@ -16,6 +16,7 @@ from ...checkers.verdict import Refuted, Undecided, Upheld, Verdict, verdict_nam
 from ...histories.errors import UsageError
 from ...histories.event import Kind
 from ...histories.history import History, HistoryBuilder
+from ...histories.masking import require_secrets
 from ...histories.truth import require_upheld
 from ...platforms import shell
 from ..campaigns.nearby import (
@@ -162,6 +163,7 @@ class MaelstromWorld(World[Plan, ProgramRun, ProgramRun]):
     def replay(cls, path: Path, options: ReplayOptions, /) -> MaelstromResult:
         """Run the plan again and save the new run. If it no longer fails in virtual time, search nearby plans."""
         plan = read_plan(path)
+        require_secrets(path)
         if plan.program is None:
             raise UsageError(f"{path}: the plan has no `program`; use a plan saved by `upheld maelstrom`")
         program = replace(plan.program, home=str((path.parent / plan.program.home).resolve()))

@@ -23,6 +23,8 @@ from ...histories.columnar.matching import READS
 from ...histories.errors import UsageError
 from ...histories.event import MISSING, Kind
 from ...histories.history import HistoryBuilder
+from ...histories.masking import require_secrets, restore
+from ...histories.secret_values import note_command
 from ...histories.values import freeze
 from ...platforms import shell
 from ...platforms.paths import relative_path
@@ -152,6 +154,7 @@ class ModelBasedWorld(World[Counterexample, Verdict, SpecTestResult]):
     def replay(cls, path: Path, options: ReplayOptions, /) -> SpecTestResult:
         """Play the saved steps against the current code. A module in `options` replaces the saved driver."""
         plan, folder = _read_plan(path), path.absolute().parent
+        require_secrets(path)
         if len(options.modules) > 1:
             raise UsageError(f"{path}: pass one driver to replace the saved one, got {', '.join(options.modules)}")
         source = options.modules[0] if options.modules else plan.driver and absolute_source(plan.driver, folder)
@@ -201,6 +204,7 @@ def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
         return relative_source(source_of(kind), folder) or kind.__name__
 
     driver, home = result.driver, result.driver.folder.resolve()
+    note_command(driver.command)
     plan = _Plan(
         specification=result.specification,
         anomaly=result.verdict.anomaly.kind,
@@ -221,7 +225,7 @@ def _encode_plan(result: SpecTestResult, folder: Path) -> bytes:
 
 def _read_plan(path: Path) -> _Plan:
     try:
-        plan = msgspec.convert(json.loads(path.read_bytes()), _Plan)
+        plan = msgspec.convert(json.loads(restore(path.read_bytes())), _Plan)
     except (OSError, ValueError, RecursionError, msgspec.ValidationError) as error:
         raise _invalid(path, error) from error
     if not plan.steps or not all(step.expected for step in plan.steps):

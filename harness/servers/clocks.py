@@ -10,8 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
+from ...histories.io.sinks import write_atomically
 from ...impl.node import SECOND
-from ..campaigns.store import write_atomically
 
 IN_ACCESS: Final = 1
 

@@ -20,6 +20,7 @@ from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
 from ...histories.header import REQUIRED_CONSISTENCY
 from ...histories.history import Header
+from ...histories.io.sinks import write_atomically
 from ...histories.values import Map, Value, freeze
 from ...impl.node import SECOND
 from ...specs.model import Call, Model, model_name
@@ -98,7 +99,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
         reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}
-        (self.folder / "plan.json").write_bytes(write_plan(plan))
+        write_atomically(self.folder / "plan.json", write_plan(plan))
         record_as_own(self.folder / "plan.json")  # now, because the run may be killed
         self.has_finding = True
         required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})

@@ -8,13 +8,16 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from ...histories.errors import UsageError
+from ...histories.io.sinks import mask_file
+from ...histories.masking import current_masker
 from ...histories.open_operation import describe_exception
+from ...histories.secret_values import note_command
 from ...histories.sizes import parse_size
 from ...impl.node import SECOND
 from ..commands.calls import UserCalls
@@ -155,7 +158,10 @@ def cluster(
     user = user if sys.platform == "linux" and os.geteuid() == 0 else ""
     root = _new_folder(folder, is_shared=bool(user))
     members: dict[str, LiveNode] = {}
+    if not callable(command):
+        note_command(command)
     with ExitStack() as stack:
+        stack.callback(_hide_secrets, root)  # last, when nothing writes any more
         if hosts:
             if isinstance(port, Sequence):
                 raise UsageError("with `hosts`, `port` is one number; write each host as `host:port`")
@@ -215,6 +221,15 @@ def cluster(
         yield running
     if folder is None and not running.has_finding:
         shutil.rmtree(root, ignore_errors=True)
+
+
+def _hide_secrets(root: Path) -> None:
+    """Mask the files that grew during the run. The servers write their logs, and the checker needs the real history."""
+    masker = current_masker()
+    with suppress(OSError):  # the verdict matters more
+        mask_file(root / "history.jsonl", masker.mask)
+        for log in root.glob("*.log"):
+            mask_file(log, masker.redact)
 
 
 def _new_folder(requested: Path | str | None, *, is_shared: bool) -> Path:

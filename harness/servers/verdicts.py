@@ -17,6 +17,7 @@ from ...histories.evidence import Evidence
 from ...histories.files import read_history
 from ...histories.formats import trace
 from ...histories.history import History
+from ...histories.io.sinks import write_atomically
 from ...histories.trace import Trace
 from ...histories.values import identity
 from ...platforms import shell
@@ -26,7 +27,7 @@ from ...specs.objects.cell import present
 from ...specs.workloads import WORKLOADS, declared_workload, workload_for
 from ...specs.workloads.omitted import omitted_actions
 from ...usercode.ownership import display_path
-from ..campaigns.store import write_atomically, write_verdicts
+from ..campaigns.store import write_verdicts
 from ..clients.client_verdicts import (
     assertion_entries,
     check_clients,

@@ -18,6 +18,8 @@ import msgspec
 from ...checkers.verdict import Refuted, Verdict
 from ...histories.errors import UsageError
 from ...histories.history import History
+from ...histories.io.sinks import write_atomically
+from ...histories.masking import require_secrets, restore
 from ...specs.objects.registry import MODELS
 from ...usercode.loading import load_exception_class, load_object
 from ...usercode.locations import locate_source, relative_word
@@ -101,10 +103,11 @@ class ServersWorld(ServerRunner, World[ServerPlan, Verdict, ServersResult]):
         require_platform(Feature.SERVERS)
         plan, file, store = read_plan(path), path.with_name(CLUSTER_FILE), options.store.absolute()
         try:
-            fields = msgspec.json.decode(file.read_bytes(), type=dict[str, Any])
+            fields = msgspec.json.decode(restore(file.read_bytes()), type=dict[str, Any])
             config, directory = msgspec.convert(fields, ClusterConfig), msgspec.convert(fields.get("here"), str)
         except (OSError, msgspec.DecodeError) as error:
             raise UsageError(f"{file}: {error}. This file is written by `upheld live`") from error
+        require_secrets(path, file)
         folder = file.resolve().parent
         with chdir(folder / directory), controlling(options.control) as control:
             sources = [each for each in (*config.sources, plan.settings.get("model")) if isinstance(each, str)]
@@ -195,7 +198,7 @@ def run_on_new_cluster(
         if config.service:
             servers.runner.unchecked = unchecked_entries(service)
         servers.runner.show_progress = lambda text: control.show_progress(f"{SYSTEM}/{folder.name}: {text}")
-        (folder / CLUSTER_FILE).write_bytes(_encode_config(config, folder))  # so that a killed run can be replayed
+        write_atomically(folder / CLUSTER_FILE, _encode_config(config, folder))  # so that a killed run can be replayed
         verdict = work(servers, ask=ask, definite=(*REFUSED, *definite))
     if control.stopped_by and not isinstance(verdict, Refuted):
         warn(f"{control.reason}; the partial run is saved in {display_path(folder)}")

@@ -21,6 +21,8 @@ from ...histories.coverage import CoverageEntry
 from ...histories.errors import UsageError, no_such
 from ...histories.files import read_history
 from ...histories.history import History
+from ...histories.io.sinks import mask_file
+from ...histories.masking import current_masker
 from ...histories.truth import require_upheld
 from ...specs.objects import MultiRegister
 from ...usercode.ownership import display_path
@@ -146,6 +148,7 @@ class SqlWorld(World[SqlPlan, SqlResult, SqlResult]):
     @classmethod
     def save(cls, checked: SqlResult, store: Path, name: str, /) -> Path:
         """Add the verdicts. The plan and the history were written during the run."""
+        mask_file(Store(store).run_folder(SYSTEM, name) / "history.jsonl", current_masker().mask)
         verdicts = {verdict.consistency: verdict for verdict in checked.verdicts}
         return Store(store).write(SYSTEM, name, {}, world=cls.name, plan_file=PLAN_FILE, verdicts=verdicts)
 

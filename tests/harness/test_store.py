@@ -95,7 +95,7 @@ def test_a_kill_while_a_run_is_replaced_leaves_a_plan_and_no_history_of_another(
             raise KeyboardInterrupt
         source.replace(target)
 
-    monkeypatch.setattr("upheld.harness.campaigns.store.replace_file", rename)
+    monkeypatch.setattr("upheld.histories.io.sinks.replace_file", rename)
     with pytest.raises(KeyboardInterrupt):
         store.save("run", smaller, [REFUTED])
     assert store.find("run") == folder

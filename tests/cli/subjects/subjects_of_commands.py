@@ -16,6 +16,11 @@ from contextlib import suppress
 from pathlib import Path
 
 
+def secret():
+    """Return the secret that a broken subject reveals, or None if it is not set."""
+    return os.environ.get("MADE_UP_TOKEN")
+
+
 def is_broken():
     log = os.environ.get("COMMAND_LOG")
     if log and b"was refuted" in Path(log).read_bytes():
@@ -40,7 +45,9 @@ if __name__ == "__main__":
     for count, line in enumerate(sys.stdin):
         message = json.loads(line)
         body = {"type": message["body"]["type"] + "_ok", "in_reply_to": message["body"]["msg_id"]}
-        body["id"] = 0 if count and is_broken() else f"{message['dest']}-{count}"
+        if secret():
+            print("started with", secret(), file=sys.stderr, flush=True)  # noqa: T201
+        body["id"] = (secret() or 0) if count and is_broken() else f"{message['dest']}-{count}"
         print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)  # noqa: T201
     sys.exit()
 
@@ -76,7 +83,7 @@ class Node:
         if self.context.id != self.context.peers[0]:
             out.send(sender, Redirect(message.msg_id, self.context.peers[0]))
         elif isinstance(message, Get):
-            out.send(sender, Result(message.msg_id, -1 if is_broken() else self.rows.get(message.key)))
+            out.send(sender, Result(message.msg_id, (secret() or -1) if is_broken() else self.rows.get(message.key)))
         elif isinstance(message, Put):
             self.rows[message.key] = message.value
             out.store(message.key, message.value)
@@ -113,6 +120,7 @@ class Counter:
     def increment(self):
         with threading.Lock() if self._is_broken else self._lock:
             self._count = count = self._read() + 1
+            assert not secret() or count < 2, secret()
             return count
 
     def _read(self):
@@ -142,7 +150,7 @@ class Driver:
         self.count = (self.count + 1) % (4 if is_broken() else 5)
 
     def state(self):
-        return {"count": self.count}
+        return {"count": secret() if secret() and self.count == 3 else self.count}
 
 
 ROWS = {}
@@ -150,7 +158,7 @@ ROWS = {}
 
 def ask(call, server):
     if call.action == "get":
-        return -1 if is_broken() else ROWS.get((server.folder, call.key))
+        return (secret() or -1) if is_broken() else ROWS.get((server.folder, call.key))
     ROWS[server.folder, call.key] = call.argument
     return None
 

@@ -10,7 +10,7 @@ from subprocess import PIPE
 import psutil
 import pytest
 
-from upheld.harness.campaigns.store import write_atomically
+from upheld.histories.io.sinks import write_atomically
 
 UPHELD = [sys.executable, "-m", "upheld"]
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"

@@ -1,0 +1,83 @@
+"""Finds the secrets of this process: in its environment, its command line, and the commands that it starts."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import sys
+from collections.abc import Iterator, Sequence
+from itertools import count, pairwise
+from typing import Final
+
+PASSWORD_VARIABLE: Final = "UPHELD_PASSWORD"  # noqa: S105  # the name of a variable
+"""The variable that stands for a password which a command spells out. Further ones are numbered."""
+
+LENGTH_MIN: Final = 8
+
+_SECRET_NAME: Final = re.compile(
+    r"(?i)(PASSW(OR)?D|PASSPHRASE|SECRET|TOKEN|CREDENTIALS?|APIKEY)(_|$)|_(KEY|PASS|PWD|AUTH)$"
+)
+_LOCATION_NAME: Final = re.compile(r"(?i)_(FILE|PATH|DIR|URL|ENDPOINT|NAME)$")
+_ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
+_URL_PASSWORD: Final = re.compile(r'://[^/:@\s]*:([^/?#\s",]+)@')
+_OPTION: Final = re.compile(
+    r"""(?ix)
+    (?: (?<![\w-])(?!--no-)--?[\w-]*?(?P<option>passw(?:or)?d|requirepass|masterauth|secret|token|api-?key)[ =]
+        | (?P<variable>passw(?:or)?d|_pwd|secret|token|api_?key)= )
+    (?: '(?P<single>[^']+)' | "(?P<double>[^"]+)" | (?P<bare>(?:[^\s'"&]|&(?!\w+=))+) )
+    """
+)
+_NOT_LITERAL: Final = ("-", "{", "$", "`", "***")
+"""The beginnings of another option, a placeholder, a shell's substitution and a mask."""
+
+_SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
+"""The values of an option such as ALLOW_EMPTY_PASSWORD."""
+
+_in_commands: Final[list[str]] = []
+
+
+def note_command(command: str | Sequence[object]) -> None:
+    """Count the passwords in a command among the secrets."""
+    found = _find_passwords(command) if isinstance(command, str) else _find_in_words(list(map(str, command)))
+    _in_commands.extend(each for each in found if each not in _in_commands)
+
+
+def find_secrets() -> dict[str, str]:
+    """Return the secrets by name. That of a password inside a variable, such as a URL, is `VARIABLE.1`."""
+    variables = sorted(each for each in os.environ.items() if each[0] != "PYTEST_CURRENT_TEST")  # it names a test
+    secrets = {name: value for name, value in variables if value and _is_secret_name(name)}
+    for name, value in variables:
+        for number, password in enumerate(_find_passwords(value), 1):
+            secrets[f"{name}.{number}"] = password
+    names = (PASSWORD_VARIABLE if number == 1 else f"{PASSWORD_VARIABLE}_{number}" for number in count(1))
+    for password in (*_find_in_words(sys.argv), *_in_commands):
+        if password not in secrets.values():
+            secrets[next(name for name in names if name not in secrets)] = password
+    return secrets
+
+
+def is_ordinary(value: str) -> bool:
+    """Return whether a value may well occur with another meaning: a short text, a word, a number or a file."""
+    return len(value) < LENGTH_MIN or bool(_ORDINARY.fullmatch(value)) or os.path.exists(value)  # noqa: PTH110  # accepts any name
+
+
+def _is_secret_name(name: str) -> bool:
+    return name.isidentifier() and bool(_SECRET_NAME.search(name)) and not _LOCATION_NAME.search(name)
+
+
+def _find_in_words(words: Sequence[str]) -> Iterator[str]:
+    for word, following in pairwise([*words, ""]):
+        is_option = re.fullmatch(r"-[\w-]+", word)
+        yield from _find_passwords(f"{word} {shlex.quote(following)}" if is_option else word)
+
+
+def _find_passwords(text: str) -> Iterator[str]:
+    found = _URL_PASSWORD.findall(text)
+    for match in _OPTION.finditer(text):
+        value = match["single"] or match["double"] or match["bare"]
+        # A token may be that of a ring or a lock, so only its value tells.
+        is_password = re.search(r"(?i)pass|pwd|auth", match["option"] or match["variable"])
+        if (is_password and value.lower() not in _SWITCH_VALUES) or not is_ordinary(value):
+            found.append(value)
+    return (each for each in found if not each.startswith(_NOT_LITERAL))
