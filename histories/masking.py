@@ -29,7 +29,9 @@ _AFTER_LABEL: Final = rb"""(?:[\\"']*[:=,]\s*\\*["']|[:=] ?| [\\"']*)"""
 """What stands between a label and its value. In JSON the value must be a string, or the result would be invalid."""
 
 _URL_USER: Final = rb"""://[^/:@\s"\\]*:"""
-_ANY_URL_PASSWORD: Final = re.compile(rb"""(%b)(?![*{$]|password@)[^/?#\s"\\,<]+(?=@)""" % _URL_USER)
+_ANY_URL_PASSWORD: Final = re.compile(rb"""(%b)(?![*{$]|password@)[^/?#\s"\\,<>;|&`(]+(?=@)""" % _URL_USER)
+"""It stops at a shell's operators, so that a stranger's command cannot hide code from the user who reviews it."""
+
 _ELLIPSIS: Final = rb"(?:\.\.\.|\xe2\x80\xa6)"
 _BASE64_STRING: Final = re.compile(rb'(?<=")(?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?(?=")')
 _HTML_ESCAPES: Final = (
@@ -83,10 +85,10 @@ class Masker:
             head, tail = spelling[:LENGTH_MIN], spelling[-LENGTH_MIN:]
             middle = b"(?:(?!%b).){,%d}?" % (_ELLIPSIS, len(spelling))
             if head in content:
-                before_cut = re.escape(head) + middle + rb"""(?=['"]?(?:%b|\\u2026)|\Z)""" % _ELLIPSIS
+                before_cut = re.escape(head) + middle + rb"""(?=['"]? ?(?:%b|\\u2026)|\Z)""" % _ELLIPSIS
                 content = re.sub(before_cut, partial(hide_end, spelling.startswith), content)
             if tail in content:
-                after_cut = rb"(?:\A|(?<=%b))" % _ELLIPSIS + middle + re.escape(tail)
+                after_cut = rb"(?:\A|(?<=%b)|(?<=%b ))(?! )" % (_ELLIPSIS, _ELLIPSIS) + middle + re.escape(tail)
                 content = re.sub(after_cut, partial(hide_end, spelling.endswith), content)
         return _ANY_URL_PASSWORD.sub(lambda match: match[1] + fit(b"***", len(match[0]) - len(match[1])), content)
 

@@ -22,7 +22,7 @@ WORLDS = [
     *(pytest.param(each, id=each.name, marks=MARKS.get(each.name, ())) for each in COMMANDS),
     pytest.param(SERVICE, id="service", marks=[pytest.mark.linux("runs a service"), pytest.mark.slow]),
 ]
-KEEPS_MORE = {"run": ("-k", "--no-shrink", "--results", "results.jsonl", "--histories", "histories")}
+KEEPS_MORE = {COMMANDS[0]: ("-k", "--results", "results.jsonl", "--histories", "histories")}
 
 
 @pytest.fixture(autouse=True)
@@ -43,7 +43,7 @@ def assert_nothing_leaked(folder, *results):
 
 @pytest.mark.parametrize("command", WORLDS)
 def test_a_failure_leaks_no_secret(command, run, upheld, tmp_path):
-    found, _ = run(command, "broken", *KEEPS_MORE.get(command.name, ()))
+    found, _ = run(command, "broken", *KEEPS_MORE.get(command, ()))
     assert found.status == 1, found.err
     later = ["show latest", "show latest --json", "report latest", "convert latest copy.csv", "replay latest"]
     results = [upheld(*each.split()) for each in later]

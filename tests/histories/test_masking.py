@@ -36,6 +36,7 @@ def no_secrets(monkeypatch):
         ("DATABASE_URL=mysql://u:pw-12345@h/d", "bad pw-12345", "bad ***$DATABASE_URL.1***"),
         ("A=b", "amqp://u:pw@h http://h:80?to=a@b", "amqp://u:***@h http://h:80?to=a@b"),
         ("API_TOKEN=abc-12345-67890-xyz", "'abc-12345-6'… or ...45-67890-xyz", "'***'… or ...***"),
+        ("API_TOKEN=abc-12345-67890-xyz", '"abc-12345 ... 67890-xyz"', '"*** ... ***"'),
         ("SSH_KEY=first-line-1\nsecond-line-2", "second-line-2", "***$SSH_KEY.line2***"),
     ],
 )  # fmt: skip
