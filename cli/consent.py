@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated, TypeVar
 
 import click
 
+from ..histories.masking import redact
 from .parameters import Option
 
 if TYPE_CHECKING:
@@ -32,6 +33,6 @@ def with_consent(work: Callable[[ReplayOptions], T], options: ReplayOptions, pla
         return work(options if trust else replace(options, untrusted=plan))
     except ConsentError as error:
         has_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stderr))
-        if not has_terminal or not click.confirm(f"upheld: {error.problem}\nRun that code?", err=True):
+        if not has_terminal or not click.confirm(f"upheld: {redact(error.problem)}\nRun that code?", err=True):
             raise
     return work(options)
