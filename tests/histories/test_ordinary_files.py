@@ -319,3 +319,8 @@ def test_only_the_odd_read_is_said_not_to_resemble_the_writes() -> None:
     history = read(edn(("write", "1", "1"), ("read", "nil", "1"), ("read", "nil", "[]")))
     (entry,) = assess(history).verdict.coverage.unchecked
     assert (entry.count, entry.line) == (1, 5)
+
+
+def test_a_carriage_return_in_a_cell_is_no_line_feed() -> None:
+    text = 'client,op,key,value,start,end\nA,put,x,"a\nb",1,2\nA,put,x,"a\rb",3,4\nA,get,x,"a\nb",5,6\n'
+    assert verdict(read(text)) == "refuted"
