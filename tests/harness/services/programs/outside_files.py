@@ -16,7 +16,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 libc = ctypes.CDLL(None, use_errno=True)
-libc.fopen.restype = ctypes.c_void_p
+libc.fopen.restype = libc.tmpfile.restype = ctypes.c_void_p
 
 
 def change_in_c(folder):
@@ -71,7 +71,7 @@ def use_temporary_files():
     database.execute("PRAGMA temp.cache_size = 1")
     database.execute("CREATE TEMP TABLE spilled AS SELECT zeroblob(1000000)")
     with tempfile.TemporaryFile() as file:
-        return bool(file.write(b"x"))
+        return bool(file.write(b"x") and libc.tmpfile())
 
 
 def use_semaphores():
