@@ -30,7 +30,7 @@ def with_consent(work: Callable[[ReplayOptions], T], options: ReplayOptions, pla
     from ..harness.consent import ConsentError
 
     try:
-        return work(options if trust else replace(options, untrusted=plan))
+        return work(options if trust else replace(options, untrusted=plan.absolute()))
     except ConsentError as error:
         has_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stderr))
         if not has_terminal or not click.confirm(f"upheld: {redact(error.problem)}\nRun that code?", err=True):

@@ -64,7 +64,7 @@ class ReplayOptions:
             nearby plans, in the worlds that have one.
         saves_copy: Whether to save the run of the saved plan again. A nearby failure is always saved.
         accept: The names of `--accept`. With `outdated`, a replay may pass even if upheld has changed it.
-        untrusted: The plan file, if code that came with it from elsewhere must not run. See `harness.consent`.
+        untrusted: The absolute path of the plan, if code that came with it must not run. See `harness.consent`.
     """
 
     store: Path

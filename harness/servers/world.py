@@ -39,8 +39,6 @@ from .remote import SSH
 from .runner import ServerPlan, ServerRunner
 from .starting import cluster
 
-"""The file next to a plan that holds its `ClusterConfig` and, as `here`, the relative working directory."""
-
 
 @dataclass(frozen=True, kw_only=True)
 class ClusterConfig:
