@@ -132,7 +132,7 @@ def convert_history(
     """
     writer = find_format(format, WRITERS)
     with options.pages(path, warn) as history:
-        write_pieces(writer.write(history), target)
+        write_pieces(writer.write(history), target, keeps_secrets=True)
         header = history.recorded_header
         if header.resolution_ns or header.logger_time:
             warn("the times are inexact; the file's header says so, but other checkers will take its order as exact")
@@ -158,7 +158,7 @@ def write_history(history: History, path: Path | str, *, format: str = "jsonl") 
     Raises:
         UsageError: The file cannot be written, or `format` is not a writable format.
     """
-    write_pieces(find_format(format, WRITERS).write(history), path)
+    write_pieces(find_format(format, WRITERS).write(history), path, keeps_secrets=True)
 
 
 def read_trace(path: Path | str, *, limits: Limits = DEFAULT_LIMITS) -> Trace:

@@ -24,7 +24,7 @@ from .errors import UsageError
 from .secret_values import LENGTH_MIN, find_secrets, is_ordinary
 
 _REFERENCE: Final = re.compile(rb"\*\*\*\$([\w.]+)\*\*\*")
-_PASSWORD_LABELS: Final = ("password", "PASSWORD", "passwd", "requirepass", "masterauth", "_PWD")
+_PASSWORD_LABELS: Final = ("password", "Password", "PASSWORD", "passwd", "-pass", "requirepass", "masterauth", "_PWD")
 _AFTER_LABEL: Final = rb"""(?:[\\"']*[:=,]\s*\\*["']|[:=] ?| [\\"']*)"""
 """What stands between a label and its value. In JSON the value must be a string, or the result would be invalid."""
 
@@ -61,10 +61,21 @@ class Masker:
                     self._anywhere.setdefault(spelling, reference)
         self._longest_first = sorted(self._anywhere, key=len, reverse=True)  # one secret may contain another
 
-    def mask(self, content: bytes, fit: Callable[[bytes, int], bytes] = lambda mask, _: mask) -> bytes:
-        """Return the content with references in place of secrets. `fit` adapts a mask to the length of its secret."""
+    def mask(
+        self, content: bytes, fit: Callable[[bytes, int], bytes] = lambda mask, _: mask, *, spans_strings: bool = False
+    ) -> bytes:
+        """Return the content with references in place of secrets.
+
+        Args:
+            content: The text to mask.
+            fit: Adapts a mask to the length of its secret.
+            spans_strings: Whether a label counts if it is in another string of JSON than its value, as in a command.
+                Equal strings may then become different, which would change the verdict of a history.
+        """
 
         def replace_value(reference: bytes, match: re.Match[bytes]) -> bytes:
+            if not spans_strings and b'"' in match[1].replace(b'\\"', b""):
+                return match[0]
             return match[1] + fit(reference, len(match[2]))
 
         for spelling in self._longest_first:
@@ -80,7 +91,7 @@ class Masker:
         def hide_end(is_end: Callable[[bytes], bool], match: re.Match[bytes]) -> bytes:
             return fit(b"***", len(match[0])) if is_end(match[0]) else match[0]
 
-        content = self.mask(content, fit)
+        content = self.mask(content, fit, spans_strings=True)
         for spelling in self._longest_first:
             head, tail = spelling[:LENGTH_MIN], spelling[-LENGTH_MIN:]
             middle = b"(?:(?!%b).){,%d}?" % (_ELLIPSIS, len(spelling))

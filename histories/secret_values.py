@@ -16,14 +16,17 @@ PASSWORD_VARIABLE: Final = "UPHELD_PASSWORD"  # noqa: S105  # the name of a vari
 LENGTH_MIN: Final = 8
 
 _SECRET_NAME: Final = re.compile(
-    r"(?i)(PASSW(OR)?D|PASSPHRASE|SECRET|TOKEN|CREDENTIALS?|APIKEY)(_|$)|_(KEY|PASS|PWD|AUTH)$"
+    r"""(?ix)
+    (PASSW(OR)?D|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|(API|ACCESS|PRIVATE|SECRET)_?KEY) S? \d* (_|$)
+    | _(KEY|PASS|PWD|AUTH) _? \d* $
+    """
 )
 _LOCATION_NAME: Final = re.compile(r"(?i)_(FILE|PATH|DIR|URL|ENDPOINT|NAME)$")
 _ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
 _URL_PASSWORD: Final = re.compile(r'://[^/:@\s]*:([^/?#\s",]+)@')
 _OPTION: Final = re.compile(
     r"""(?ix)
-    (?: (?<![\w-])(?!--no-)--?[\w-]*?(?P<option>passw(?:or)?d|requirepass|masterauth|secret|token|api-?key)[ =]
+    (?: (?<![\w-])(?!--no-)--?[\w-]*?(?P<option>passw(?:or)?d|(?<=-)pass|requirepass|masterauth|secret|token|api-?key)[ =]
         | (?P<variable>passw(?:or)?d|_pwd|secret|token|api_?key)= )
     (?: '(?P<single>[^']+)' | "(?P<double>[^"]+)" | (?P<bare>(?:[^\s'"&]|&(?!\w+=))+) )
     """

@@ -87,3 +87,11 @@ def test_another_failure_with_the_same_seed_gets_its_own_folder(upheld, monkeypa
         assert len(json.loads(upheld("runs", "--json").out)["runs"]) == folders
     assert Path("runs/latest").read_text() == "mine\n"
     assert upheld("show", "latest").status != 2
+
+
+@pytest.mark.posix("needs /dev")
+def test_a_path_through_dev_is_an_ordinary_file(upheld):
+    upheld("generate", "h.jsonl", "--operations", "5")
+    before = Path("h.jsonl").read_bytes()
+    assert upheld("report", "h.jsonl", "-o", f"/dev/..{Path.cwd()}/h.jsonl").status == 2
+    assert Path("h.jsonl").read_bytes() == before

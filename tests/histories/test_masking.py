@@ -37,6 +37,8 @@ def no_secrets(monkeypatch):
         ("A=b", "amqp://u:pw@h http://h:80?to=a@b", "amqp://u:***@h http://h:80?to=a@b"),
         ("API_TOKEN=abc-12345-67890-xyz", "'abc-12345-6'… or ...45-67890-xyz", "'***'… or ...***"),
         ("API_TOKEN=abc-12345-67890-xyz", '"abc-12345 ... 67890-xyz"', '"*** ... ***"'),
+        ("OPENAI_API_KEY_2=abc-12345", "abc-12345", "***$OPENAI_API_KEY_2***"),
+        ("DB_PASSWORD2=abc-12345", "abc-12345", "***$DB_PASSWORD2***"),
         ("SSH_KEY=first-line-1\nsecond-line-2", "second-line-2", "***$SSH_KEY.line2***"),
     ],
 )  # fmt: skip
@@ -51,6 +53,7 @@ def test_what_is_redacted(variable, text, expected):
         ("redis-server --requirepass 'a b' --port 1", ["a b"]),
         (["server", "--db-password", "a b"], ["a b"]),
         ("PGPASSWORD=x psql postgres://h/d?password=y&z=1", ["x", "y"]),
+        ("server --pass x --bypass y", ["x"]),
         ("server --token abc-12345", ["abc-12345"]),
         ("ring --token 3 --password-file x --no-password db --password $X", []),
         ("ALLOW_EMPTY_PASSWORD=yes server --password {port}", []),
@@ -82,3 +85,9 @@ def test_a_payload_keeps_its_length():
     content = json.dumps([base64.b64encode(each).decode() for each in payloads]).encode()
     redacted = map(base64.b64decode, json.loads(current_masker().redact_payloads(content)))
     assert list(redacted) == [b"\xff<***$API_TOKEN******>", b"<**********", b"*********>"]
+
+
+def test_equal_strings_of_a_history_stay_equal():
+    os.environ["DB_PASSWORD"] = "secret"
+    masked = current_masker().mask(b'[["password","secret"],"secret","password=secret"]')
+    assert masked == b'[["password","secret"],"secret","password=***$DB_PASSWORD***"]'
