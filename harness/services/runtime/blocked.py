@@ -10,6 +10,8 @@ from types import FrameType
 from typing import Any
 
 from ....usercode.stacks import current_frames
+from ..source_lines import only_carries
+from . import sites
 from .errors import STANDARD_LIBRARY, locate_frames
 from .link import LINK
 
@@ -21,14 +23,29 @@ def _awaiting_frames(coroutine: Any) -> Iterator[tuple[FrameType, int]]:
         coroutine = coroutine.cr_await
 
 
+def _find_stacks() -> Iterator[tuple[str, list[tuple[FrameType, int]]]]:
+    """Yield the name and stack of each thread and task. A thread in a selector is an idle server loop, and is omitted."""
+    for ident, top in current_frames().items():
+        stack = list(walk_stack(top))
+        if all(frame.f_globals.get("__name__") != "selectors" for frame, _ in stack):
+            yield sites.name_thread(ident), stack
+    for each in gc.get_objects():
+        if issubclass(type(each), asyncio.Task):
+            yield each.get_name(), list(_awaiting_frames(each.get_coro()))[::-1]
+
+
 def _list_waiting_lines() -> list[str]:
-    """Return a location for each thread and task. A thread in a selector is an idle server loop, and is omitted."""
-    threads = [list(walk_stack(top)) for top in current_frames().values()]
-    stacks = [each for each in threads if all(frame.f_globals.get("__name__") != "selectors" for frame, _ in each)]
-    tasks = (each for each in gc.get_objects() if issubclass(type(each), asyncio.Task))
-    stacks += [list(_awaiting_frames(task.get_coro()))[::-1] for task in tasks]
-    return sorted(", through ".join(found) for found in map(locate_frames, stacks) if found != [STANDARD_LIBRARY])
+    locations = (locate_frames(stack) for _, stack in _find_stacks())
+    return sorted(", through ".join(found) for found in locations if found != [STANDARD_LIBRARY])
+
+
+def _list_stacks() -> list[tuple[str, list[Any]]]:
+    if not sites.is_recording():
+        return []
+    stacks = ((name, sites.read_stack(stack)) for name, stack in _find_stacks())
+    return sorted((name, sites.export_stack(stack)) for name, stack in stacks if not only_carries(stack))
 
 
 def install() -> None:
     LINK.on_query = _list_waiting_lines
+    LINK.on_stacks = _list_stacks

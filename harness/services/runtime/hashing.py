@@ -47,8 +47,9 @@ def unnumbered() -> Iterator[None]:
         yield
     finally:
         taken, _numbers = range(first, next(_numbers)), count(first)  # older functions keep their larger hashes
-        for address in [address for address, (number, _) in _known.items() if number in taken]:
-            _known.pop(address, None)
+        if taken:
+            for address in [address for address, (number, _) in _known.items() if number in taken]:
+                _known.pop(address, None)
 
 
 def _hash_method(self: MethodType) -> int:
