@@ -59,7 +59,7 @@ RESULTS: Final = (
     "harness.sql.activity.Activity",
     "specs.protocols.refutations.Refutation",
     "histories.steps.StepRecord",
-    "reports.services.account.Entry",
+    "reports.services.entry.Entry",
     "harness.world.StoredRun",
 )
 """The classes whose docstrings describe the objects in JSON output."""

@@ -9,9 +9,10 @@ from zlib import crc32
 
 import msgspec
 
+from ...harness.services.exchanges.http import Span
 from ...histories.text import escape
 from ...histories.trace import PROTOBUF, Trace
-from .payloads import TEXT_MAX, Span, describe_bytes
+from .payloads import TEXT_MAX, describe_bytes
 
 HELLO: Final = b'["hello",0]\n'
 HEADER: Final = re.compile(rb'\["[^\n]*,(\d{1,18})\]\n')

@@ -13,9 +13,8 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate
 from typing import Final, NamedTuple, TypeAlias
 
-from ...harness.services.machine import OBSERVER
 from ...histories.text import ERROR_WORDS
-from .account import Entry
+from .entry import Entry
 from .repeats import Shape, compute_shape
 
 REPEATS_MAX: Final = 8
@@ -53,7 +52,6 @@ class Ranking:
         self._shapes = [compute_shape(each) for each in entries]
         self._counts = Counter(self._shapes)
         self._periods = list(accumulate(int(each.is_injected) for each in entries))
-        self._has_properties = bool(entries) and entries[-1].machine == OBSERVER  # `always` or `eventually`
         self._operation_count = sum(each.is_invocation for each in entries)
         self.invocations: dict[int, int] = {}
         self._ends: dict[int, int] = {}
@@ -188,45 +186,22 @@ class Ranking:
             penalty += entry.machine not in involved
             penalty += not WARNING_WORDS.search(entry.text)
             operation = None if self._is_routine(index) else self._during.get(index)
-            # A function may tell lines apart by their numbers and their nodes, and so must the reader.
-            likeness = (entry.machine, entry.text) if self._has_properties else shape
-            yield Candidate(index, (self._periods[index], operation, likeness), penalty)
+            yield Candidate(index, (self._periods[index], operation, shape), penalty)
 
     def _find_startup_output(self) -> set[int]:
         """Return the indices of the lines that were printed before the test began."""
-        indices = self._find_banners()
+        indices: set[int] = set()
         if not self._operation_count:
             return indices
         has_calls = False
         for index, entry in enumerate(self._entries):
             has_calls |= entry.is_invocation
-            is_started = has_calls and (self._has_properties or entry.time_ns >= STARTUP_NS)
+            is_started = has_calls and entry.time_ns >= STARTUP_NS
             if entry.is_injected or entry.is_crash or is_started:
                 break
             if entry.kind == "output":
                 indices.add(index)
         return indices
-
-    def _find_banners(self) -> set[int]:
-        """Return the indices of the lines before the first traffic, if the run ends with the check of a property.
-
-        Such a run may have no calls, or faults from its first moment, so neither tells when the start was over.
-        """
-        entries = self._entries
-        ends = (index for index, each in enumerate(entries) if each.is_traffic or each.is_crash or each.is_invocation)
-        end = next(ends, None)
-        if end is None or entries[end].time_ns >= STARTUP_NS or not self._has_properties:
-            return set()
-        return {index for index in range(end) if entries[index].kind == "output"}
-
-    def _find_test_start(self) -> int:
-        """Return the index of the first call or fault if the service has properties, and otherwise 0.
-
-        Until then, the workers of an application only connect to their database.
-        """
-        if not self._has_properties:
-            return 0
-        return next((index for index, each in enumerate(self._entries) if each.is_invocation or each.is_injected), 0)
 
     def _find_exit_lines(self) -> dict[int, int]:
         """Return the penalty of each line that a node printed as it first ended by itself, such as a traceback.
@@ -267,8 +242,7 @@ class Ranking:
     def _find_handshakes(self) -> set[int]:
         """Return the indices of the messages that different actions have in common, and of the replies to them.
 
-        The last request of an operation is never one of them. A request that a node makes too, such as a worker when
-        it connects to the same database, counts as one of another action.
+        The last request of an operation is never one of them.
         """
         messages = {index: start for index, start in self.invocations.items() if self._entries[index].kind == "data"}
         actions: dict[str, set[str]] = defaultdict(set)
@@ -278,9 +252,6 @@ class Ranking:
             if entry.machine == call.machine:
                 actions[entry.text].add(call.action)
                 last_requests[start] = index
-        for index, entry in enumerate(self._entries):
-            if entry.kind == "data" and index not in messages and entry.text in actions:
-                actions[entry.text].add("")
         handshakes = set()
         is_in_handshake: dict[int, bool] = {}
         for index, start in messages.items():
@@ -304,11 +275,8 @@ class Ranking:
     def _find_traffic(self, indices: Sequence[int]) -> Iterator[Candidate]:
         """Yield the rare ones of these messages, and one loss of routine traffic for each link and cause."""
         lossy_links = set()
-        start = self._find_test_start()
         for index in indices:
             entry = self._entries[index]
-            if index < start or OBSERVER in {entry.machine, entry.to}:
-                continue
             link = entry.machine, entry.to, entry.losses[:1]
             if not self._is_routine(index):
                 penalty = 2 * (index not in self._during) + (not entry.losses) + 3 * bool(entry.binary_size)

@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from .account import Entry
+from .entry import Entry
 
 Shape: TypeAlias = tuple[str, int | str]
 

@@ -1,17 +1,12 @@
-"""Reads the traffic of a service from its trace, without acknowledgments and retransmissions."""
+"""Describes the traffic of a service, segment by segment."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, field
 from typing import Final
 
-import msgspec
-
-from ...harness.services.segments import Segment
-from ...histories.errors import MalformedHistory
+from ...harness.services.exchanges.transfers import Transfer, find_transfers
 from ...histories.trace import Note, Trace
-from ...histories.values import Value, thaw
 from ..text import truncate
 from .grpc_frames import GrpcFrames
 from .payloads import describe_bytes, describe_stream, with_binary_size
@@ -19,41 +14,11 @@ from .payloads import describe_bytes, describe_stream, with_binary_size
 LABEL_MAX: Final = 24
 
 
-@dataclass
-class Transfer:
-    """A segment with all its retransmissions.
-
-    Attributes:
-        sent, arrived: The positions in the trace of its first transmission, and of its first arrival if any.
-        losses: Why each transmission before that arrival was lost.
-    """
-
-    sender: str
-    receiver: str
-    segment: Segment
-    sent: int
-    arrived: int | None = None
-    losses: list[str] = field(default_factory=list)
-    text: str = ""
-
-
 def read_transfers(trace: Trace) -> list[Transfer]:
     """Return the described transfers, in the order in which they were first sent."""
-    transfers: dict[object, Transfer] = {}
-    by_message: dict[Value, Transfer] = {}
-    for position, note in enumerate(trace):
-        match note.kind, note.facts:
-            case "send", (number, str(to), _, body) if (segment := _decode(body, position)).kind != "ack":
-                key = note.node, segment.source, segment.connection, segment.kind, segment.sequence
-                new = Transfer(note.node, to, segment, position)
-                by_message[number] = transfers.setdefault(key if segment.connection else number, new)
-            case "deliver", (number, *_) if number in by_message and by_message[number].arrived is None:
-                by_message[number].arrived = position
-            case "drop", (number, to, why) if number in by_message and by_message[number].arrived is None:
-                by_message[number].losses.append(f"{to} is down" if why == "its receiver is dead" else str(why))
-    found = list(transfers.values())
-    _describe(found, GrpcFrames(trace))
-    return found
+    transfers = find_transfers(trace)
+    _describe(transfers, GrpcFrames(trace))
+    return transfers
 
 
 def readable_trace(trace: Trace) -> Trace:
@@ -69,15 +34,6 @@ def readable_trace(trace: Trace) -> Trace:
         elif each.losses:
             notes[each.sent].append(Note(time, each.sender, "drop", (number, each.receiver, each.losses[0])))
     return Trace((note for position in sorted(notes) for note in notes[position]), nodes=trace.nodes)
-
-
-def _decode(body: Value, position: int) -> Segment:
-    try:
-        return msgspec.convert(thaw(body), Segment)
-    except msgspec.ValidationError as error:
-        raise MalformedHistory(
-            f"line {position + 2} of the trace is not a segment: {error}", hint="Replay the run to record it again"
-        ) from error
 
 
 def _describe(transfers: list[Transfer], grpc: GrpcFrames) -> None:

@@ -17,8 +17,8 @@ from upheld.checkers.step_limits import check_with_recheck, scaled_limit
 from upheld.checkers.verdict import all_of, with_keyword_advice
 from upheld.harness.servers.explain import explain_with_faults
 from upheld.histories.loading.options import ReadingOptions
-from upheld.reports.services.account import Entry
 from upheld.reports.services.brief import select_entries
+from upheld.reports.services.entry import Entry
 
 STALE_READ = (
     "0 invoke write 1\n0 ok write\nnemesis info kill\n0 invoke write 2\n0 ok write\n"

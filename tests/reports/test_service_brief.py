@@ -7,8 +7,8 @@ import pytest
 from msgspec.structs import replace
 from rich.console import Console, Group
 
-from upheld.reports.services.account import Entry
 from upheld.reports.services.brief import ENTRIES_MAX, select_entries
+from upheld.reports.services.entry import Entry
 from upheld.reports.services.repeats import compute_shape
 from upheld.reports.services.terminal import render_account, render_brief
 
@@ -204,18 +204,15 @@ def test_output_is_escaped(crowded):
     assert "\x1b" not in text
 
 
-@pytest.mark.parametrize(("last_machine", "has_banner"), [("observer", False), ("n1", True)])
-def test_the_banner_is_left_out_of_a_run_with_properties(last_machine, has_banner):
+def test_the_banner_is_left_out_of_a_run_with_properties():
     account = [
         Entry(time_ns=0, kind="fault", text="fault: loss n1 n2"),
         Entry(time_ns=0, kind="output", machine="n1", text="Redis is starting"),
         Entry(time_ns=1, kind="data", machine="n2", to="n1", text="'GET'"),
         Entry(time_ns=2, kind="output", machine="n2", text="issued invoice 1"),
-        Entry(time_ns=3, kind="operation", machine=last_machine, text="failed", is_marked=True),
+        Entry(time_ns=3, kind="operation", machine="observer", text="failed", is_marked=True),
     ]
-    texts = [each.text for each in select_entries(account)]
-    assert "issued invoice 1" in texts
-    assert ("Redis is starting" in texts) == has_banner
+    assert [each.text for each in select_entries(account) if each.kind == "output"] == ["issued invoice 1"]
 
 
 def test_a_run_with_properties_shows_each_line_that_differs_in_a_number_and_no_query():
@@ -224,6 +221,6 @@ def test_a_run_with_properties_shows_each_line_that_differs_in_a_number_and_no_q
         Entry(time_ns=1, kind="output", machine="n2", text="credited 1"),
         Entry(time_ns=2, kind="output", machine="n2", text="credited 2"),
         Entry(time_ns=3, kind="data", machine="observer", to="n1", text="HELLO 3"),
-        Entry(time_ns=4, kind="operation", machine="observer", text="failed", is_marked=True),
+        Entry(time_ns=4, kind="operation", machine="observer", text="1 and 2", is_marked=True),
     ]
-    assert [each.text for each in select_entries(account)][-3:] == ["credited 1", "credited 2", "failed"]
+    assert [each.text for each in select_entries(account)][-3:] == ["credited 1", "credited 2", "1 and 2"]

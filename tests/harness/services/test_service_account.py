@@ -10,8 +10,9 @@ from upheld.histories.event import Kind
 from upheld.histories.history import HistoryBuilder
 from upheld.histories.trace import FRAMING, PROTOBUF, Note, Trace
 from upheld.histories.values import Map
-from upheld.reports.services.account import Entry, build_account
+from upheld.reports.services.account import build_account
 from upheld.reports.services.brief import select_entries
+from upheld.reports.services.entry import Entry
 from upheld.reports.services.grpc_frames import HELLO, GrpcFrames
 from upheld.reports.services.payloads import describe_stream
 
