@@ -46,7 +46,9 @@ def complete_account(events: list[Event], trace: Trace, transfers: Sequence[Tran
     by_transfer: dict[float, Exchange] = {
         at: each for each in exchanges for part in each.transfers for at in (part.sent, part.arrived or part.sent)
     }
-    stops: dict[float, Site] = {site.position: site for site in sites if site.kind in STOPS}
+    # SIGTERM often ends a process at once, and then one entry is enough.
+    distinct = {(trace[site.position].time, site.strand, site.lines): site for site in sites if site.kind in STOPS}
+    stops: dict[float, Site] = {site.position: site for site in distinct.values()}
     numbers = {each.segment.connection: None for each in transfers if each.segment.connection}
     numbering = dict(zip(numbers, count(1)))
     added: list[Event] = [(each.sent, _describe(each, trace, numbering)) for each in exchanges if each.protocol]

@@ -51,7 +51,7 @@ def list_events(account: Iterable[Entry]) -> list[Entry]:
 def shorten(entry: Entry) -> str:
     """Return the text of an entry for a brief account. A log line loses its time stamp, since the entry has a time."""
     if entry.kind == "output":
-        return truncate(escape(TIME_STAMP.sub("", entry.text, count=1)), BRIEF_OUTPUT_MAX)
+        return truncate(escape(TIME_STAMP.sub("", entry.text, count=1).removeprefix("[] ")), BRIEF_OUTPUT_MAX)
     if entry.kind != "exchange":
         return truncate(escape(entry.text), BRIEF_TEXT_MAX)
     request = sql.abbreviate(entry.request) if entry.protocol in {postgres.NAME, SQLITE} else entry.request

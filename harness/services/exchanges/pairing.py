@@ -75,17 +75,17 @@ def read_exchanges(trace: Trace, transfers: Iterable[Transfer], sites: Sequence[
     sites_by_end: dict[tuple[str, int], list[Site]] = defaultdict(list)
     for site in sites:
         sites_by_end[site.machine, site.connection].append(site)
-    # The events that end a connection without a segment. A crash ends them all, and has the number 0.
-    breaks: dict[tuple[str, object], list[int]] = defaultdict(list)
+    # The events that end a connection without a segment: a crash by its machine, and a reset by its connection.
+    breaks: dict[object, list[int]] = defaultdict(list)
     for position, note in enumerate(trace):
         if note.kind in {"crash", RESET} and note.facts:
-            breaks[note.node, note.facts[-1] if note.kind == RESET else 0].append(position)
+            breaks[note.facts[-1] if note.kind == RESET else note.node].append(position)
 
     exchanges = list(_read_statements(sites))
     for number, (opening, *others) in connections.items():
         if opening.segment.kind == "syn":
             client = opening.sender
-            ends = [*breaks[client, number], *(at for at in breaks[client, 0] if at > opening.sent)]
+            ends = [*breaks[number], *(at for at in breaks[client] if at > opening.sent)]
             exchanges += _Connection(trace, opening, others, sites_by_end[client, number], ends).read()
     return sorted(exchanges, key=lambda each: each.sent)
 
