@@ -68,7 +68,7 @@ def reporting_progress(plan: Plan, read_now_ns: Callable[[], int]) -> Iterator[N
 
 
 def report_obstacle(text: str) -> None:
-    """Record why a service does not work yet, or "" once it does. The user sees it if the command stops first."""
+    """Record why a service does not work yet, or "" once it does. If the command stops first, it is printed as it is."""
     _CURRENT.obstacle = text
 
 

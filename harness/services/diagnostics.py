@@ -60,6 +60,9 @@ REIMPORTED: Final = "reimported"
 ISOLATED_EXIT: Final = "isolated-exit"
 """A process ended by itself before it had used the network, so no other machine can have caused that."""
 
+EXITED: Final = "exited"
+"""A node's process ended by itself while the start of the service was watched. The facts are the fields of `Exit`."""
+
 MISSING_CALL: Final = "missing-call"
 """The fact is a system call that failed with ENOSYS, as on a kernel without it."""
 
@@ -104,6 +107,20 @@ class ClientState(NamedTuple):
     has_heard: bool = False
     woken_ns: int = 0
     timer_ns: int = 0
+
+
+class Exit(NamedTuple):
+    """The way in which a process ended by itself.
+
+    Attributes:
+        site: As in `NodeError`.
+        files: A hash of the names and contents in the node's folders.
+        has_heard: Whether the process had received anything from another machine.
+    """
+
+    site: str
+    files: int
+    has_heard: bool
 
 
 def machine_of(operation: Operation) -> str:

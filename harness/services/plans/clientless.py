@@ -12,6 +12,7 @@ from ...plan import Delay, Phases
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run
 from ..diagnostics import UNREADY
+from ..start_watch import watching_start
 from .polling import run_until
 from .probing import ALL_DOWN_WAIT_NS, STARTUP_WAITS_NS, Probe, ServiceTiming
 from .start_failures import find_down, find_unready
@@ -20,12 +21,13 @@ from .start_failures import find_down, find_unready
 class ClientlessProbe(Probe):
     """Runs the nodes without faults for longer and longer, until none is down and the cluster is ready."""
 
+    @watching_start()
     def start(self) -> Self:
         for wait_ns in sorted({*STARTUP_WAITS_NS, self._longest_wait_ns}):
             if wait_ns < ALL_DOWN_WAIT_NS:  # a node may still be about to crash
                 continue
             plan = replace(self.plan, phases=Phases(wait_ns, wait_ns, wait_ns, wait_ns))
-            self.startup = self.polled = run_until(plan, self.system, _has_programming_error)
+            self.startup = self.polled = run_until(plan, self.system, self._has_failed)
             evidence = self.startup.evidence
             if _has_programming_error(evidence) or self._works(evidence) or self._stays_down(evidence, wait_ns):
                 break
@@ -43,6 +45,9 @@ class ClientlessProbe(Probe):
 
     def stay_calm(self, timing: ServiceTiming) -> Run:  # noqa: ARG002  # the start is such a run
         return self.startup
+
+    def _has_failed(self, evidence: Evidence) -> bool:
+        return _has_programming_error(evidence) or self._is_stuck(evidence)
 
     def _failing_actions(self, evidence: Evidence) -> list[str]:  # noqa: ARG002
         return []

@@ -8,6 +8,7 @@ for example because an early request broke a client, it is started afresh after 
 
 A node that exits at its start may be waiting for a peer, or for some time to pass. If it has not used the network, it
 cannot be waiting for a peer. It then gets its time in a run without the other nodes, which costs little.
+The wait ends early if the node only repeats itself; see `find_stuck`.
 """
 
 from __future__ import annotations
@@ -29,17 +30,18 @@ from ....histories.text import join_all
 from ....histories.trace import Note
 from ....impl.node import MS, SECOND
 from ...plan import Fault, Phases, Plan, PlannedOperation, write_plan
-from ...plan_listeners import report_obstacle
 from ...simulator.node_errors import first_programming_error
 from ...simulator.run import Run, run_plan
 from ...system import System
 from ..diagnostics import describe_errors, describe_missing_call, describe_unreachable, describe_waiting, is_unanswered
 from ..host import ServiceHost
+from ..localhost import LISTENED
 from ..output import quote_first_process
+from ..start_watch import report_wait, watching_start
 from ..transport import splits_writes
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_numbered_arguments, with_unique_values
-from .start_failures import find_down, find_isolated_down, find_unready, format_failure, latest_time_ns
+from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, format_failure, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -116,6 +118,7 @@ class Probe:
     polled: PolledRun = field(init=False)
     startup: Run = field(init=False)
 
+    @watching_start()
     def start(self) -> Self:
         """Run the service until it is ready, which the measurements need, and return this probe."""
         polls = [each for at_ns in STARTUP_POLLS_NS for each in self._round(at_ns)]
@@ -126,7 +129,7 @@ class Probe:
                 return self
             self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_startup_over)
         evidence = self.polled.evidence
-        if first_programming_error(self.polled.errors) or self._works(evidence):
+        if first_programming_error(self.polled.errors) or self._works(evidence) or self._is_stuck(evidence):
             return self
         if self._may_have_asked_too_early(evidence):
             self.startup = self.start_repeatedly()
@@ -171,7 +174,6 @@ class Probe:
             raise _plan_error(error.explain("in a run without faults"), run)
         if not self._works(run.evidence):
             raise _plan_error(self._explain(run), run)
-        report_obstacle("")
 
     def nodes_to_restart(self) -> list[str]:
         """Return the first and the last node, and the leader if only one node accepts writes."""
@@ -244,7 +246,7 @@ class Probe:
         if not self._works(evidence):
             if not find_unready(evidence)[1]:  # otherwise the admin has reported that
                 seen = [*self._describe_failed(evidence), *describe_errors(each for _, each in evidence.raised[-1:])]
-                report_obstacle(". ".join(["the service did not work yet", *seen]))
+                report_wait(_choose_quoted(evidence), ". ".join(["the service did not work yet", *seen]))
             return self._stays_down(evidence, latest_time_ns(evidence))
         # Every node gets every sample, which shows who accepts writes, and whether the others return them.
         write = next(each for each in _succeeded(evidence) if each.action == self.samples[0].action)
@@ -260,7 +262,11 @@ class Probe:
 
     def _stays_down(self, evidence: Evidence, waited_ns: int) -> bool:
         patience_ns = self._longest_wait_ns if self.scale_ns else ALL_DOWN_WAIT_NS
-        return waited_ns >= patience_ns and len(find_down(evidence)) == self.plan.nodes
+        are_all_down = len(find_down(evidence)) == self.plan.nodes
+        return (waited_ns >= patience_ns and are_all_down) or self._is_stuck(evidence)
+
+    def _is_stuck(self, evidence: Evidence) -> bool:
+        return bool(find_stuck(evidence, STARTUP_MARGIN * self.scale_ns))
 
     def _may_have_asked_too_early(self, evidence: Evidence) -> bool:
         """Return whether the requests of a start that failed may be its cause. If not, a new start would repeat it."""
@@ -276,14 +282,15 @@ class Probe:
     def _run_alone(self, node: str) -> Run:
         """Give a node that exits without using the network the longest wait, and spare the cost of the others."""
 
-        def end_others(note: Note) -> bool:
-            if note.kind == "crash" and note.node == node:
-                self.host.end_other_processes(node)
-            return False
+        def end_others(evidence: Evidence) -> bool:
+            if node not in find_down(evidence):
+                return False
+            self.host.end_other_processes(node)
+            return self._is_stuck(evidence)
 
         end_ns = self._longest_wait_ns
         plan = replace(self.plan, phases=Phases(end_ns, end_ns, end_ns, end_ns))
-        return run_plan(plan, self.system, watch=end_others)
+        return run_until(plan, self.system, end_others)
 
     def _poll(
         self, polls: Sequence[PlannedOperation], timeout_ns: int, is_done: Callable[[Evidence], bool], *faults: Fault
@@ -339,7 +346,8 @@ class Probe:
         evidence = run.evidence
         actions = self._failing_actions(evidence)
         isolated = find_isolated_down(evidence)
-        down = isolated or find_down(evidence)
+        stuck = find_stuck(evidence, STARTUP_MARGIN * self.scale_ns)
+        down = [stuck] if stuck else isolated or find_down(evidence)
         unready, why_unready = find_unready(evidence)
         advice = self.advice
         if actions and len(find_down(evidence)) == self.plan.nodes:
@@ -352,7 +360,7 @@ class Probe:
         else:
             problem = f"{join_all(actions)} never succeeded"
         waited_s = round(min(run.plan.phases.final_ns, run.ended_ns) / SECOND, 1)
-        lines = [f"{problem} without faults, even {waited_s:g} s after the start"]
+        lines = [f"{problem} without faults" + (f", even {waited_s:g} s after the start" if waited_s >= 1 else "")]
         if why_unready and not down:
             lines.append(f"The reason: {why_unready}")
         elif not why_unready:
@@ -371,6 +379,15 @@ class Probe:
         if blamed or self.quotes_output:
             output = self._quote_output(run, blamed[0] if blamed else self.targets[0], unsplit)
         return format_failure(lines, output, advice)
+
+
+def _choose_quoted(evidence: Evidence) -> str:
+    """Return the node whose output is most likely to say why the service does not work yet, or ""."""
+    if down := find_down(evidence):
+        return down[0]
+    listening = {note.node for note in evidence.diagnostics if note.kind == LISTENED}
+    asked = {each.node for each in evidence.history.operations}
+    return next((node for node in evidence.trace.nodes if node in asked - listening), "")
 
 
 def _find_suspect(evidence: Evidence) -> str:

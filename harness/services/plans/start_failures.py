@@ -3,20 +3,35 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
 from textwrap import TextWrapper
-from typing import Final
+from typing import Any, Final, NamedTuple
 
+from ....histories.event import Kind
 from ....histories.evidence import Evidence
 from ....histories.text import escape
 from ....impl.node import SECOND
-from ..diagnostics import ISOLATED_EXIT, UNREADY
+from ..diagnostics import EXITED, HEARD_PEER, ISOLATED_EXIT, MISSING_CALL, UNREADY, Exit
+from ..localhost import LISTENED
 
 SETTLING_MAX_NS: Final = SECOND
 """A restarted node that has run for longer than this is up, however long its previous process ran."""
 
+REPEATING_MIN_NS: Final = 4 * SECOND
+"""A node may exit in the same way for this long after the others are ready. A database listens before it serves."""
+
 MESSAGE_WIDTH: Final = 72
 """With the name of the command before it, the first line fits in 80 columns."""
+
+
+class _Process(NamedTuple):
+    """A process that ended by itself. Its exit `is_isolated` if it had not used the network."""
+
+    started_ns: int
+    ended_ns: int
+    exit: Exit
+    is_isolated: bool
+    missed_call: bool
 
 
 def latest_time_ns(evidence: Evidence) -> int:
@@ -49,6 +64,84 @@ def find_isolated_down(evidence: Evidence) -> list[str]:
     crashes = Counter(note.node for note in evidence.trace.of_kind("crash"))
     isolated = Counter(note.node for note in evidence.diagnostics if note.kind == ISOLATED_EXIT)
     return [node for node in find_down(evidence) if isolated[node] == crashes[node]]
+
+
+def find_stuck(evidence: Evidence, patience_ns: int) -> str:
+    """Return a node that more restarts will not help, or "". The run must be a watched start without faults.
+
+    Such a node has served nothing, and keeps exiting at once, at the same place and with the same files. It may only be
+    waiting for a peer, so it must go on like that after the others are ready, unless no peer can be the cause.
+    `patience_ns` is the least time for which it must do so, in case it waits for a timeout.
+    """
+    served = {each.node for each in evidence.history.operations if each.outcome is Kind.OK}
+    dependent: dict[str, list[_Process]] = {}
+    for node in find_down(evidence):
+        repeated = _list_repeated_exits(evidence, node)
+        if node in served or len(repeated) < 2:  # some servers exit once, after they have created their files
+            continue
+        if all(each.missed_call and not each.exit.has_heard for each in repeated):
+            wait_ns = patience_ns
+        elif all(each.is_isolated for each in repeated):
+            wait_ns = max(patience_ns, REPEATING_MIN_NS)
+        else:
+            dependent[node] = repeated
+            continue
+        if repeated[-1].ended_ns - repeated[0].ended_ns >= wait_ns:
+            return node
+
+    # Several nodes may have the same mistake, so they do not wait for each other.
+    ready_ns = _find_others_ready_ns(evidence, dependent) if dependent else None
+    if ready_ns is None:
+        return ""
+    since_ns = max(ready_ns, *(repeated[0].ended_ns for repeated in dependent.values()))
+    until_ns = min(repeated[-1].ended_ns for repeated in dependent.values())
+    return next(iter(dependent)) if until_ns - since_ns >= max(patience_ns, REPEATING_MIN_NS) else ""
+
+
+def _list_repeated_exits(evidence: Evidence, node: str) -> list[_Process]:
+    """Return the node's latest processes that all ended in the same way soon after their start."""
+    repeated: list[_Process] = []
+    for process in _list_exited(evidence, node):
+        if repeated and process.exit != repeated[-1].exit:
+            repeated.clear()
+        repeated.append(process)
+        if process.ended_ns - process.started_ns > SETTLING_MAX_NS:
+            repeated.clear()
+    return repeated
+
+
+def _list_exited(evidence: Evidence, node: str) -> Iterator[_Process]:
+    starts_ns = (note.time for note in evidence.trace.of_kind("start", "restart") if note.node == node)
+    kinds = set()
+    for note in evidence.diagnostics:
+        if note.node != node:
+            continue
+        kinds.add(note.kind)
+        if note.kind == EXITED:
+            facts: Any = note.facts
+            yield _Process(next(starts_ns), note.time, Exit(*facts), ISOLATED_EXIT in kinds, MISSING_CALL in kinds)
+            kinds.clear()
+
+
+def _find_others_ready_ns(evidence: Evidence, exiting: Collection[str]) -> int | None:
+    """Return the time since which all nodes but the `exiting` ones are ready, or None if one is not.
+
+    A node is ready once its process listens or has heard from a peer, unless `setup` or `ready` waits for it.
+    """
+    unready, reason = find_unready(evidence)
+    if reason and unready not in exiting:
+        return None
+    changes = {note.node: note.time for note in evidence.trace.of_kind("start", "restart", "crash")}
+    others = set(evidence.trace.nodes).difference(exiting)
+    signs = [
+        note
+        for note in evidence.diagnostics
+        if note.kind in {LISTENED, HEARD_PEER} and note.node in others and note.time >= changes[note.node]
+    ]
+    if {note.node for note in signs} != others or others.intersection(find_down(evidence)):
+        return None
+    readiness = [note for note in evidence.diagnostics if note.kind == UNREADY]
+    return max((note.time for note in (*signs, *readiness)), default=0)
 
 
 def find_unready(evidence: Evidence) -> tuple[str, str]:
