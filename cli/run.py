@@ -150,7 +150,9 @@ def run(
             require_features(claims, claim or ())
         result = verification.run_system(system, registry, settings, claims)
     report_not_applicable(result, claim or ())
-    output.show(lambda: render_distinct_run(result, has_details=options.details))
+    output.show(
+        lambda: render_distinct_run(result, has_details=options.details, stops_at_failure=not shared.keep_going)
+    )
     if options.details or not has_failed(result.claims):
         if not_run:
             output.show(lambda: render_not_run(not_run, system))

@@ -33,10 +33,13 @@ GROUPING_NOTE: Final = (
 )
 
 
-def render_distinct_run(result: SystemResult, *, has_details: bool = False, in_test: bool = False) -> RenderableType:
+def render_distinct_run(
+    result: SystemResult, *, has_details: bool = False, in_test: bool = False, stops_at_failure: bool = False
+) -> RenderableType:
     """Render the result of `upheld run`, as a list of distinct failures if it has any that are not known."""
     if all(each.is_known for each in result.failures):
-        return Group(render_run(result, has_details=has_details, in_test=in_test), *render_distinct(result))
+        summary = render_run(result, has_details=has_details, in_test=in_test, stops_at_failure=stops_at_failure)
+        return Group(summary, *render_distinct(result))
     group = result.groups[0]
     name = subject(group.system, group.variant, group.mutants)
     head = Text.assemble(refuted_word(result.claims), "  ", (name, "bold"))

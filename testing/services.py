@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from functools import partial
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -63,7 +64,8 @@ class CheckService(CampaignFixture):
             finally:
                 close_servers()
             warn_of_absent(result.known_absent)
-            shared.conclude(control, result.claims[0].verdict, lambda: render_distinct_run(result, in_test=True))
+            render = partial(render_distinct_run, result, in_test=True, stops_at_failure=not shared.keep_going)
+            shared.conclude(control, result.claims[0].verdict, render)
         warn_of_exceptions(format_exceptions(result))
         return result.claims[0]
 

@@ -109,3 +109,18 @@ def test_extra_runs_have_one_reason():
 def test_a_pass_counts_its_faults_if_no_operation_succeeded_during_them(succeeded, ending):
     upheld = row("upheld", operations=9, ok_during_faults=succeeded, faults_injected={"crash": 7})
     assert first_screen_lines([upheld])[0].endswith(ending)
+
+
+@pytest.mark.parametrize(
+    ("claim", "options", "hint"),
+    [
+        pytest.param(row("refuted"), {"stops_at_failure": True}, "--keep-going", id="command"),
+        pytest.param(row("refuted"), {"stops_at_failure": True, "in_test": True}, "keep_going=True", id="pytest"),
+        pytest.param(row("refuted"), {}, None, id="the search went on"),
+        pytest.param(row("refuted", required=False), {"stops_at_failure": True}, None, id="optional failure"),
+        pytest.param(row("upheld"), {"stops_at_failure": True}, None, id="pass"),
+    ],
+)
+def test_a_failure_that_ended_the_search_says_how_to_go_on(claim, options, hint):
+    text = render_text([render_distinct_run(SystemResult(claims=[claim], groups=[group(runs=2)]), **options)])
+    assert [line.split()[0] for line in text.splitlines() if "other failures" in line] == [hint] * bool(hint)
