@@ -10,6 +10,7 @@ const OUTCOME_NAMES = { ok: "ok", fail: "failed", info: "indeterminate" };
 
 const counted = (number) => number.toLocaleString("en");
 const secondsOf = (ns) => `${(ns / 1e9).toLocaleString("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 })} s`;
+const roughTimeOf = (model, ns) => (model.inSeconds ? secondsOf(ns) : `${counted(Math.round(ns / 1e6))} ms`);
 const tookOf = (ns) => {
   const [unit, size] = [["s", 1e9], ["ms", 1e6], ["µs", 1e3], ["ns", 1]].find(([, most]) => ns >= most) || ["ns", 1];
   return `${(ns / size).toLocaleString("en", { maximumSignificantDigits: 3 })} ${unit}`;
@@ -46,7 +47,7 @@ class Chart {
     if (!this.latencies.length) return `Invocations over time, ${many} in total.`;
     const took = this.latencies.map((each) => each.took).sort((one, other) => one - other);
     const within = (share) => tookOf(took[Math.min(took.length - 1, Math.floor(share * took.length))]);
-    return `${many} in ${secondsOf(this.bins.span)}. Latency: median ${within(0.5)}, 95th percentile ${within(0.95)}, maximum ${tookOf(took.at(-1))}.`;
+    return `${many} in ${roughTimeOf(this.model, this.bins.span)}. Latency: median ${within(0.5)}, 95th percentile ${within(0.95)}, maximum ${tookOf(took.at(-1))}.`;
   }
 
   x(step) {
@@ -121,7 +122,7 @@ class Chart {
     const shares = this.width < 500 ? [0, 0.5, 1] : [0, 0.25, 0.5, 0.75, 1];
     return shares.map((share) => svg("text", {
       x: share * this.width, y: this.floor + 20, "text-anchor": share === 0 ? "start" : share === 1 ? "end" : "middle" },
-      model.times ? secondsOf(bins.first + share * bins.span) : `event ${Math.round(share * model.last)}`));
+      model.times ? roughTimeOf(model, bins.first + share * bins.span) : `event ${Math.round(share * model.last)}`));
   }
 }
 

@@ -11,10 +11,11 @@ from typing import Any, Final
 import numpy as np
 import numpy.typing as npt
 
+from ...harness.services.observer import PropertyResult
 from ...histories.columnar.columns import ABSENT, CODES, Table
 from ...histories.event import RETRIES, Kind
 from ...histories.steps import StepRecord
-from ...histories.trace import Note
+from ...histories.trace import PROPERTY, Note
 from ...histories.values import Value, thaw, to_json
 from ..faults import faults_in
 from ..inputs import ReportInput
@@ -24,6 +25,7 @@ from ..transactions import format_micro_operation, has_only_transactions, micro_
 from .debugger import debugger_data
 from .escaping import visible
 from .recorded_steps import RecordedSteps
+from .services import client_names
 from .steps import Lanes, PageSteps
 
 PHASE_LABELS: Final = {
@@ -56,12 +58,15 @@ class _Drawing:
 
     def to_json(self) -> dict[str, Any]:
         times, index = self.steps.times, self.steps.index
+        report_input = self.report_input
         is_plain = not self.steps.notes and bool((index == np.arange(len(index))).all())
         return {
             "lanes": list(map(visible, self.lanes.names)),
             "nodes": self.lanes.nodes,
             "steps": len(index),
             "times": None if times is None else _delta_encode(times),
+            # The unit is that of the rest of the case. Only the explanations of simulated nodes have milliseconds.
+            "inSeconds": report_input.plan is None or report_input.is_service or report_input.is_live,
             "events": None if is_plain else index.tolist(),
             "operations": self._operations(),
             "messages": self._recorded_messages(self.recorded) if self.recorded else self._messages(),
@@ -88,6 +93,7 @@ class _Drawing:
         are_transactions, names = has_only_transactions(self.history), self.report_input.transaction_names
         values = [] if are_transactions else [*map(to_json, columns.values)]
         key = columns.key[begins]
+        clients = client_names(self.report_input)
         if are_transactions:
             key, argument, values = self._transactions(key, argument, columns.value[ends], kind == CODES[Kind.OK])
             result = np.full_like(result, ABSENT)
@@ -108,6 +114,7 @@ class _Drawing:
             "marked": [number for number, event in enumerate(index) if event in marked],
             "order": self._order(index),
             "processes": [visible(str(process)) for process in columns.processes],
+            "clients": [visible(clients.get(process, "")) for process in columns.processes] if clients else None,
             "actions": list(map(visible, columns.actions)),
             "values": list(map(visible, values)),
             "nodes": list(map(visible, columns.nodes)),
@@ -184,8 +191,7 @@ class _Drawing:
             [
                 step,
                 self.lanes.of(note.node),
-                self.texts.code(note.kind),
-                self.texts.code(note.describe()),
+                *map(self.texts.code, _label_and_text(note)),
                 int(_identity(note) in facts),
             ]
             for step, note in self.steps.notes
@@ -223,6 +229,15 @@ def _body(body: Value) -> str:
     return to_json(
         {name: value for name, value in fields.items() if name != "type"} if isinstance(fields, dict) else fields
     )
+
+
+def _label_and_text(note: Note) -> tuple[str, str]:
+    """Return the label and the description of a note, without the prefix that the trace gives to upheld's kinds."""
+    if note.kind == PROPERTY:
+        facts: Any = note.facts
+        result = PropertyResult(*facts)
+        return result.name, f"{result.name}(run) → {result.describe() or 'holds'}"
+    return note.kind.removeprefix("upheld."), note.describe().removeprefix("upheld.")
 
 
 def _identity(note: Note) -> tuple[int, str, str, str]:

@@ -15,6 +15,9 @@ _RIGHT_TO_LEFT: Final = re.compile(f"[{_LETTERS}](?:[{_LETTERS} ]*[{_LETTERS}])?
 
 _CONTROL_IN_JSON: Final = re.compile(r"\\[bfnrtu]")
 
+_STRING_OR_CODE: Final = re.compile(r'"(?:[^"\\]|\\.)*"|`([^`]+)`')
+"""A value in JSON, whose backticks are data, or a name in backticks."""
+
 ISOLATED: Final = "\u2068{}\u2069"
 """The Unicode isolate marks around text that has its own direction."""
 
@@ -34,6 +37,17 @@ def is_all_visible(json_text: str) -> bool:
 def finalize_value(value: Any) -> Any:
     """Apply `visible` to a template value, unless it is already markup."""
     return visible(value) if isinstance(value, str) and not isinstance(value, Markup) else value
+
+
+def with_code(text: str) -> Markup:
+    """Return markup for a sentence in which names in backticks are set as code."""
+    parts = []
+    end = 0
+    for found in _STRING_OR_CODE.finditer(text):
+        if found[1]:
+            parts += [visible(text[end : found.start()]), Markup("<code>{}</code>").format(visible(found[1]))]
+            end = found.end()
+    return Markup("").join([*parts, visible(text[end:])])
 
 
 def exact(text: str) -> Markup:

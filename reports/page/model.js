@@ -13,6 +13,7 @@ function modelOf(data) {
   return {
     lanes: data.lanes.map((name, at) => ({ name, isNode: at >= data.lanes.length - data.nodes })),
     times,
+    inSeconds: data.inSeconds,
     areTimesSteps: data.record?.isTimed === false,
     last: data.steps - 1,
     event: (step) => (data.events ? data.events[step] : step),
@@ -43,8 +44,15 @@ function operationsOf(columns) {
     marked: marked.has(at),
     place: places.get(at) || 0,
     isStuck: places.size > 0 && places.get(at) === places.size,
-    isLater: columns.process[at] !== first.get(columns.lane[at]),
+    isLater: !columns.clients && columns.process[at] !== first.get(columns.lane[at]),
   }));
+}
+
+// The operation that no order explains, or else the last one of the anomaly to end.
+function wrongResultOf({ operations }) {
+  const lastStep = ({ begin, end }) => Math.max(begin, end);
+  const marked = operations.filter((operation) => operation.marked).sort((one, other) => lastStep(one) - lastStep(other));
+  return marked.find(({ isStuck }) => isStuck) ?? marked.at(-1);
 }
 
 // `write("x",7)`, or for a transaction `T1 r("x") -> 7, w("y", 8)`
@@ -66,13 +74,18 @@ function summaryOf(operation) {
   return isComplete ? callOf(operation) : `${callOf(operation)} → ${resultOf(operation)}`;
 }
 
+// `process 3`, or for a service `c3`
+const clientOf = ({ columns, at }) => columns.clients?.[columns.process[at]] ?? `process ${columns.processes[columns.process[at]]}`;
+
 function keyOf({ columns, at }) {
   return columns.key[at] < 0 ? "" : columns.values[columns.key[at]];
 }
 
 function timeOf(model, step) {
   if (!model.times) return `event ${model.event(step)}`;
-  return model.areTimesSteps ? `step ${model.times[step]}` : durationOf(model.times[step]);
+  if (model.areTimesSteps) return `step ${model.times[step]}`;
+  // Seconds are rounded down, as in the events of a service.
+  return model.inSeconds ? `${(Math.floor(model.times[step] / 1e3) / 1e6).toFixed(6)}s` : durationOf(model.times[step]);
 }
 
 const durationOf = (ns) => `${(ns / 1e6).toLocaleString("en", { maximumFractionDigits: 3 })} ms`;
@@ -88,7 +101,7 @@ function detailsOf(model, item) {
     return [summaryOf(item), {
       outcome: item.outcome + (item.marked ? ", part of the anomaly" : ""),
       ...(item.place ? { order: item.isStuck ? "no order allows this result" : `position ${item.place} in a possible order` } : {}),
-      who: `process ${columns.processes[columns.process[at]]}`,
+      who: clientOf(item),
       ...(columns.node && columns.node[at] >= 0 ? { node: columns.nodes[columns.node[at]] } : {}),
       ...(at in columns.errors ? { error: columns.errors[at] } : {}),
       when: when + until, events,

@@ -12,7 +12,7 @@ class Overview {
     this.chart = new Chart(model);
     this.place = html("input", { type: "range", min: 0, "aria-label": "Position in the history", oninput: () => this.look(+this.place.value) });
     this.key = html("input", { type: "search", size: 10, oninput: () => this.filter() });
-    const marked = model.operations.find((operation) => operation.marked);
+    const wrong = wrongResultOf(model);
     this.near = html("input", { type: "checkbox", onchange: () => this.filter() });
     this.status = html("output");
     const turn = (text, by) => html("button", { type: "button", onclick: () => this.look(+this.place.value + by) }, text);
@@ -20,22 +20,20 @@ class Overview {
     place.prepend(
       html("h2", {}, "Overview"), this.chart.figure, this.place,
       html("div", { class: "tools" }, this.turns,
-        html("label", {}, "Only key ", this.key), html("label", { hidden: !marked }, this.near, " only near the anomaly"), this.status),
+        html("label", {}, "Only key ", this.key), html("label", { hidden: !wrong }, this.near, " only near the anomaly"), this.status),
       windowsOf(model, (step) => this.go(step)));
     this.chart.paper.addEventListener("click", (event) => this.go(this.stepAt(event)));
-    this.home = () => {
-      this.key.value = marked ? keyOf(marked) : "";
-      this.near.checked = !!marked;
-      this.filter();
-    };
-    this.home();
+    if (wrong) this.reveal(wrong);
+    else this.filter();
   }
 
   filter() {
     const key = bare(this.key.value.trim());
     const { operations } = this.model;
     const same = key ? operations.filter((operation) => [key, JSON.stringify(key)].some((each) => usesKey(operation, each))) : operations;
-    this.chosen = this.near.checked ? nearMarked(same) : same;
+    const near = nearMarked(same);
+    this.near.disabled = !near.length; // a key without the anomaly shows all of its operations
+    this.chosen = this.near.checked && near.length ? near : same;
     this.place.max = Math.max(0, this.chosen.length - 1);
     this.place.hidden = this.turns.hidden = this.chosen.length <= SHOWN;
     this.look(0);
@@ -52,7 +50,9 @@ class Overview {
 
   // Shows the page near the anomaly that has this operation.
   reveal(operation) {
-    this.home();
+    this.key.value = keyOf(operation);
+    this.near.checked = true;
+    this.filter();
     const at = this.chosen.indexOf(operation);
     if (at >= SHOWN) this.look(at - NEAR);
   }
@@ -79,6 +79,7 @@ class Overview {
       .filter(({ begin, end }) => begin <= this.to && Math.max(begin, end) >= this.from)
       .map((fault) => ({ ...fault, begin: Math.max(fault.begin, this.from), end: Math.min(fault.end, this.to) }));
     const near = [...messages, ...notes, ...phases].filter(({ begin }) => begin >= this.from && begin <= this.to);
+    this.picture.scroller.parentElement.hidden = !some.length;
     if (some.length) this.picture.show([...some, ...clipped, ...near]);
     this.chart.frame(this.from, this.to);
   }
@@ -113,7 +114,7 @@ function windowsOf(model, look) {
     return html("tr", {}, html("th", { scope: "row" }, head), html("td", {}, when), html("td", {}, counted(operations.length)),
       html("td", {}, share(({ outcome }) => outcome === "fail")), html("td", {}, share(({ outcome }) => !["ok", "fail"].includes(outcome))));
   };
-  const rows = windows.map(({ begin, end, text }) => row(text, model.times ? `${secondsOf(model.times[begin])} to ${secondsOf(model.times[end])}` : `${timeOf(model, begin)} to ${model.event(end)}`,
+  const rows = windows.map(({ begin, end, text }) => row(text, model.times ? `${roughTimeOf(model, model.times[begin])} to ${roughTimeOf(model, model.times[end])}` : `${timeOf(model, begin)} to ${model.event(end)}`,
     model.operations.filter((operation) => operation.begin >= begin && operation.begin <= end), begin));
   rows.unshift(row("no fault", "", model.operations.filter(({ begin }) => !inside[begin]), null));
   const heads = ["Fault", "When", "Operations", "Failed", "Indeterminate"].map((text) => html("th", { scope: "col" }, text));

@@ -1,6 +1,7 @@
 // The entry point: filters the claims, opens the case named in the URL, and draws its diagram on first use.
 
 const title = document.title;
+const LONG_MIN = 40; // so many operations do not fit on a screen, so the diagram opens at the wrong result
 
 function open(article) {
   if (article.dataset.drawn) return;
@@ -14,9 +15,12 @@ function open(article) {
     place[data.record ? "after" : "before"](html("section", {}, html("h2", {}, "Latency and rate"), new Chart(model).figure));
   }
   if (!overview && !data.record) picture.show([...model.operations, ...model.messages, ...model.notes, ...model.faults, ...model.phases]);
+  const wrong = wrongResultOf(model);
+  if (wrong && !data.record && model.operations.length >= LONG_MIN) picture.seekEnd(wrong);
   const show = (item) => {
     if (!picture.has(item)) overview.reveal(item);
     picture.seek(item);
+    picture.scroller.focus({ preventScroll: true }); // for the arrow keys
     picture.scroller.scrollIntoView({ block: "nearest" });
     const { top, bottom } = picture.drawn.get(item)?.getBoundingClientRect() || {};
     if (top < 0 || bottom > innerHeight) scrollBy(0, top - innerHeight / 2); // many lanes are taller than the window
@@ -25,14 +29,14 @@ function open(article) {
   linkTransactions(article, model, show);
   linkActivities(article, picture);
   article.querySelectorAll("figure.graph").forEach(drawGraph);
+  article.querySelectorAll(".events").forEach(offerNodeFilter);
   article.querySelectorAll("pre").forEach(offerCopy);
 }
 
 // Links each line that an explanation quotes to its item in the diagram.
 function linkExplanation(article, model, show) {
   const marked = [...model.operations, ...model.notes].filter(({ marked: isMarked }) => isMarked);
-  const processOf = ({ columns, at }) => `process ${columns.processes[columns.process[at]]}`;
-  const isRowOfProcess = (text, item) => item.kind === "operation" && text.replace(/^\d+\. /, "").startsWith(`${processOf(item)} `);
+  const isRowOfProcess = (text, item) => item.kind === "operation" && text.replace(/^\d+\. /, "").startsWith(`${clientOf(item)} `);
   const isRow = (text, item) => {
     if (!isRowOfProcess(text, item)) return false;
     const { columns, at } = item;
@@ -43,7 +47,7 @@ function linkExplanation(article, model, show) {
   // Runs that earlier releases saved quote an operation as `process 0: put("x", 7)`.
   const isQuoted = (text, item) => item.kind === "note"
     ? text.endsWith(`${model.lanes[item.lane]?.name} ${item.text}`)
-    : isRow(text, item) || text.includes(`${processOf(item)}: ${callOf(item)}`);
+    : isRow(text, item) || text.includes(`${clientOf(item)}: ${callOf(item)}`);
   for (const line of article.querySelectorAll(".quoted")) {
     // A row may show an abbreviated or interpreted call. It then stands for the next operation of its process.
     const exact = marked.findIndex((item) => isQuoted(line.textContent, item));
@@ -108,7 +112,7 @@ class Finder {
     this.status = form.querySelector("output");
     this.claims = [...document.querySelectorAll(".chapter tbody")].map((body) => {
       const rows = [...body.rows];
-      return { body, rows, heading: body.querySelector("th"), text: `${body.dataset.system} ${body.id} ${body.querySelector(".statement").lastChild.textContent}` };
+      return { body, rows, heading: body.querySelector("th"), text: `${body.dataset.system} ${body.id} ${body.querySelector(".statement > span").textContent}` };
     });
     form.hidden = false;
     form.addEventListener("input", () => this.find());

@@ -16,6 +16,7 @@ class Picture {
     this.slider = html("input", { type: "range", min: -1, value: -1, "aria-label": "Step", oninput: () => this.select(+this.slider.value) });
     this.status = html("output", { class: "step" });
     this.detail = html("div", { class: "detail" });
+    this.legend = html("div");
     this.card = html("div", { class: "card", hidden: true, "aria-hidden": "true" });
     this.steps = html("details", { class: "steps", ontoggle: () => this.list() }, html("summary", {}, "All steps as a table"));
     const button = (text, name, act) => html("button", { type: "button", "aria-label": name, title: name, onclick: act }, text);
@@ -28,11 +29,15 @@ class Picture {
         html("div", { class: "zooms" }, this.onward,
           button("−", "Zoom out", () => this.enlarge(1 / 1.4)), button("+", "Zoom in", () => this.enlarge(1.4)), this.scale)),
       html("div", { class: "frame" }, this.names, this.scroller),
-      html("div", { class: "below" }, this.status, this.detail), this.steps, this.card);
+      this.legend, html("div", { class: "below" }, this.status, this.detail), this.steps, this.card);
     this.paper.addEventListener("pointermove", (event) => this.hover(event));
     this.paper.addEventListener("pointerleave", () => (this.card.hidden = true));
     this.paper.addEventListener("click", (event) => this.choose(event));
-    new ResizeObserver(() => this.width !== this.scroller.clientWidth && this.draw()).observe(this.scroller);
+    new ResizeObserver(() => {
+      if (this.width === this.scroller.clientWidth) return;
+      this.draw();
+      this.reveal();
+    }).observe(this.scroller);
   }
 
   // Shows these items, and resets the slider.
@@ -45,6 +50,7 @@ class Picture {
     this.slider.max = this.events.length - 1;
     this.slider.value = -1;
     this.onward.hidden = !this.items.some(({ marked }) => marked);
+    this.legend.replaceChildren(legend(this.items));
     this.sheet = null;
     this.updateStatus();
     this.list();
@@ -137,6 +143,11 @@ class Picture {
     this.select(this.events.findIndex((entry) => entry.item === item));
   }
 
+  // Selects the completion of an operation, or its invocation if it has none.
+  seekEnd(item) {
+    this.select(this.events.findLastIndex((entry) => entry.item === item));
+  }
+
   // --- stepping through
 
   // Selects the next matching step, wrapping around.
@@ -167,7 +178,9 @@ class Picture {
     if (!now || !this.sheet) return;
     const x = this.sheet.x(now.step);
     const { scrollLeft } = this.scroller;
-    if (x < scrollLeft + 40 || x > scrollLeft + this.width - 80) this.scroller.scrollLeft = x - this.width / 3;
+    // An item lies to the left of its end.
+    const isHidden = x < scrollLeft + 40 || x > scrollLeft + this.width - (now.ends ? 20 : 80);
+    if (isHidden) this.scroller.scrollLeft = x - (now.ends ? this.width - 30 : this.width / 3);
   }
 
   // The diagram as a table, for screen readers. Keyboard users reach each step with the slider.
@@ -187,7 +200,7 @@ class Picture {
     const place = `Step ${this.at + 1} of ${this.events.length}`;
     this.status.textContent = now ? `${place}, ${timeOf(this.model, now.step)}: ${describeStep(this.model, now)}` : `${this.events.length} steps. Move the slider, or click an item.`;
     this.slider.setAttribute("aria-valuetext", now ? place : "Before the first step");
-    this.detail.replaceChildren(...(now ? factsOf(this.model, now.item).slice(1) : [legend(this.items)]));
+    this.detail.replaceChildren(...(now ? factsOf(this.model, now.item).slice(1) : []));
   }
 }
 
@@ -205,6 +218,7 @@ function legend(items) {
   const operation = (more) => barOf({ outcome: "ok", end: 1, ...more }, "", 2, 42, 13);
   const shapes = [
     [has("operation", ({ marked }) => marked), operation({ marked: true }), "an operation of the anomaly"],
+    [has("operation", ({ outcome }) => outcome === "fail"), operation({ outcome: "fail" }), "a failed operation"],
     [has("operation", ({ end, outcome }) => end < 0 || outcome === "info"), operation({ end: -1 }), "indeterminate outcome"],
     [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, svg("path", { d: "M10 13H34" }), ...numbered(10, 13, 1), ...numbered(34, 13, 2)), "an order that explains the results"],
     [has("operation", ({ isStuck }) => isStuck), svg("g", { class: "order" }, ...barred(22, 13)), "a result that no order allows"],
@@ -214,6 +228,8 @@ function legend(items) {
     [has("note", ({ marked }) => marked), pointOf({ type: "", marked: true }, null, 22, 0, 13), "a node event of the anomaly"],
     [has("step", ({ isKey }) => isKey), stepMarkOf({ isKey: true, number: 7 }, 22, 24, new LabelGrid()), "a key step, which leads to the violation"],
     [has("note"), pointOf({ type: "" }, null, 22, 0, 13), "a node event"],
+    [has("note", ({ type }) => type === "crash"), pointOf({ type: "crash" }, null, 10, 42, 13), "a crash, until the restart"],
+    [has("fault"), svg("g", { class: "fault" }, svg("rect", { class: "name", x: 2, y: 5, width: 40, height: 16 })), "a fault"],
   ];
   return html("ul", { class: "legend" }, ...shapes.filter(([is]) => is).map(([, shape, text]) => html("li", {}, sample(shape), text)));
 }

@@ -84,7 +84,7 @@ class LabelGrid {
 // A partial linearization up to the operation that cannot extend it: the line, drawn behind the operations, and its
 // points.
 function orderOf(points) {
-  const line = (some) => `M${some.map(({ x, y }) => `${x} ${y}`).join("L")}`;
+  const line = (some) => some.map(({ x, y }, at) => `${at ? "L" : "M"}${x} ${y}`).join("");
   const last = points.at(-1);
   return [
     svg("g", { class: "order" }, svg("path", { d: line(points.slice(0, -1)) }), svg("path", { class: "stuck way", d: line(points.slice(-2)) })),

@@ -19,7 +19,7 @@ from ..systems import SystemTable, build_table
 from ..text import SIGNS, tally
 from .cases import Case, cases_of
 from .claims import RATE_NOTE, systems_of
-from .escaping import exact, finalize_value
+from .escaping import exact, finalize_value, with_code
 from .summary import finding_sections, headline, undecided_section, variant_legend
 
 HERE: Final = Path(__file__).parent
@@ -35,6 +35,7 @@ SCRIPTS: Final = (
     "debugger.js",
     "overview.js",
     "graph.js",
+    "account.js",
     "page.js",
 )
 """The scripts, which are concatenated in this order. Each uses only definitions from earlier ones."""
@@ -72,6 +73,7 @@ def _template() -> Template:
         lstrip_blocks=True,
     )
     environment.filters["exact"] = exact
+    environment.filters["with_code"] = with_code
     environment.filters["fingerprint"] = _fingerprint
     return environment.get_template("page.html")
 

@@ -24,7 +24,7 @@ from upheld.histories.values import Map, to_json
 from upheld.reports.faults import faults_in
 from upheld.reports.inputs import ReportInput
 from upheld.reports.page.drawing import drawing
-from upheld.reports.page.escaping import exact, is_all_visible, visible
+from upheld.reports.page.escaping import exact, is_all_visible, visible, with_code
 from upheld.reports.page.write import report_on, report_on_claims
 
 STALE = """\
@@ -308,3 +308,15 @@ def test_json_counts_as_visible_only_if_its_text_needs_no_change() -> None:
     assert is_all_visible(to_json({"text": 'a "quoted" word'}))
     texts = [chr(code) for code in (*range(0x100), 0x5D0, 0x202E, 0xD800)]
     assert not any(is_all_visible(to_json([text])) for text in texts if visible(text) != text)
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        pytest.param("set `a<b` now", "set <code>a&lt;b</code> now", id="name"),
+        pytest.param('put("`a`") & `b`', "put(&#34;`a`&#34;) &amp; <code>b</code>", id="value"),
+        pytest.param("one ` \x1b", r"one ` \x1b", id="unpaired"),
+    ],
+)
+def test_only_names_in_backticks_become_code(text: str, expected: str) -> None:
+    assert with_code(text) == expected

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import shutil
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -121,6 +124,47 @@ def long(tmp_path_factory: pytest.TempPathFactory) -> Path:
     lines.insert(2001, 'nemesis info undo-partition [["n1"],["n2"]] time=19999999990')
     lines[4002:4002] = ["8 invoke get k79: time=39999999990\n8 ok get k79: 3951 time=39999999991"]
     return written(tmp_path_factory.mktemp("long"), report_on([judged("\n".join(lines))]))
+
+
+@pytest.fixture(scope="session")
+def cap(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The report of `upheld verify cap`."""
+    folder = tmp_path_factory.mktemp("cap")
+    run_upheld(folder, "verify", "cap", "--runs", "1", "--jobs", "1")
+    return folder / "runs" / "report.html"
+
+
+@pytest.fixture(scope="session")
+def service(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The report on a service with two nodes that forget a write, which refutes a model and a property."""
+    folder = tmp_path_factory.mktemp("service")
+    shutil.copy(Path(__file__).with_name("forgetful.py"), folder)
+    second = 10**9
+    plan = {
+        "upheld": 1,
+        "system": "forgetful-service",
+        "module": "forgetful.py:SERVICE",
+        "python": {"hash_seed": 0},
+        "nodes": 2,
+        "client_timeout_ns": second,
+        "operations": [
+            {"client": 0, "at_ns": second // 2, "action": "put", "key": "x", "argument": 1, "node": "n1"},
+            {"client": 1, "at_ns": 3 * second, "action": "put", "key": "y", "argument": 2, "node": "n2"},
+            {"client": 1, "at_ns": 4 * second, "action": "get", "key": "x", "node": "n1"},
+        ],
+        "faults": [{"fault": "crash", "at_ns": second, "undo_after_ns": second, "nodes": ["n1"]}],
+        "phases": {"heal_ns": 5 * second, "quiet_ns": 6 * second, "final_ns": 6 * second, "end_ns": 7 * second},
+    }
+    (folder / "plan.json").write_text(json.dumps(plan))
+    run_upheld(folder, "replay", "plan.json")
+    run_upheld(folder, "report", "latest", "-o", "report.html")
+    return folder / "report.html"
+
+
+def run_upheld(folder: Path, *arguments: str) -> None:
+    words = [sys.executable, "-m", "upheld", *arguments]
+    done = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
+    assert done.returncode in {0, 1, 3}, done.stderr
 
 
 def judged(text: str) -> ReportInput:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -10,9 +11,12 @@ import pytest
 from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
 from selenium.webdriver.support.wait import WebDriverWait
 
-from upheld import History
+from upheld import History, parse
+from upheld.checkers.assess import assess
+from upheld.checkers.verdict import describe
 from upheld.histories.event import Event, Kind
 from upheld.histories.trace import Note, Trace
 from upheld.histories.values import Map
@@ -204,7 +208,8 @@ def test_text_from_the_right_does_not_move_its_neighbours(visit: Visit, hebrew: 
 @pytest.mark.parametrize("dark", [False, True])
 @pytest.mark.parametrize("width", [1280, 400])
 @pytest.mark.parametrize(
-    ("page", "anchor"), [("claims", ""), ("claims", "#case-1"), ("foreign", ""), ("long", ""), ("recorded", "")]
+    ("page", "anchor"),
+    [("claims", ""), ("claims", "#case-1"), ("foreign", ""), ("long", ""), ("recorded", ""), ("service", "")],
 )
 def test_nothing_sticks_out_and_all_text_is_legible(
     page: str, anchor: str, width: int, *, dark: bool, visit: Visit, request: pytest.FixtureRequest
@@ -249,3 +254,114 @@ def test_a_long_history_is_seen_from_far_away_and_from_near(visit: Visit, long: 
     assert browser.find_elements(By.CSS_SELECTOR, ".operation.marked")
     partition.find_element(By.TAG_NAME, "button").click()
     assert "Operations 1,001 to 1,120 of 5,001" in one(browser, ".picture .tools output").text
+
+
+def texts(browser: webdriver.Chrome, selector: str) -> list[str]:
+    return [element.text for element in browser.find_elements(By.CSS_SELECTOR, selector) if element.is_displayed()]
+
+
+def report_file(folder: Path, text: str) -> Path:
+    history = parse(text)
+    item = ReportInput(path="history.txt", history=history, verdicts=[describe(assess(history).verdict)])
+    path = folder / "report.html"
+    path.write_bytes(report_on([item]))
+    return path
+
+
+def test_every_case_of_a_verification_opens_without_an_error(visit: Visit, cap: Path) -> None:
+    browser = visit(cap)
+    cases = browser.find_elements(By.CSS_SELECTOR, ".case")
+    assert len(cases) > 5
+    for case in cases:
+        name = case.get_attribute("id")
+        browser.execute_script("location.hash = arguments[0]", name)
+        WebDriverWait(browser, 30, 0.05).until(lambda _, case=case: case.find_elements(By.CSS_SELECTOR, ".sheet *"))
+        assert browser.get_log("browser") == [], name
+
+
+def test_a_counterexample_of_one_operation_is_drawn(visit: Visit, tmp_path: Path) -> None:
+    browser = visit(report_file(tmp_path, "0 invoke write 1\n0 fail write\n1 invoke read\n1 ok read 1"))
+    assert len(browser.find_elements(By.CSS_SELECTOR, ".sheet .order circle")) == 1
+    assert browser.get_log("browser") == []
+
+
+@pytest.mark.parametrize("width", [1280, 375])
+@pytest.mark.parametrize("reads", [100, 1000], ids=["whole", "with an overview"])
+def test_a_long_history_opens_at_its_wrong_result(visit: Visit, tmp_path: Path, reads: int, width: int) -> None:
+    lines = ["0 invoke write 1\n0 ok write\n0 invoke write 2\n0 ok write", *["1 invoke read\n1 ok read 2"] * reads]
+    lines += ["2 invoke read\n2 ok read 1", *["1 invoke read\n1 ok read 2"] * 30]
+    browser = visit(report_file(tmp_path, "\n".join(lines)), width=width)
+    assert "process 2: read() completes: 1" in one(browser, ".step").text
+    frame, bar = one(browser, ".scroller").rect, one(browser, ".operation.marked.now").rect
+    assert frame["x"] <= bar["x"] <= frame["x"] + frame["width"] - bar["width"]
+
+
+def test_a_key_far_from_the_anomaly_has_its_operations(visit: Visit, long: Path) -> None:
+    browser = visit(long)
+    key = one(browser, ".picture input[type=search]")
+    key.clear()
+    key.send_keys("k3")
+    assert one(browser, ".picture .tools output").text == "Operations 1 to 50 of 50"
+    key.send_keys("x")
+    assert one(browser, ".picture .tools output").text == "No operations on this key"
+    assert texts(browser, ".sheet .operation") == []
+
+
+@pytest.mark.parametrize("result", ["", "null", "{}"], ids=["nothing", "null", "its argument"])
+def test_a_write_has_one_result(visit: Visit, tmp_path: Path, result: str) -> None:
+    writes = [f"0 invoke write {value}\n0 ok write {result.format(value)}" for value in (1, 2)]
+    browser = visit(report_file(tmp_path, "\n".join([*writes, "1 invoke read\n1 ok read 1"])))
+    assert "An order that explains" in one(browser, ".story").text
+    assert set(re.findall(r"write\(\d\) (?:->|→) (\w+)", one(browser, ".case").text)) == {"ok"}
+
+
+def test_the_arrow_keys_step_after_a_click_on_a_cited_operation(visit: Visit, foreign: Path) -> None:
+    browser = visit(foreign)
+    one(browser, ".quoted button").click()
+    number = int(one(browser, ".step").text.split()[1])
+    webdriver.ActionChains(browser).send_keys(Keys.ARROW_RIGHT).perform()
+    assert one(browser, ".step").text.startswith(f"Step {number + 1} of")
+    assert "an operation of the anomaly" in one(browser, ".picture .legend").text
+
+
+def test_a_service_has_one_unit_of_time_one_name_for_a_client_and_no_raw_names(visit: Visit, service: Path) -> None:
+    browser = visit(service)
+    one(browser, ".steps summary").click()
+    WebDriverWait(browser, 5).until(lambda _: browser.find_elements(By.CSS_SELECTOR, ".steps tbody tr"))
+    row = browser.find_elements(By.CSS_SELECTOR, ".quoted button")[1]
+    row.click()
+    assert row.text.startswith("2. c1 ")
+    assert ', 4.000000s: c1: get("x")' in one(browser, ".step").text
+    text = browser.execute_script("return document.querySelector('.case').innerText")
+    assert "reads_find_a_value(run) →" in text
+    assert re.findall(r"\d ms\b|process \d|`|upheld\.\w+", text) == []
+
+
+def test_the_events_of_a_service_can_be_limited_to_one_node(visit: Visit, service: Path) -> None:
+    browser = visit(service)
+    one(browser, ".events summary").click()
+    everything = texts(browser, ".account td:nth-child(2)")
+    choice = Select(one(browser, ".events select"))
+    choice.select_by_visible_text("n2")
+    assert texts(browser, ".account td:nth-child(2)") == [each for each in everything if "n2" in each or not each]
+    assert "main events" in one(browser, ".events output").text
+    choice.select_by_visible_text("all")
+    assert texts(browser, ".account td:nth-child(2)") == everything
+    assert "a client" in one(browser, ".events .legend").text
+
+
+def test_each_node_of_a_service_has_its_command_and_output(visit: Visit, service: Path) -> None:
+    browser = visit(service)
+    for summary in browser.find_elements(By.CSS_SELECTOR, ".nodes summary"):
+        summary.click()
+    assert texts(browser, ".nodes div > code") == ["python forgetful.py {port}"] * 2
+    first, second = texts(browser, ".nodes pre")
+    assert re.fullmatch(r"0\.5\d+s \| stored x\n1\.000000s crash.*\n2\.000000s restarts", first)
+    assert re.fullmatch(r"3\.\d+s \| stored y", second)
+
+
+def test_the_events_of_a_service_fit_on_a_phone(visit: Visit, service: Path) -> None:
+    browser = visit(service, width=375)
+    one(browser, ".events summary").click()
+    for table in browser.find_elements(By.CSS_SELECTOR, ".account"):
+        assert table.get_property("scrollWidth") == table.get_property("clientWidth")
