@@ -31,3 +31,10 @@ def test_the_work_of_a_call_has_its_lines_outside_the_digest():
     [connect] = [site for site in read_sites(traced.evidence.trace) if site.kind == "connect"]
     assert "wait_for" in connect.lines[0].text
     assert (untraced.digest, read_sites(untraced.evidence.trace)) == (traced.digest, [])
+
+
+def test_reading_the_stacks_keeps_no_variable_alive():
+    pause = Fault(fault="pause", at_ns=SECOND, undo_after_ns=SECOND // 10, nodes=("n1",))
+    get = PlannedOperation(0, 5 * SECOND, "get")
+    traced = service_runs.run("implicit_close.py", get, nodes=2, faults=(pause,), until_s=6, trace="full")
+    assert service_runs.results(traced) == ["closed"]
