@@ -50,7 +50,8 @@ class SiteRecorder:
             if (key := (path, number, function)) not in self._indices:
                 self._indices[key] = len(self._indices)
                 linecache.checkcache(path)
-                text = linecache.getline(path, number).strip()[:TEXT_MAX]
+                text = linecache.getline(path, number).strip()
+                text = text[:TEXT_MAX] + "…" * (len(text) > TEXT_MAX)
                 file = "/".join(Path(path).parts[-2:]) if is_in_package else Path(path).name
                 kernel.transport(node, SOURCE, file, number, function, is_library, text)
             indices.append(self._indices[key])

@@ -35,7 +35,7 @@ class StartWatch:
         self._report()
 
     def add_line(self, node: str, line: str) -> None:
-        self._printed[node].append(line[:LINE_MAX])
+        self._printed[node].append(line[:LINE_MAX] + "…" * (len(line) > LINE_MAX))
         self._last_printer = node
         self._report()
 

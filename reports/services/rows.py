@@ -12,6 +12,7 @@ from typing import Final
 from ...harness.services.exchanges import postgres, sql
 from ...harness.services.exchanges.pairing import SQLITE
 from ...harness.services.source_lines import SourceLine
+from ...histories.masking import redact
 from ...histories.text import escape
 from ..text import truncate
 from .entry import Entry
@@ -39,7 +40,8 @@ def group_commands(account: Iterable[Entry]) -> dict[str, str]:
     nodes: dict[str, dict[str, None]] = defaultdict(dict)
     for entry in account:
         if entry.kind == "command":
-            nodes[" ".join(entry.text.split())][entry.machine] = None
+            command = redact(entry.text)  # once it is shortened, a password may not be recognized
+            nodes[" ".join(command.split())][entry.machine] = None
     return {" ".join(names): command for command, names in nodes.items()}
 
 
