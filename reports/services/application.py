@@ -20,10 +20,12 @@ from ...harness.services.exchanges.pairing import LATE_NS, SQLITE, Exchange, rea
 from ...harness.services.exchanges.transfers import Transfer
 from ...harness.services.sites import Site, read_sites
 from ...histories.trace import PROPERTY, Trace
+from ..text import truncate
 from .citations import cite_lines, mark_tracebacks
 from .entry import Entry
 from .repeats import VARIABLE
 
+TEXT_MAX: Final = 4_000
 STOPS: Final = {"crash": "ends here", "pause": "is paused here", "sigterm": "is here at SIGTERM"}
 ENDINGS: Final = {"given-up": "gave up", "reset": "connection lost"}
 
@@ -84,8 +86,8 @@ def _is_application(trace: Trace, transfers: Sequence[Transfer], exchanges: Sequ
 
 
 def _describe(exchange: Exchange, trace: Trace, numbering: dict[int, int]) -> Entry:
-    request = "; ".join(each.text for each in exchange.requests)
-    reply = "; ".join(each.text for each in exchange.replies if each.text != "QUEUED")
+    request = truncate("; ".join(each.text for each in exchange.requests), TEXT_MAX)
+    reply = truncate("; ".join(each.text for each in exchange.replies if each.text != "QUEUED"), TEXT_MAX)
     return Entry(
         time_ns=trace[exchange.sent].time,
         kind="exchange",

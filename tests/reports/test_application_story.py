@@ -93,6 +93,16 @@ def test_the_fate_of_a_reply(ending, fate):
     assert exchange.to_json()["lines"][0]["text"] == "code of 1"
 
 
+def test_a_reply_whose_end_comes_too_late_was_not_answered():
+    run = Run()
+    run.request("GET x")
+    run.send("n1", "data", b"$5\r\njob")
+    run.site("read")
+    run.send("n2", "rst")
+    run.send("n1", "data", b"-7\r\n", delay=900 * MS)
+    assert [(each.reply, each.fate) for each in run.exchanges()] == [("job-7", "given-up")]
+
+
 def test_a_late_request_and_a_refused_connection():
     run = Run()
     run.ask("GET x", "1", delay=900 * MS)

@@ -32,7 +32,7 @@ class Exchange:
         receiver, connection: "" and 0 for a statement of SQLite.
         protocol: The name of its decoder, or "" if it has none, in which case it has no texts either.
         sent, arrived: The positions in the trace at which the end of the request was sent, and arrived.
-        replied, received: Those at which the start of the reply was sent, and arrived.
+        replied, received: Those at which the reply was sent, and arrived: its first late or lost part, or else its start.
         ended: That at which its connection ended, if the reply was not read by then.
         transfers: The segments of both directions.
         site: Where a Python node sent it.
@@ -176,11 +176,17 @@ class _Connection:
             exchange = waiting.popleft()
             if not exchange.replies:
                 # A server may answer the start of a request, as PostgreSQL does when it prepares a statement.
-                first = next((each for each in transfers if each.sent > exchange.sent), transfers[-1])
-                exchange.replied, exchange.received = first.sent, first.arrived
+                parts = [each for each in transfers if each.sent > exchange.sent] or transfers[-1:]
+                deciding = next(filter(self._is_held_up, parts), parts[0])
+                exchange.replied, exchange.received = deciding.sent, deciding.arrived
             exchange.replies.append(message)
             exchange.transfers += transfers
         return exchanges
+
+    def _is_held_up(self, transfer: Transfer) -> bool:
+        if transfer.arrived is None:
+            return True
+        return self._trace[transfer.arrived].time - self._trace[transfer.sent].time > LATE_NS
 
     def _take_turns(self, requests: list[Transfer], replies: list[Transfer]) -> list[Exchange]:
         """Take each write of an unknown protocol as a request, and what follows it as its reply."""

@@ -104,3 +104,14 @@ def test_parameters_are_bound_outside_of_strings():
 def test_the_columns_of_an_orm_are_left_out():
     statement = 'SELECT "t"."id", "t"."name", "t"."total", "t"."owner" FROM "t" WHERE "t"."id" = 1'
     assert sql.abbreviate(statement) == "SELECT … FROM t WHERE id = 1"
+
+
+def test_an_array_that_resembles_a_published_message_is_a_reply():
+    assert [each.is_pushed for each in resp.read_replies(b"*2\r\n+message\r\n+hello\r\n")] == [False]
+
+
+def test_binary_parameters_are_read_by_their_types():
+    parse = packet(b"P", b"\0SELECT $1, $2\0" + struct.pack("!HII", 2, 21, 701))
+    bind = packet(b"B", b"\0\0\0\1\0\1" + values(struct.pack("!h", 20_000), struct.pack("!d", 1.5)) + b"\0\0")
+    *_, request = postgres.read_requests(LOGIN + parse + bind + packet(b"S"))
+    assert request.text == "SELECT 20000, 1.5"
