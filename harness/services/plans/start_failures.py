@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from errno import EACCES
 from textwrap import TextWrapper
 from typing import Any, Final, NamedTuple
 
@@ -153,6 +155,8 @@ def find_unready(evidence: Evidence) -> tuple[str, str]:
 
 def format_failure(sentences: Sequence[str], output: Sequence[str], advice: str) -> str:
     """Return an error for a narrow terminal. The lines of a node's output stay as they are."""
+    if any(os.strerror(EACCES) in line for line in (*sentences, *output)):
+        advice = f"A machine may change only the files in its own folders, so use relative paths. {advice}"
     wrapper = TextWrapper(MESSAGE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
     *lines, last = (wrapper.fill(escape(each)) for each in (*sentences, advice))
     return "\n".join([*lines, *map(escape, output), last])

@@ -22,7 +22,7 @@ SHORTAGES: Final = frozenset({EMFILE, ENFILE, ENOSPC, EDQUOT})
 
 def refuse_shortage(subject: str, code: int) -> NoReturn:
     LINK.before_wait.clear()  # they would meet it again
-    advice = "check `ulimit -a`, the free memory, and the space in /dev/shm or TMPDIR"
+    advice = "check --memory, `ulimit -a`, the free memory, and the space in /dev/shm or TMPDIR"
     LINK.end("refused", f"{subject} exceeded a limit of this computer ({strerror(code)}); {advice}")
 
 
