@@ -1,4 +1,4 @@
-"""Finds the secrets of this process: in its environment, its command line, and the commands that it starts."""
+"""Finds the secrets of this process: in its environment, its command line, and the commands and machines that it starts."""
 
 from __future__ import annotations
 
@@ -38,6 +38,7 @@ _SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
 """The values of an option such as ALLOW_EMPTY_PASSWORD."""
 
 _in_commands: Final[list[str]] = []
+_on_machines: Final[dict[tuple[str, str], str]] = {}
 
 
 def note_command(command: str | Sequence[object]) -> None:
@@ -46,10 +47,19 @@ def note_command(command: str | Sequence[object]) -> None:
     _in_commands.extend(each for each in found if each not in _in_commands)
 
 
+def note_variable(machine: str, name: str, value: str) -> None:
+    """Count a variable that a simulated machine has set like one of this process."""
+    _on_machines[machine, name] = value
+
+
 def find_secrets() -> dict[str, str]:
     """Return the secrets by name. That of a password inside a variable, such as a URL, is `VARIABLE.1`."""
     variables = sorted(each for each in os.environ.items() if each[0] != "PYTEST_CURRENT_TEST")  # it names a test
     secrets = {name: value for name, value in variables if value and _is_secret_name(name)}
+    for (machine, name), value in _on_machines.items():
+        variables.append((f"{name}.{machine}", value))
+        if value and _is_secret_name(name) and value not in secrets.values():
+            secrets[f"{name}.{machine}"] = value
     for name, value in variables:
         for number, password in enumerate(_find_passwords(value), 1):
             secrets[f"{name}.{number}"] = password

@@ -29,6 +29,7 @@ KEEPS_MORE = {COMMANDS[0]: ("-k", "--results", "results.jsonl", "--histories", "
 def secret(monkeypatch):
     monkeypatch.setenv("MADE_UP_TOKEN", SECRET)
     monkeypatch.setattr(secret_values, "_in_commands", [])
+    monkeypatch.setattr(secret_values, "_on_machines", {})
 
 
 def assert_nothing_leaked(folder, *results):

@@ -20,6 +20,7 @@ def no_secrets(monkeypatch):
     monkeypatch.setattr(os, "environ", {})
     monkeypatch.setattr(sys, "argv", ["upheld"])
     monkeypatch.setattr(secret_values, "_in_commands", [])
+    monkeypatch.setattr(secret_values, "_on_machines", {})
 
 
 @pytest.mark.parametrize(

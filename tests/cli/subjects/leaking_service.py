@@ -5,7 +5,8 @@ import socket
 import sys
 
 if __name__ == "__main__":
-    print("starting", sys.argv, os.environ["API_KEY"], flush=True)  # noqa: T201
+    os.environ["LOADED_TOKEN"] = f"made-here-{7730 + 1}"  # as from a .env file
+    print("starting", sys.argv, os.environ["API_KEY"], os.environ["LOADED_TOKEN"], flush=True)  # noqa: T201
     with socket.create_server(("", int(sys.argv[1]))) as listener:
         while True:
             with listener.accept()[0] as connection:
