@@ -83,7 +83,7 @@ def test_small_processes_count_too():
 @pytest.mark.parametrize("name", ["inline", pytest.param("local", marks=pytest.mark.slow)])
 def test_children_that_each_fit_exceed_the_limit_together(name):
     executor = create_executor(name, jobs=1, memory_max=250 * MB)
-    executor.submit(Job("forks", partial(works.forks, 4, 70 * MB), range(2)))
+    executor.submit(Job("forks", partial(works.forks, 4, 100 * MB), range(2)))
     try:
         first, second = executor.completed()
     finally:

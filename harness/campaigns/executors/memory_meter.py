@@ -42,7 +42,8 @@ class MemoryMeter:
     def __init__(self, pid: int, memory_max: int, *, is_relative: bool = False) -> None:
         self._pid = pid
         self._memory_max = memory_max
-        self._base_bytes = _sum_memory([pid, *list_descendants(pid)]) if is_relative else 0
+        # The divided sum is the lower one, so the plain sum of a sample stays an upper bound.
+        self._base_bytes = _sum_memory([pid, *list_descendants(pid)], divides_shared=True) if is_relative else 0
         self._process_count = self._file_bytes = self.used_bytes = 0
         self.is_exceeded = False
         self._schedule(cost_s=0)
