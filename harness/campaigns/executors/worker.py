@@ -228,6 +228,8 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
     with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
         runner = SeedRunner(partial(_load, connection))
         try:
+            if watchdog and peak_memory() > memory_max:  # no seed could run, so none is to blame
+                os._exit(OUT_OF_MEMORY)
             with limiting_memory(memory_max):  # It ends before a `MemoryError` is reported, which needs memory.
                 connection.send(None)
                 connection.recv()()  # the setup
