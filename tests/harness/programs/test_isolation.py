@@ -52,7 +52,7 @@ def test_plan_without_settings_is_checked_for_strict_serializability(maelstrom, 
     plan = json.loads(path.read_text())
     assert plan.pop("settings")["consistency"] == "isolation.serializable.strict"
     path.write_text(json.dumps(plan))
-    again = json.loads(upheld("replay", path, "--json").out)
+    again = json.loads(upheld("replay", path, "--json", "--trust").out)
     assert (again["verdict"], again["checker"]) == ("refuted", "isolation")
 
 

@@ -66,7 +66,7 @@ def test_show_lists_the_account_in_order(upheld, saved):
         "connect to port 8000",
         "connection opened",
         "PUT /x",
-        r"| stored <b>[red]\x1b[2J",
+        r"| stored <b>[red]\x1bc",
         "200 OK",
         "crash: the machine is dead",
         "restarts",
@@ -104,7 +104,7 @@ def test_json_and_the_page_have_the_account(upheld, saved):
     account = json.loads(upheld("show", saved, "--json").out)["account"]
     assert [each["text"] for each in account if each["is_marked"]][-1] == 'get("x") -> null'
     upheld("report", saved, "-o", "page.html")
-    assert r"<td>stored &lt;b&gt;[red]\x1b[2J</td>" in Path("page.html").read_text(encoding="utf-8")
+    assert r"<td>stored &lt;b&gt;[red]\x1bc</td>" in Path("page.html").read_text(encoding="utf-8")
 
 
 @pytest.mark.slow

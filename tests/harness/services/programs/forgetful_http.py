@@ -17,7 +17,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_PUT(self):
         DATA[self.path] = self.rfile.read(int(self.headers["Content-Length"]))
-        print("stored <b>[red]\x1b[2J")
+        print("stored <b>[red]\x1bc")
         self.answer(b"null")
 
     def answer(self, body):
