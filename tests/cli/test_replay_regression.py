@@ -465,9 +465,9 @@ def test_a_shrunk_maelstrom_failure_survives_a_delay(upheld: Upheld, monkeypatch
     assert "did not occur" not in slower.out
     older = path.with_name("older.json")
     older.write_bytes(write_plan(replace(plan, expect=replace(plan.expect, setup={}))))
-    assert upheld("replay", older).status == 1
+    assert upheld("replay", older, "--trust").status == 1
     older.write_bytes(write_plan(replace(plan, expect=replace(plan.expect, setup={"nodes": 0}))))
-    assert upheld("replay", older).status == 2
+    assert upheld("replay", older, "--trust").status == 2
 
     store = 'with open("log", "a") as log: print(body["message"], file=log)'
     edit("        seen.append", f"        {store}\n        seen.append", "node.py")
