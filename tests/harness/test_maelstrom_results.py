@@ -78,11 +78,11 @@ def flood(tmp_path):
 @pytest.mark.slow
 def test_the_printed_figures_equal_those_worked_out_by_hand(upheld, flood, tmp_path):
     (tmp_path / "plan.json").write_bytes(write_plan(flood))
-    out = upheld("replay", str(tmp_path / "plan.json")).out
+    out = upheld("replay", str(tmp_path / "plan.json"), "--trust").out
     assert "messages between nodes per operation: 0.67 (6 in all)" in out
     assert "stable latencies: min 0 ms, median 40 ms, p95 90 ms, p99 90 ms, max 90 ms" in out
     assert "faults not tried: partition, kill, pause, wipe\n" in out
-    fields = json.loads(upheld("replay", str(tmp_path / "plan.json"), "--json").out)
+    fields = json.loads(upheld("replay", str(tmp_path / "plan.json"), "--trust", "--json").out)
     assert (fields["messages"], fields["server_messages"], fields["server_messages_per_operation"]) == (24, 6, 6 / 9)
     assert fields["stable_latencies_ms"] == {"0": 0, "0.5": 40, "0.95": 90, "0.99": 90, "1": 90}
 
