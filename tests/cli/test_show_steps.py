@@ -249,7 +249,9 @@ def test_invalid_requests_and_a_run_without_steps(upheld, copy_step) -> None:
     )
     assert "saved without its steps" in upheld("show", "latest", "--step", "1").err
     upheld("report", "latest", "-o", "report.html")
-    assert re.search("without its steps; to record them, run `upheld replay ", Path("report.html").read_text("utf-8"))
+    assert re.search(
+        "without its steps; to record them, run <code>upheld replay ", Path("report.html").read_text("utf-8")
+    )
     assert "upheld show latest" in upheld("replay", "latest").out
     assert f"{copy_step}  " in upheld("show", "latest", "--step", str(copy_step)).out
 
