@@ -21,7 +21,7 @@ from ..histories.text import escape
 from ..usercode.ownership import display_path
 
 CLUSTER_FILE: Final = "live.json"
-"""The file beside the plan with the configuration of real servers and, as `here`, the relative working directory."""
+"""The file beside a plan with the configuration of real servers and, as `here`, the relative working directory."""
 
 
 class ConsentError(UsageError):
@@ -43,7 +43,8 @@ def record_as_own(plan: Path) -> None:
 def require_own_code(plan: Path, origins: Iterable[str], command: str) -> None:
     """Raise `ConsentError` for the command of a plan that this user did not save, or for code in the plan's folder.
 
-    The path of the plan is absolute, since a world may change the directory. `origins` are the files, modules and folders that the replay imports.
+    The path of the plan is absolute, since a world may change the directory. `origins` are the files, modules and
+    folders that the replay imports.
     """
     if command and not _is_own(plan):
         raise ConsentError(escape(f"{display_path(plan)} is not a run that you saved, and runs {command}"))

@@ -1,4 +1,4 @@
-"""Finds the secrets of this process: in its environment, its command line, and the commands and machines that it starts."""
+"""Finds the secrets in the environment and command line of this process, and in the commands and machines it starts."""
 
 from __future__ import annotations
 
