@@ -128,6 +128,11 @@ def test_a_lack_of_descriptors_gives_no_verdict(how):
         perform("use_descriptors", how)
 
 
+def test_a_lack_of_memory_gives_no_verdict():
+    with pytest.raises(UsageError, match=r"outside_files.py:\d+ exceeded a limit of this computer \(Cannot allocate"):
+        perform("exhaust_memory")
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("how", ["write", "allocate", "c", "sqlite", "map"])
 def test_a_full_disk_gives_no_verdict_even_if_the_space_is_freed(how, tmp_path):

@@ -101,6 +101,10 @@ def use_descriptors(how):
         time.sleep(1)
 
 
+def exhaust_memory():
+    return len(bytearray(1 << 60))
+
+
 def fill_disk(how):
     """Try to store 4 MiB, and free the space again."""
     size = 4 << 20
