@@ -103,12 +103,16 @@ class Masker:
                 content = re.sub(after_cut, partial(hide_end, spelling.endswith), content)
         return _ANY_URL_PASSWORD.sub(lambda match: match[1] + fit(b"***", len(match[0]) - len(match[1])), content)
 
+    def redact_payload(self, payload: bytes) -> bytes:
+        """Redact the bytes of a message. They keep their length, on which a protocol's framing depends."""
+        return self.redact(payload, lambda mask, length: mask[:length].ljust(length, b"*"))
+
     def redact_payloads(self, content: bytes) -> bytes:
-        """Redact the bytes that JSON holds in Base64. They keep their length, on which a protocol's framing depends."""
+        """Redact the messages that JSON holds in Base64."""
 
         def redact_string(match: re.Match[bytes]) -> bytes:
             payload = binascii.a2b_base64(match[0])
-            redacted = self.redact(payload, lambda mask, length: mask[:length].ljust(length, b"*"))
+            redacted = self.redact_payload(payload)
             return match[0] if redacted == payload else binascii.b2a_base64(redacted, newline=False)
 
         return _BASE64_STRING.sub(redact_string, content) if self.values else content
@@ -194,5 +198,5 @@ def _labeled_patterns(name: str, spelling: bytes) -> Iterator[tuple[bytes, re.Pa
     """Yield each label after which an ordinary value is a secret, and a pattern with a group for both."""
     value = re.escape(spelling)
     yield b"://", re.compile(b"(%b)(%b)(?=@)" % (_URL_USER, value))
-    for label in map(str.encode, (name, *_PASSWORD_LABELS)):
+    for label in map(str.encode, (name.partition(".")[0], *_PASSWORD_LABELS)):
         yield label, re.compile(rb"(%b%b)(%b)(?![\w-])" % (re.escape(label), _AFTER_LABEL, value))

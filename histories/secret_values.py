@@ -26,7 +26,7 @@ _ORDINARY: Final = re.compile(r"[A-Z]?[a-z]{,12}|[\d.]{,20}")
 _URL_PASSWORD: Final = re.compile(r'://[^/:@\s]*:([^/?#\s",]+)@')
 _OPTION: Final = re.compile(
     r"""(?ix)
-    (?: (?<![\w-])(?!--no-)--?[\w-]*?(?P<option>passw(?:or)?d|(?<=-)pass|requirepass|masterauth|secret|token|api-?key)[ =]
+    (?: (?<![\w-])(?!--no-)--?[\w-]*?(?P<option>passw(?:or)?d|(?:(?<=--)|(?<=db-)|(?<=auth-))pass|requirepass|masterauth|secret|token|api-?key)[ =]
         | (?P<variable>passw(?:or)?d|_pwd|secret|token|api_?key)= )
     (?: '(?P<single>[^']+)' | "(?P<double>[^"]+)" | (?P<bare>(?:[^\s'"&]|&(?!\w+=))+) )
     """
@@ -38,7 +38,7 @@ _SWITCH_VALUES: Final = frozenset({"0", "1", "no", "yes", "false", "true"})
 """The values of an option such as ALLOW_EMPTY_PASSWORD."""
 
 _in_commands: Final[list[str]] = []
-_on_machines: Final[dict[tuple[str, str], str]] = {}
+_on_machines: Final[dict[tuple[str, str], None]] = {}
 
 
 def note_command(command: str | Sequence[object]) -> None:
@@ -47,20 +47,31 @@ def note_command(command: str | Sequence[object]) -> None:
     _in_commands.extend(each for each in found if each not in _in_commands)
 
 
-def note_variable(machine: str, name: str, value: str) -> None:
-    """Count a variable that a simulated machine has set like one of this process."""
-    _on_machines[machine, name] = value
+def note_variable(name: str, value: str) -> None:
+    """Count a variable that a simulated machine has set like one of this process, also after it is set again."""
+    if _is_secret_name(name) or any(_find_passwords(value)):
+        _on_machines[name, value] = None
+
+
+def list_noted_variables() -> tuple[tuple[str, str], ...]:
+    """Return the variables of machines that hold a secret, for another process to note."""
+    return tuple(_on_machines)
 
 
 def find_secrets() -> dict[str, str]:
     """Return the secrets by name. That of a password inside a variable, such as a URL, is `VARIABLE.1`."""
-    variables = sorted(each for each in os.environ.items() if each[0] != "PYTEST_CURRENT_TEST")  # it names a test
-    secrets = {name: value for name, value in variables if value and _is_secret_name(name)}
-    for (machine, name), value in _on_machines.items():
-        variables.append((f"{name}.{machine}", value))
-        if value and _is_secret_name(name) and value not in secrets.values():
-            secrets[f"{name}.{machine}"] = value
-    for name, value in variables:
+    variables = dict(sorted(os.environ.items()))
+    variables.pop("PYTEST_CURRENT_TEST", None)  # it names a test
+    secrets = {name: value for name, value in variables.items() if value and _is_secret_name(name)}
+    for number, (name, value) in enumerate(_on_machines, 1):
+        if variables.get(name) == value:
+            continue
+        # The plain name is preferred, because the user can set it for a replay.
+        unique = f"{name}.value{number}" if name in variables else name
+        variables[unique] = value
+        if value and _is_secret_name(name):
+            secrets[unique] = value
+    for name, value in variables.items():
         for number, password in enumerate(_find_passwords(value), 1):
             secrets[f"{name}.{number}"] = password
     names = (PASSWORD_VARIABLE if number == 1 else f"{PASSWORD_VARIABLE}_{number}" for number in count(1))

@@ -20,7 +20,6 @@ from ...histories.event import MISSING, Missing
 from ...histories.files import read_history
 from ...histories.header import REQUIRED_CONSISTENCY
 from ...histories.history import Header
-from ...histories.io.sinks import write_atomically
 from ...histories.values import Map, Value, freeze
 from ...impl.node import SECOND
 from ...specs.model import Call, Model, model_name
@@ -28,7 +27,7 @@ from ...specs.objects import MODELS
 from ...specs.workloads import Workload, workload_for
 from ...specs.workloads.locks import set_long_holds
 from ...usercode.stopping import RunControl
-from ..campaigns.store import write_verdicts
+from ..campaigns.store import write_plan_file, write_verdicts
 from ..clients.client import first_read_entry, read_initial, with_initial_value
 from ..commands.server import Answer, takes_server
 from ..consent import record_as_own
@@ -99,7 +98,7 @@ class ServerRunner(PlanRunner[ServerPlan, Verdict]):
         question = Question(model=model, consistency=settings.consistency, accept=settings.accept)
         reasons = {requested_name(fault): self.targets.why_unsupported(fault) for fault in plan.faults}
         left_out = settings.left_out | {name: reason for name, reason in reasons.items() if reason}
-        write_atomically(self.folder / "plan.json", write_plan(plan))
+        write_plan_file(self.folder / "plan.json", write_plan(plan))
         record_as_own(self.folder / "plan.json")  # now, because the run may be killed
         self.has_finding = True
         required = Map({REQUIRED_CONSISTENCY: settings.consistency, "causal_revision": 1})

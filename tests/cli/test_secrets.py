@@ -39,7 +39,7 @@ def assert_nothing_leaked(folder, *results):
         payloads = [base64.b64decode(each) for each in re.findall(rb"(?:[A-Za-z0-9+/]{4}){3,}", content)]
         for text in (content, *payloads):
             # Digests and times may have the same digits, but not after the beginning of the secret.
-            assert not re.search(rb"made.{,40}7731|7731.{,16}value|hunter2", text), name
+            assert not re.search(rb"made.{,40}7731|7731.{,16}value|hunter2|2retnuh", text), name
 
 
 @pytest.mark.parametrize("command", WORLDS)

@@ -54,7 +54,7 @@ def test_what_is_redacted(variable, text, expected):
         ("redis-server --requirepass 'a b' --port 1", ["a b"]),
         (["server", "--db-password", "a b"], ["a b"]),
         ("PGPASSWORD=x psql postgres://h/d?password=y&z=1", ["x", "y"]),
-        ("server --pass x --bypass y", ["x"]),
+        ("server --pass x --bypass y --proxy-pass z", ["x"]),
         ("server --token abc-12345", ["abc-12345"]),
         ("ring --token 3 --password-file x --no-password db --password $X", []),
         ("ALLOW_EMPTY_PASSWORD=yes server --password {port}", []),
@@ -78,6 +78,13 @@ def test_masked_values_stay_different_and_are_restored():
     masked = current_masker().mask(json.dumps(values).encode())
     assert len({each for each in json.loads(masked) if "***$" in each}) == len(values)
     assert json.loads(restore(masked)) == values
+
+
+def test_each_value_that_a_machine_gave_to_a_variable_is_masked(monkeypatch):
+    monkeypatch.setattr(secret_values, "_on_machines", {})
+    secret_values.note_variable("API_TOKEN", "first-7731")
+    secret_values.note_variable("API_TOKEN", "second-7731")
+    assert redact("first-7731 second-7731") == "***$API_TOKEN*** ***$API_TOKEN.value2***"
 
 
 def test_a_payload_keeps_its_length():

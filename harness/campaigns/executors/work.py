@@ -8,11 +8,12 @@ import time
 import traceback
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Final
 
 from ....histories.errors import UpheldError, UsageError
+from ....histories.secret_values import list_noted_variables, note_variable
 from ....usercode.blame import RunKilled, as_usage_error, format_exception, locate, message_of
 from ...programs.child import ProgramKilled
 from .backlog import Backlog
@@ -39,6 +40,7 @@ class WorkerReply:
         traceback: The formatted traceback of `error`.
         lost: The reason, if the function raised `RunKilled`.
         plan: The JSON of the last plan that it ran before that, or empty.
+        variables: The secrets that the worker's machines have set, which the parent must mask too.
     """
 
     result: Any = None
@@ -47,6 +49,7 @@ class WorkerReply:
     traceback: str = ""
     lost: str = ""
     plan: bytes = b""
+    variables: tuple[tuple[str, str], ...] = field(default_factory=list_noted_variables, repr=False)
 
     def to_result(self, key: str, seed: int, backlog: Backlog) -> SeedResult:
         """Convert the reply to a result, and record its duration in the backlog.
@@ -54,6 +57,8 @@ class WorkerReply:
         Raises:
             Exception: The exception from the job's function, with the worker's traceback as a note.
         """
+        for name, value in self.variables:
+            note_variable(name, value)
         if self.error is not None:
             self.error.add_note(f"while working on seed {seed} of {key}\n{self.traceback}")
             raise self.error

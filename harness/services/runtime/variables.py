@@ -1,4 +1,4 @@
-"""Reports the variables that a program sets, as from a `.env` file, so that its secrets are masked in the trace."""
+"""Reports the variables that a program sets, as from a `.env` file, so that its secrets are masked."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .link import LINK
 
 
 def _report(name: bytes, value: bytes) -> None:
-    if LINK.is_traced:
+    if LINK.name:
         LINK.emit("variable", os.fsdecode(name), os.fsdecode(value))
 
 

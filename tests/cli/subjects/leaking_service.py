@@ -6,11 +6,13 @@ import sys
 
 if __name__ == "__main__":
     os.environ["LOADED_TOKEN"] = f"made-here-{7730 + 1}"  # as from a .env file
+    os.environ["SHORT_TOKEN"] = "hunter2"[::-1]
+    print("SHORT_TOKEN=" + os.environ["SHORT_TOKEN"])  # noqa: T201
     print("starting", sys.argv, os.environ["API_KEY"], os.environ["LOADED_TOKEN"], flush=True)  # noqa: T201
     with socket.create_server(("", int(sys.argv[1]))) as listener:
         while True:
             with listener.accept()[0] as connection:
-                connection.sendall(b"key: " + os.environ["API_KEY"].encode())
+                connection.sendall(f"{os.environ['LOADED_TOKEN']} {os.environ['API_KEY']}".encode())
 
 from upheld import Service
 
