@@ -35,7 +35,7 @@ def _find_stacks() -> Iterator[tuple[str, list[tuple[FrameType, int]]]]:
     del top, stack
     for each in gc.get_objects():
         if issubclass(type(each), asyncio.Task):
-            yield each.get_name(), list(_awaiting_frames(each.get_coro()))[::-1]
+            yield sites.name_task(each), list(_awaiting_frames(each.get_coro()))[::-1]
 
 
 def _list_waiting_lines() -> list[str]:

@@ -30,6 +30,8 @@ def test_the_work_of_a_call_has_its_lines_outside_the_digest():
     ]
     [connect] = [site for site in read_sites(traced.evidence.trace) if site.kind == "connect"]
     assert "wait_for" in connect.lines[0].text
+    commit = next(site for site in read_sites(traced.evidence.trace) if site.text == "COMMIT")
+    assert commit.strand != connect.strand  # although their tasks have one name
     assert (untraced.digest, read_sites(untraced.evidence.trace)) == (traced.digest, [])
 
 

@@ -27,9 +27,10 @@ async def start(machine):
 
     async def handle(reader, writer):
         order = (await reader.readuntil(b"\r\n\r\n")).split()[1][1:].decode()
+        asyncio.current_task().set_name("work")
         with database:
             database.execute("INSERT INTO orders VALUES (?)", [order])
-        tasks.append(asyncio.create_task(tell_warehouse()))
+        tasks.append(asyncio.create_task(tell_warehouse(), name="work"))
         writer.write(b"HTTP/1.0 200 OK\r\n\r\n")
         writer.close()
 
