@@ -3,11 +3,14 @@
 import os
 import socket
 import sys
+from pathlib import Path
 
 if __name__ == "__main__":
-    os.environ["LOADED_TOKEN"] = f"made-here-{7730 + 1}"  # as from a .env file
+    os.environ["LOADED_TOKEN"] = f"made-here-{7730 + 1}"
     os.environ["SHORT_TOKEN"] = "hunter2"[::-1]
     print("SHORT_TOKEN=" + os.environ["SHORT_TOKEN"])  # noqa: T201
+    Path(".env").write_text(f"# settings\nexport READ_TOKEN='made-there-{7730 + 1}' # a comment\n")
+    print(Path(".env").read_text())  # noqa: T201
     print("starting", sys.argv, os.environ["API_KEY"], os.environ["LOADED_TOKEN"], flush=True)  # noqa: T201
     with socket.create_server(("", int(sys.argv[1]))) as listener:
         while True:

@@ -1,6 +1,7 @@
 """A machine changes no file outside its folders, and the state of the real computer decides no verdict."""
 
 import ctypes
+import errno
 import os
 import shutil
 import sqlite3
@@ -126,6 +127,14 @@ def test_the_umask_and_the_postgresql_variables_of_the_shell_do_not_arrive(monke
 def test_a_lack_of_descriptors_gives_no_verdict(how):
     with pytest.raises(UsageError, match=r"exceeded a limit of this computer \(Too many open files"):
         perform("use_descriptors", how)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("code", "cause"), [(errno.EMFILE, "exceeded a limit"), (errno.EACCES, "was denied access")])
+def test_an_error_of_the_computer_in_c_gives_no_verdict_but_an_injected_one_does(code, cause):
+    assert [each.outcome.value for each in run("inject_error", code).evidence.history.operations] == ["info"]
+    with pytest.raises(UsageError, match=cause):
+        perform("fail_in_c", code)
 
 
 def test_a_lack_of_memory_gives_no_verdict():

@@ -101,6 +101,15 @@ def use_descriptors(how):
         time.sleep(1)
 
 
+def fail_in_c(code):
+    """Raise an error as a C library does, with only the text of the error number."""
+    ctypes.pythonapi.PyErr_SetString(ctypes.py_object(RuntimeError), f"IO error: {os.strerror(code)}".encode())
+
+
+def inject_error(code):
+    raise OSError(code, os.strerror(code))
+
+
 def exhaust_memory():
     return len(bytearray(1 << 60))
 
