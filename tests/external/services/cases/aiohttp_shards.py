@@ -40,4 +40,5 @@ async def perform(session, call):
         return await response.json()
 
 
-SERVICE = Service(start, perform, connect=connect, model="kv", nodes=3)
+FAULTS = "partition,crash,pause,delay,loss,reset"  # no power loss, since the files are not synced
+SERVICE = Service(start, perform, connect=connect, model="kv", nodes=3, faults=FAULTS)

@@ -28,4 +28,5 @@ async def perform(client, call):
     return (await client.request(call.action, url, json=call.argument)).raise_for_status().json()
 
 
-SERVICE = Service(start, perform, connect=lambda _: httpx.AsyncClient(), model="kv", nodes=2)
+FAULTS = "partition,crash,pause,delay,loss,reset"  # no power loss, since the files are not synced
+SERVICE = Service(start, perform, connect=lambda _: httpx.AsyncClient(), model="kv", nodes=2, faults=FAULTS)
