@@ -20,8 +20,8 @@ class Site(NamedTuple):
 
     Attributes:
         kind: `connect`, `handshake`, `write` or `read` on a connection that the node opened, and `respond` on one that
-            it accepted; a `statement` for SQLite, and its `result` or `error`; or the `crash`, `pause` or `sigterm`
-            that found it.
+            it accepted; a `statement` for SQLite, its `result` or `error`, and the first `rows` that were fetched; or
+            the `crash`, `pause` or `sigterm` that found it.
         strand: The thread or task. Its name is unique in the run.
         served: The accepted connection that it last read, or that its creator had, or 0.
         text: The statement or its result, or "".

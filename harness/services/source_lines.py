@@ -52,5 +52,8 @@ def trim_stack(stack: Iterable[SourceLine]) -> list[SourceLine]:
     lines = list(stack)
     lines = [each for each in lines if not each.is_client_library] or lines
     users = [each for each in lines if not each.is_library]
-    called = lines[: lines.index(users[0])] if users else lines
-    return called[:LIBRARY_LINES_MAX] + users[:USER_LINES_MAX]
+    if not users:
+        return lines[:LIBRARY_LINES_MAX]
+    called = lines[: lines.index(users[0])]
+    del called[LIBRARY_LINES_MAX - 1 : -1]  # the function that the user called says most about the library's intent
+    return called + users[:USER_LINES_MAX]

@@ -7,6 +7,8 @@ import pytest
 from rich.console import Console, Group
 
 from upheld import History, Plan
+from upheld.harness.services.exchanges.pairing import read_exchanges
+from upheld.harness.services.exchanges.transfers import find_transfers
 from upheld.histories.trace import COMMAND, OUTPUT, PROPERTY, RESET, SITE, SOURCE, Note, Trace
 from upheld.histories.values import Map
 from upheld.reports.services.account import build_account
@@ -156,3 +158,14 @@ def test_an_exception_gets_room_unless_a_start_came_before_the_database():
     assert "app.py:8  ZeroDivisionError: in consume" in text
     assert "migrate" not in text
     assert len(text.splitlines()) <= 36
+
+
+def test_a_close_that_overtakes_the_reply_does_not_lose_it():
+    run = Run()
+    run.request("GET x")
+    run.send("n1", "data", b"+1\r\n")
+    late = run.notes.pop()
+    run.send("n1", "fin")
+    run.note(late.node, late.kind, *late.facts)
+    trace = Trace([note for note in run.notes if note.kind != SITE], nodes=("n1", "n2"))
+    assert [each.fate for each in read_exchanges(trace, find_transfers(trace), [])] == ["answered"]

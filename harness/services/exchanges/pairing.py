@@ -92,6 +92,7 @@ def read_exchanges(trace: Trace, transfers: Iterable[Transfer], sites: Sequence[
 
 def _read_statements(sites: Iterable[Site]) -> Iterator[Exchange]:
     running: dict[str, Exchange] = {}
+    finished: dict[str, Exchange] = {}
     for site in sites:
         if site.kind == "statement":
             request = Message(0, site.text, is_read=sql.is_read(site.text))
@@ -101,6 +102,9 @@ def _read_statements(sites: Iterable[Site]) -> Iterator[Exchange]:
             exchange.replies.append(Message(0, site.text, is_error=site.kind == "error"))
             exchange.arrived, exchange.replied, exchange.received = exchange.sent, site.position, site.position
             exchange.fate = "answered"
+            finished[site.strand] = exchange
+        elif site.kind == "rows" and (exchange := finished.pop(site.strand, None)):
+            exchange.replies = [Message(0, site.text)]
 
 
 def _locate_messages(messages: Iterable[Message], stream: list[Transfer]) -> Iterator[tuple[Message, list[Transfer]]]:
@@ -131,10 +135,17 @@ class _Connection:
             if each.segment.kind not in {"fin", "rst"}:
                 continue
             if each.sender != opening.sender and each.arrived is not None:
-                ends.append((each.arrived, "reset"))
+                if (arrived := self._find_arrival_in_order(each)) is not None:
+                    ends.append((arrived, "reset"))
             elif each.sender == opening.sender and trace[each.sent].time not in break_times:
                 ends.append((each.sent, "given-up"))
         self._end = min(ends, default=None)
+
+    def _find_arrival_in_order(self, end: Transfer) -> int | None:
+        """Return when the peer's close takes effect, if ever. It may overtake data, but then waits for that."""
+        earlier = [each for each in self._received if each.segment.kind == "data" and end.segment.kind == "fin"]
+        arrivals = [each.arrived for each in (*earlier, end)]
+        return None if None in arrivals else max(filter(None, arrivals))
 
     def read(self) -> list[Exchange]:
         requests = [each for each in self._sent if each.segment.kind == "data"]
@@ -227,4 +238,4 @@ class _Connection:
         """Return whether data that arrived at a position was read. Without sites, assume so if it came in time."""
         if self._writes:
             return received < self._last_read
-        return self._end is None or received < self._end[0]
+        return self._end is None or received <= self._end[0]

@@ -23,6 +23,10 @@ def test_the_work_of_a_call_has_its_lines_outside_the_digest():
     traced, untraced = run("full"), run("notes")
     account = build_account(traced.plan, traced.evidence.history, traced.evidence.trace, ())
     assert [(each.text, each.lines[0].text) for each in account if each.caller == "c0"] == [
+        (
+            "SELECT count(*), 'x' FROM orders -> (0, 'x')",
+            """database.execute("SELECT count(*), 'x' FROM orders").fetchone()""",
+        ),
         ("INSERT INTO orders VALUES ('7') -> 1 changed", 'database.execute("INSERT INTO orders VALUES (?)", [order])'),
         ("COMMIT -> ok", "with database:"),
         ("SHIP -> OK", r'writer.write(b"*1\r\n$4\r\nSHIP\r\n")'),

@@ -28,6 +28,7 @@ async def start(machine):
     async def handle(reader, writer):
         order = (await reader.readuntil(b"\r\n\r\n")).split()[1][1:].decode()
         asyncio.current_task().set_name("work")
+        database.execute("SELECT count(*), 'x' FROM orders").fetchone()
         with database:
             database.execute("INSERT INTO orders VALUES (?)", [order])
         tasks.append(asyncio.create_task(tell_warehouse(), name="work"))
