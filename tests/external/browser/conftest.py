@@ -64,6 +64,8 @@ def visit(chromium: webdriver.Chrome) -> Iterator[Callable[..., webdriver.Chrome
         chromium.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [scheme]})
         chromium.get("about:blank")  # so that an address with another anchor is a new visit, too
         chromium.get(path.as_uri() + anchor)
+        # The pictures are drawn again once their size is known, which replaces their elements.
+        chromium.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
         return chromium
 
     yield go
