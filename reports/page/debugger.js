@@ -218,7 +218,7 @@ class Debugger extends Picture {
     const { number, text, reasons } = step;
     const isViolation = number === this.record.violation;
     const attributes = { type: "button", "aria-current": step === this.current && "step", "data-key": `row ${number}`, onclick: () => this.jump(number) };
-    const labels = [...reasons.map((reason) => html("small", {}, reason)), ...(isViolation ? [html("small", { class: "violation" }, "violation")] : [])];
+    const labels = [...reasons.map((reason) => html("small", {}, ...withCode(reason))), ...(isViolation ? [html("small", { class: "violation" }, "violation")] : [])];
     if (number === this.record.suspect?.step) labels.push(html("small", { class: "suspicion" }, this.record.suspect.label));
     return html("li", { class: this.matters(step) ? "matters" : step.isCall ? null : "world" },
       html("button", attributes, html("b", {}, `${number}`), html("span", {}, text, ...labels)));

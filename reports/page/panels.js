@@ -41,8 +41,8 @@ function stepPanel(view, step) {
   ];
   return [
     html("h3", {}, `${step.number}. ${step.text}`),
-    ...(step.number === record.suspect?.step ? [html("p", { class: "suspicion" }, record.suspect.text)]
-      : step.reasons.map((reason) => html("p", { class: "reason" }, `This call ${reason}.`))),
+    ...(step.number === record.suspect?.step ? [html("p", { class: "suspicion" }, ...withCode(record.suspect.text))]
+      : step.reasons.map((reason) => html("p", { class: "reason" }, ...withCode(`This call ${reason}.`)))),
     ...(step.number === record.violation ? [html("p", { class: "violation" }, "The counterexample ends here.")] : []),
     ...(input.length ? titled("Input", html("p", {}, ...input)) : []),
     ...(step.kind === "start" ? [...effectList, ...changeList] : [...changeList, ...effectList]), // a start sets every field

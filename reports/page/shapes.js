@@ -23,6 +23,11 @@ function html(name, attributes = {}, ...children) {
   return element;
 }
 
+// The parts of a sentence, with the names in backticks as code.
+function withCode(text) {
+  return text.split(/`(\w+)`/).map((part, at) => (at % 2 ? html("code", {}, part) : part));
+}
+
 // An operation as a bar. An indeterminate one is open on the right.
 function barOf(item, label, left, right, y) {
   const isOpen = item.end < 0 || item.outcome === "info";
