@@ -58,7 +58,7 @@ def read_program(command: CommandLine) -> PythonProgram:
     match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
         case ["-m", module, *arguments]:
             return PythonProgram(module, arguments, is_module=True)
-        case [script, *arguments] if script.endswith(".py"):
+        case [script, *arguments] if script.endswith(".py") or script.startswith("/"):
             return PythonProgram(script, arguments, is_module=False)
     raise UsageError(
         f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py` and `python -m MODULE`; "

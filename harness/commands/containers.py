@@ -1,0 +1,89 @@
+"""What a compose project says of its services, as data that can travel to other processes. No container runs."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from typing import Literal
+
+import msgspec
+
+
+class Mount(msgspec.Struct, frozen=True):
+    """A file or folder at the absolute path `target` of an image.
+
+    `source` is the real path of a part of the project, which nodes only read. It is "" for a volume, which starts
+    empty and belongs to one node.
+    """
+
+    target: str
+    source: str = ""
+
+
+class HealthCheck(msgspec.Struct, frozen=True):
+    """How to ask a node whether it is ready. `path` is that of an HTTP request."""
+
+    protocol: Literal["http", "postgres", "redis"]
+    port: int
+    path: str = ""
+
+
+class Container(msgspec.Struct, frozen=True, kw_only=True):
+    """One service of a project.
+
+    Attributes:
+        words: The local program and its arguments, which have the image's paths and may have placeholders.
+        environment: Its variables, likewise.
+        shown: Its command or image, as the user wrote it.
+        workdir: The image's working folder, or "" if it has none.
+        mounts: What the Dockerfile copies, then the volumes. A later one covers an earlier one.
+        hosts: Its host names, other than the name of the service.
+        ports: The ports that it declares. Clients contact the first.
+        after: The services that must be ready before its first start. A job is ready when it has succeeded.
+        health: Its health check, or None if it is ready once it listens, or at once if it has no port.
+        is_job: Whether it runs once, until it exits with status 0.
+        is_stock: Whether it is a database that upheld starts as its image would. That is infrastructure by default.
+        starts_slowly: Whether its first start is worth making only once for all runs.
+        substitution: How it differs from what compose would run, as a phrase for the verdict, or "".
+    """
+
+    words: tuple[str, ...] = ()
+    environment: dict[str, str] = {}
+    shown: str = ""
+    workdir: str = ""
+    mounts: tuple[Mount, ...] = ()
+    hosts: tuple[str, ...] = ()
+    ports: tuple[int, ...] = ()
+    after: tuple[str, ...] = ()
+    health: HealthCheck | None = None
+    is_job: bool = False
+    is_stock: bool = False
+    starts_slowly: bool = False
+    substitution: str = ""
+
+    def locate(self, path: str) -> str | None:
+        """Return the existing file or folder of the project at an absolute path of the image, or None."""
+        path = posixpath.normpath(path)
+        for mount in reversed(self.mounts):
+            if not f"{path}/".startswith(f"{mount.target.rstrip('/')}/"):
+                continue
+            if not mount.source:
+                return None
+            real = os.path.normpath(f"{mount.source}/{path.removeprefix(mount.target)}")
+            if os.path.exists(real):  # noqa: PTH110  # accepts names of any length
+                return real
+        return None
+
+
+class Project(msgspec.Struct, frozen=True, kw_only=True):
+    """A resolved compose project.
+
+    Attributes:
+        containers: The services that run, by name, in the order of the nodes.
+        left_out: For each host name of a service that the user left out, that service.
+        inputs: The real paths of the files from which it was read.
+    """
+
+    containers: dict[str, Container]
+    left_out: dict[str, str] = {}
+    inputs: tuple[str, ...] = ()

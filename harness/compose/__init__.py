@@ -1,0 +1,1 @@
+"""Reads a compose project, and describes its services as commands for local programs."""
