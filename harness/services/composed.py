@@ -3,20 +3,100 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import fields
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
-from ..commands.description import ClusterDescription
+import msgspec
+
+from ...histories.errors import UsageError, no_such
+from ..commands.containers import Project
+from ..commands.description import ClusterDescription, read_names, require_option
+from .definition import OptionChecks, Service
+from .runtime.link import LINK
+
+CLUSTER_OPTIONS: Final = ("ready", "setup", "leader", "as_executable", "prepare_once")
+"""The options of `from_command` that a compose file does not replace."""
 
 
 def describe_project(
     caller: Path,
     file: str | Path | Sequence[str | Path],
     *,
+    has_client: bool = False,
     images: Mapping[str, str],
-    replace: Mapping[str, object],
+    replace: Mapping[str, Any],
     jobs: Collection[str],
     options: Mapping[str, Any],
 ) -> tuple[ClusterDescription, dict[str, Any]]:
-    """Return the cluster of a compose project, and the keyword arguments of its `Service`."""
-    raise NotImplementedError
+    """Return the cluster of a compose project, and the keyword arguments of its `Service`.
+
+    Raises:
+        UsageError: An argument is invalid, or a service cannot run.
+    """
+    files = [file] if isinstance(file, str | Path) else file
+    _check_arguments(files, images, replace, options)
+    stand_ins = {name: each for name, each in replace.items() if callable(each)}
+    as_executable = options.get("as_executable", False)
+    if not isinstance(as_executable, bool):
+        as_executable = sorted(read_names("as_executable", "True or False, or a list of names", as_executable))
+    if LINK.name:
+        # A machine has no compose and other variables. It uses only the service under test, whatever else the file has.
+        project = msgspec.json.decode(LINK.project, type=Project) if LINK.project else Project(containers={})
+    else:
+        from ..compose.reading import read_project  # noqa: PLC0415  # machines must not pay for it
+
+        project = read_project(
+            [caller.parent / each for each in files],
+            images=images,
+            replace={name: each for name, each in replace.items() if name not in stand_ins},
+            stand_ins=list(stand_ins),
+            jobs=sorted(read_names("jobs", "a list of names", jobs)),
+            as_executable=as_executable,
+        )
+    containers = project.containers
+    is_slow = any(each.is_job or each.starts_slowly for each in containers.values())
+    cluster = ClusterDescription(
+        commands={name: _command_of(name, project) for name in containers},
+        file=caller,
+        files={},
+        port=None,
+        in_order=False,
+        ready=options.get("ready"),
+        setup=options.get("setup"),
+        leader=options.get("leader"),
+        as_executable=as_executable,
+        prepare_once=options.get("prepare_once", is_slow),
+        project=project,
+        stand_ins=stand_ins,
+    )
+    if has_client and not options.get("targets") and OptionChecks.are_enabled:
+        names = ", ".join(name for name, each in containers.items() if not each.is_job)
+        raise UsageError(f"Service: a client needs `targets`, the services that it contacts; the project has {names}")
+    stock = [name for name, each in containers.items() if each.is_stock or name in stand_ins]
+    infrastructure = read_names("infrastructure", "a list of names", options.get("infrastructure", stock))
+    service_options = {name: value for name, value in options.items() if name not in CLUSTER_OPTIONS}
+    service_options["nodes"] = len(containers)
+    service_options["infrastructure"] = [*infrastructure, *(name for name, each in containers.items() if each.is_job)]
+    return cluster, service_options
+
+
+def _command_of(name: str, project: Project) -> list[str]:
+    container = project.containers[name]
+    return [*(f"{variable}={value}" for variable, value in container.environment.items()), *container.words]
+
+
+def _check_arguments(files: object, images: object, replace: object, options: Collection[str]) -> None:
+    known = [*CLUSTER_OPTIONS, *(each.name for each in fields(Service) if each.kw_only and each.name != "nodes")]
+    if unknown := set(options).difference(known):
+        raise no_such("option", min(unknown), known, of="Service.from_compose")
+    are_paths = isinstance(files, Sequence) and files and all(isinstance(each, str | Path) for each in files)
+    require_option("file", "the path of a compose file, or a list of them", files, are_paths)
+    are_texts = isinstance(images, Mapping) and all(isinstance(each, str) for each in (*images, *images.values()))
+    require_option("images", "a dictionary from images to commands", images, are_texts)
+    is_by_name = isinstance(replace, Mapping) and all(isinstance(name, str) for name in replace)
+    require_option("replace", "a dictionary keyed by the names of services", replace, is_by_name)
+    assert isinstance(replace, Mapping)
+    for name, each in replace.items():
+        is_valid = callable(each) or isinstance(each, str | Mapping | None)
+        require_option(f"replace[{name!r}]", "a command, a dictionary, a function or None", each, is_valid)
