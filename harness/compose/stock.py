@@ -1,8 +1,32 @@
-"""Runs the images `postgres` and `redis` as the local programs."""
+"""Runs the images `postgres` and `redis` as the local programs, with the behavior that the images document."""
 
 from __future__ import annotations
 
-from ..commands.containers import Container
+import os
+import posixpath
+import re
+import shutil
+import subprocess
+from collections.abc import Sequence
+from itertools import pairwise
+from pathlib import Path
+from typing import Final
+
+from msgspec.structs import replace
+
+from ..commands.containers import Container, HealthCheck, Mount
+from .stock_scripts import START_POSTGRES, START_SENTINEL
+
+STOCK_IMAGE: Final = re.compile(
+    r"(?:docker\.io/)?(?:library/|valkey/(?=valkey))?(?P<name>postgres|redis|valkey)(?::(?P<major>\d*)[^@/]*)?(?:@.+)?"
+)
+DEBIAN_POSTGRES: Final = Path("/usr/lib/postgresql")
+SYSTEM_PATH: Final = "/usr/local/bin:/usr/bin:/bin"
+SETTING: Final = re.compile(r"""^[ \t]*([\w-]+)[ \t=]+["']?([^\s"'#]*)""", re.MULTILINE)
+"""Matches the name and the first word of a setting in a configuration file of either server."""
+
+SYNCFS_SINCE: Final = 14
+"""The first major version of PostgreSQL that can recover without a sync of each file, which is slow to simulate."""
 
 
 class CannotRun(Exception):
@@ -11,7 +35,7 @@ class CannotRun(Exception):
 
 def is_stock_image(image: str) -> bool:
     """Return whether upheld knows how to start this image."""
-    return False
+    return STOCK_IMAGE.fullmatch(image) is not None
 
 
 def as_stock(image: str, container: Container) -> Container:
@@ -22,4 +46,167 @@ def as_stock(image: str, container: Container) -> Container:
     Raises:
         CannotRun: The program is not installed, or the service uses a feature of the image that upheld lacks.
     """
-    raise NotImplementedError
+    match = STOCK_IMAGE.fullmatch(image)
+    assert match is not None
+    name, wanted = match["name"], match["major"]
+    server = _find_server(name, wanted)
+    major = _read_major(server)
+    if str(major) != wanted:
+        container = _with_substitution(container, f"the local {server.name} {major} in place of {image}")
+    container = replace(container, environment={**container.environment, "PATH": f"{server.parent}:{SYSTEM_PATH}"})
+
+    words = container.words
+    if not words or words[0].startswith("-") or words[0].endswith(".conf"):
+        words = (server.name, *words)
+    program = posixpath.basename(words[0])
+    if program == "postgres":
+        return _as_postgres(container, words[1:], major)
+    if program in {server.name, "redis-server"}:
+        return _as_redis(container, server, words[1:])
+    if program in {f"{name}-sentinel", "redis-sentinel"}:
+        return _as_redis(container, server, (*words[1:], "--sentinel"))
+    if container.is_job:  # such as a migration that uses the image for its `psql`
+        return container
+    raise CannotRun(
+        f"its command runs {program}, but upheld starts {image} only with {server.name} and its options; "
+        "give such a command in `replace`, or name the service in `jobs` if it runs once"
+    )
+
+
+def _find_server(name: str, major: str | None) -> Path:
+    """Return the installed server of an image: that of its major version if there is one, or else the newest."""
+    if name != "postgres":
+        if found := shutil.which(f"{name}-server"):
+            return Path(found).absolute()
+        raise CannotRun(f"{name}-server is not on the PATH; install it, for example with `apt install {name}-server`")
+
+    candidates = sorted(DEBIAN_POSTGRES.glob("*/bin/postgres"))
+    if found := shutil.which("postgres"):
+        candidates.append(Path(found).resolve())
+    if found := shutil.which("pg_config"):
+        candidates.append(Path(_run(found, "--bindir").strip(), "postgres"))
+    servers = {_read_major(each): each for each in dict.fromkeys(candidates) if each.is_file()}
+    if not servers:
+        raise CannotRun("PostgreSQL's server is not installed; install it, for example with `apt install postgresql`")
+    return servers.get(int(major or 0), servers[max(servers)])
+
+
+def _run(program: str | Path, option: str) -> str:
+    try:
+        return subprocess.check_output([program, option], text=True, stderr=subprocess.DEVNULL)  # noqa: S603  # fixed
+    except (OSError, subprocess.CalledProcessError) as error:
+        raise CannotRun(f"`{program} {option}` failed; repair or remove that installation") from error
+
+
+def _read_major(server: Path) -> int:
+    if match := re.search(r"\d+", _run(server, "--version")):
+        return int(match[0])
+    raise CannotRun(f"`{server} --version` prints no version; repair or remove that installation")
+
+
+def _as_postgres(container: Container, arguments: Sequence[str], major: int) -> Container:
+    variables = {name: value for name, value in container.environment.items() if value}
+    has_password = "POSTGRES_PASSWORD" in variables or "POSTGRES_PASSWORD_FILE" in variables
+    if not has_password and variables.get("POSTGRES_HOST_AUTH_METHOD") != "trust":
+        raise CannotRun("the image requires a password; set POSTGRES_PASSWORD, or POSTGRES_HOST_AUTH_METHOD=trust")
+    if "POSTGRES_INITDB_WALDIR" in variables:
+        raise CannotRun("upheld keeps the WAL in PGDATA; set POSTGRES_INITDB_WALDIR to '' in `replace`")
+
+    options = _read_postgres_options(arguments)
+    settings = _read_configuration(container, options.get("config_file")) | options
+    if settings.get("ssl", "off").lower() in {"on", "true", "yes", "1"}:
+        raise CannotRun("it turns on `ssl`, which Python nodes cannot speak; give a command without it in `replace`")
+    port = _read_port(settings.get("port", variables.get("PGPORT", "5432")))
+    data = settings.get("data_directory", variables.get("PGDATA", "/var/lib/postgresql/data"))
+    if major >= SYNCFS_SINCE:
+        arguments = ("-c", "recovery_init_sync_method=syncfs", *arguments)
+    return replace(
+        _with_data_folder(container, data),
+        words=("bash", "-c", START_POSTGRES, "postgres", *arguments),
+        # The image's en_US.utf8 is not installed everywhere.
+        environment={"LANG": "C.UTF-8", **container.environment, "PGDATA": data},
+        ports=(port,),
+        health=HealthCheck("postgres", port),
+        is_stock=True,
+        starts_slowly=True,
+    )
+
+
+def _read_postgres_options(arguments: Sequence[str]) -> dict[str, str]:
+    """Return the settings in the server's arguments, such as `-c port=1`, `--port=1` or `-p 1`."""
+    short_names = {"-p": "port", "-D": "data_directory"}
+    options = {}
+    for word, following in pairwise([*arguments, ""]):
+        flag = word[:2]
+        value = word[2:] or following
+        if flag in short_names:
+            options[short_names[flag]] = value
+        elif flag in {"-c", "--"}:
+            name, _, value = value.strip().partition("=")
+            options[name.lower().replace("-", "_")] = value
+    return options
+
+
+def _as_redis(container: Container, server: Path, arguments: Sequence[str]) -> Container:
+    container = replace(container, workdir=container.workdir or "/data")
+    file = arguments[0] if arguments and not arguments[0].startswith("-") else None
+    settings = _read_configuration(container, file)
+    # Redis also takes an option and its value as one argument.
+    for word, following in pairwise([*" ".join(arguments).split(), ""]):
+        if word.startswith("--"):
+            settings[word.removeprefix("--").lower()] = following
+
+    words = [str(server), *arguments]
+    if "protected-mode" not in settings:
+        words += ["--protected-mode", "no"]  # the image is built with this default
+    if "pidfile" in settings:
+        words += ["--pidfile", ""]  # the sample file puts it in /var/run, which nodes cannot write
+    is_sentinel = "sentinel" in settings
+    if is_sentinel:
+        words = ["sh", "-c", START_SENTINEL, "sentinel", *words]
+    port = _read_port(settings.get("port", "26379" if is_sentinel else "6379"))
+
+    stock = container
+    for folder in dict.fromkeys(["/data", _absolute(container, settings.get("dir", "."))]):
+        stock = _with_data_folder(stock, folder)
+    if file and not stock.locate(path := _absolute(container, file)):  # it lies among the data
+        stock = replace(stock, mounts=(*stock.mounts, Mount(path, container.locate(path) or "")))
+    return replace(stock, words=tuple(words), ports=(port,), health=HealthCheck("redis", port), is_stock=True)
+
+
+def _absolute(container: Container, path: str) -> str:
+    return posixpath.normpath(posixpath.join(container.workdir or "/", path))
+
+
+def _read_configuration(container: Container, path: str | None) -> dict[str, str]:
+    """Return the first word of each setting in the configuration file at a path of the image, if one is given."""
+    if path is None:
+        return {}
+    real = container.locate(_absolute(container, path))
+    if real is None or not Path(real).is_file():
+        raise CannotRun(f"its configuration file {path} is not in the project; mount it with `volumes`")
+    text = Path(real).read_text(encoding="utf-8", errors="replace")
+    return {name.lower(): value for name, value in SETTING.findall(text)}
+
+
+def _read_port(text: str) -> int:
+    if not text.isdecimal() or int(text) == 0:
+        raise CannotRun(f"its port is {text!r}, but it must listen on a TCP port without TLS; set one in `replace`")
+    return int(text)
+
+
+def _with_data_folder(container: Container, folder: str) -> Container:
+    """Return the container with an empty volume at `folder`. Data that an earlier `compose up` left is not used."""
+    folder = _absolute(container, folder)
+    real = container.locate(folder)
+    # Docker leaves such a folder to another user, so it may not be readable.
+    if real and (not os.access(real, os.R_OK) or any(Path(real).iterdir())):
+        container = _with_substitution(container, f"an empty {folder}")
+    others = [mount for mount in container.mounts if mount.target != folder]
+    inside = [mount for mount in others if mount.target.startswith(f"{folder}/")]
+    outside = [mount for mount in others if mount not in inside]
+    return replace(container, mounts=(*outside, Mount(folder), *inside))
+
+
+def _with_substitution(container: Container, phrase: str) -> Container:
+    return replace(container, substitution=" and ".join(filter(None, [container.substitution, phrase])))

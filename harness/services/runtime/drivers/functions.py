@@ -27,10 +27,6 @@ WALL_CLOCKS: Final = frozenset({0, 5})  # CLOCK_REALTIME and CLOCK_REALTIME_COAR
 GSS_S_NO_CRED: Final = 7 << 16
 
 TLS_ADVICE: Final = "its bytes differ in every run, so connect with sslmode=disable" + OR_AS_EXECUTABLE
-RANDOM_ADVICE: Final = (
-    "OpenSSL's random numbers differ in every run, so use trust or md5 authentication "
-    "(with password_encryption=md5), and leave out load_balance_hosts" + OR_AS_EXECUTABLE
-)
 
 UNSIMULATED: Final = (
     *("pthread_create", "clock_gettime", "gettimeofday", "time", "getaddrinfo", "gethostbyname", "gethostbyname_r"),
@@ -110,6 +106,13 @@ def _find_no_credentials(minor_status: int) -> int:
     return GSS_S_NO_CRED
 
 
+def _draw_bytes(address: int, size: int) -> int:
+    """Draw the nonce of SCRAM and the order of `load_balance_hosts` from the seed, and not from OpenSSL."""
+    data = os.urandom(c_int(size).value)
+    ctypes.memmove(address, data, len(data))
+    return 1
+
+
 REPLACEMENTS: Final[dict[str, Callable[..., int | None]]] = {
     "clock_gettime": _clock_gettime,
     "gettimeofday": _gettimeofday,
@@ -118,8 +121,8 @@ REPLACEMENTS: Final[dict[str, Callable[..., int | None]]] = {
     "getpwuid_r": _getpwuid_r,
     "pthread_mutex_lock": _lock_mutex,
     "gss_acquire_cred": _find_no_credentials,
-    "gss_init_sec_context": refusing("GSSAPI authentication", "use trust or md5 authentication"),
-    "RAND_bytes": refusing("SCRAM authentication or random load balancing in libpq", RANDOM_ADVICE),
+    "gss_init_sec_context": refusing("GSSAPI authentication", "use a password"),
+    "RAND_bytes": _draw_bytes,
     **dict.fromkeys(("SSL_CTX_new", "SSL_new"), refusing("a TLS handshake in libpq", TLS_ADVICE)),
 }
 
