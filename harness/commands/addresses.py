@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from ...histories.errors import UsageError
+from .node_names import format_choices, resolve_alias
 
 LOOPBACK: Final = "127.0.0.1"
 LOOPBACK_NAMES: Final = ("localhost", "0.0.0.0")  # noqa: S104  # a connection to it goes to the loopback address
@@ -23,9 +24,11 @@ def parse_addresses(addresses: object, nodes: Collection[str]) -> dict[tuple[str
     if not isinstance(addresses, Mapping):
         raise UsageError(f'`addresses` must be a dictionary such as {{"localhost:5001": "n1"}}, got {addresses!r:.80}')
     owners: dict[tuple[str, int], str] = {}
-    for text, node in addresses.items():
-        if not isinstance(node, str) or node not in nodes:
-            raise UsageError(f"`addresses` gives {text} to {node!r}; name a node from n1 to n{len(nodes)}")
+    names = list(nodes)
+    for text, given in addresses.items():
+        node = resolve_alias(str(given), names)
+        if node not in names:
+            raise UsageError(f"`addresses` gives {text} to {given!r}; name a node {format_choices(names)}")
         if owners.setdefault(_parse_address(text), node) != node:
             raise UsageError(f"`addresses` gives {text} to two nodes; keep one")
     return owners

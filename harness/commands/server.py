@@ -26,7 +26,7 @@ class Server:
     """A server of a cluster, as seen by clients and start commands.
 
     Attributes:
-        name: The node name: n1, n2, ...
+        name: The name of its node, such as "db" or "n1".
         host: The host on which it listens.
         port: The port on which it listens. Clients connect directly, so partitions do not affect them.
         folder: Its working directory. For a server on another host, the files that are copied there before it starts.

@@ -6,6 +6,7 @@ Many faults are triggered by the k-th occurrence of an event, which reaches deep
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from string import digits
 from typing import Final
 
 import msgspec
@@ -40,8 +41,8 @@ STOPPING: Final = frozenset({"crash", "crash-loop", "restart", "fsync-error", "d
 
 
 def sort_nodes(names: Iterable[str]) -> tuple[str, ...]:
-    """Return the node names sorted by number."""
-    return tuple(sorted(names, key=lambda name: int(name[1:])))
+    """Return the node names in alphabetical order, except that a number at the end counts by its value."""
+    return tuple(sorted(names, key=lambda name: (name.rstrip(digits), len(name), name)))
 
 
 class Bounds(msgspec.Struct, frozen=True, kw_only=True):

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, NamedTuple
+
+from ..commands.node_names import node_number
 
 OUTPUT_SUFFIX: Final = ".output"
 """Added to the path of a machine's folder, it gives the file that receives what the machine prints."""
@@ -17,13 +19,15 @@ OBSERVER: Final = "observer"
 """The machine that calls `always` and `eventually`."""
 
 
-def address_of(name: str) -> str:
-    """Return the IPv4 address of a node such as `n1`, or of a client such as `c0`."""
+def address_of(name: str, nodes: Sequence[str] = ()) -> str:
+    """Return the IPv4 address of a machine, such as `c0` or one of the `nodes`. Numbered nodes need not be listed."""
+    if name in nodes or name.startswith("n"):
+        return f"10.0.0.{node_number(name, nodes)}"
     if name == ADMIN:
         return "10.0.2.1"
     if name == OBSERVER:
         return "10.0.2.2"
-    return f"10.0.0.{name[1:]}" if name.startswith("n") else f"10.0.1.{int(name[1:]) + 1}"
+    return f"10.0.1.{int(name[1:]) + 1}"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -83,7 +87,7 @@ class Machine:
     clocks or name lookups of its own. The filter guards against accidents, and is no sandbox for untrusted code.
 
     Attributes:
-        name: Its host name: `n1`, `n2`, ... for a node, and `c0`, `c1`, ... for a client.
+        name: Its host name: `n1`, `n2`, ... or the key of its command for a node, and `c0`, `c1`, ... for a client.
         nodes: The host names of all nodes.
         folder: Its working directory. That of a node survives a crash.
         settings: The service's `settings`, and other parameters of the run.
@@ -99,7 +103,7 @@ class Machine:
     @property
     def ip(self) -> str:
         """Its IPv4 address."""
-        return address_of(self.name)
+        return address_of(self.name, self.nodes)
 
     @property
     def peers(self) -> tuple[str, ...]:

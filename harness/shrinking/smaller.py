@@ -20,12 +20,15 @@ from .failure import Failure, Proposals, descend_greedily
 
 
 def remove_nodes(failure: Failure) -> Proposals:
-    """Keep only the first few nodes, or else remove nodes one at a time."""
+    """Keep only the first few nodes, or else remove nodes one at a time.
+
+    A node that the user has named stays. It has a job of its own, so without it the run could fail for another reason.
+    """
     plan = failure.plan
-    for count in range(1, plan.nodes):
+    for count in range(max(1, len(plan.names)), plan.nodes):
         if (yield without_nodes(plan, plan.node_ids[count:])):
             return
-    for node in reversed(plan.node_ids[:-1]):
+    for node in reversed(plan.node_ids[len(plan.names) : -1]):
         if node in failure.preconditions.infrastructure:  # it must keep its number
             return
         if plan.nodes > 1 and (yield (smaller := without_nodes(plan, (node,)))):

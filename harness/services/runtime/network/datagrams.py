@@ -144,13 +144,13 @@ def _deliver(data: bytes, source: Address, target: Address) -> bool:
 
 
 def _on_datagram(peer: str, source: int, target: int, data: bytes, group: str) -> None:
-    if not _deliver(data, (address_of(peer), source), (group or own_address(), target)) and not group:
+    if not _deliver(data, (address_of(peer, LINK.nodes), source), (group or own_address(), target)) and not group:
         LINK.emit("udp_refused", peer, target, source)
 
 
 def _on_refused(peer: str, source: int, target: int) -> None:
     for each in DatagramSocket.bound_to((own_address(), target)):
-        each._on_refused((address_of(peer), source))
+        each._on_refused((address_of(peer, LINK.nodes), source))
 
 
 def install() -> None:

@@ -10,6 +10,7 @@ from typing import Final
 
 from ....commands.addresses import ALL_PORTS, LOOPBACK, is_numeric
 from ...machine import address_of
+from ..link import LINK
 
 NAMES: Final[dict[str, str]] = {}
 """The address of each declared host name."""
@@ -18,10 +19,17 @@ _actual: Final[dict[tuple[str, int], str]] = {}
 _declared: Final[dict[tuple[str, int], str]] = {}
 
 
+def declare_nodes() -> None:
+    """Let a node that the user has named be found in any case of letters, and also by its number."""
+    for number, node in enumerate(LINK.nodes, 1):
+        if node != f"n{number}":
+            NAMES[node.lower()] = NAMES[f"n{number}"] = address_of(node, LINK.nodes)
+
+
 def declare(owners: Mapping[tuple[str, int], str]) -> None:
     """Apply the result of `parse_addresses` to this machine."""
     for (host, port), node in owners.items():
-        actual = address_of(node)
+        actual = address_of(node, LINK.nodes)
         if not is_numeric(host):
             sharers = {owner for (other, _), owner in owners.items() if other == host}
             # Nodes that share a host differ only in their ports.
