@@ -91,6 +91,15 @@ def test_connection_options_do_not_depend_on_the_computer():
 
 
 @pytest.mark.usefixtures("driver")
+def test_the_nonces_of_scram_follow_the_seed():
+    calls = [("connect", f"dbname=scram password={each}") for each in ("secret", "secret", "wrong")]
+    first, second, wrong = results(run(*calls))
+    assert first != second
+    assert "incorrect server signature" in wrong[0]
+    assert results(run(*calls))[:2] == [first, second]
+
+
+@pytest.mark.usefixtures("driver")
 def test_a_node_can_use_the_driver():
     assert results(run(("relay", 3), ("read", None))) == ["3", 3]
 
@@ -131,7 +140,6 @@ def test_threads_share_a_connection_and_errors_survive_its_closing(driver):
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        pytest.param("dbname=scram password=secret", "SCRAM authentication .* use trust or md5", id="SCRAM"),
         pytest.param("port=5433", "a TLS handshake in libpq .* sslmode=disable", id="TLS"),
         pytest.param("host=/tmp/none", r"the system call connect\(\) .* psycopg over TCP", id="Unix socket"),
     ],

@@ -1,6 +1,8 @@
 """A register behind just enough of PostgreSQL's protocol, and clients of it. The variable DRIVER chooses one."""
 
 import asyncio
+import hashlib
+import hmac
 import os
 import signal
 import socketserver
@@ -8,6 +10,7 @@ import struct
 import sys
 import threading
 import time
+from base64 import b64encode
 from pathlib import Path
 
 from upheld import Service
@@ -60,8 +63,7 @@ class Session(socketserver.StreamRequestHandler):
         if options["database"] == "silent":
             self.receive()
         if options["database"] == "scram":
-            self.send(b"R", struct.pack("!i", 10) + b"SCRAM-SHA-256\0\0")
-            self.receive()
+            self.user = self.exchange_scram()
         if options["database"] == "md5":
             self.send(b"R", struct.pack("!i", 5) + b"salt")
             self.receive()
@@ -70,6 +72,19 @@ class Session(socketserver.StreamRequestHandler):
             self.send(b"S", setting + b"\0")
         self.send(b"K", struct.pack("!ii", 1, 2))
         self.send(b"Z", b"I")
+
+    def exchange_scram(self):
+        """Prove to the client that the server knows the password "secret", and return the client's nonce."""
+        self.send(b"R", struct.pack("!i", 10) + b"SCRAM-SHA-256\0\0")
+        first = self.receive()[1].partition(b",,")[2]
+        nonce = first.partition(b"r=")[2]
+        challenge = b"r=%sserver,s=%s,i=1" % (nonce, b64encode(b"salt"))
+        self.send(b"R", struct.pack("!i", 11) + challenge)
+        final = self.receive()[1].partition(b",p=")[0]
+        key = hmac.digest(hashlib.pbkdf2_hmac("sha256", b"secret", b"salt", 1), b"Server Key", "sha256")
+        signature = hmac.digest(key, b",".join([first, challenge, final]), "sha256")
+        self.send(b"R", struct.pack("!i", 12) + b"v=" + b64encode(signature))
+        return nonce.decode()
 
     def answer(self, command, argument=""):
         if command == "fail" or (command == "sleep" and self.cancelled.wait(int(argument))):
