@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from ...harness.campaigns.run_group import EXTENSIONS_MAX
 from ...harness.campaigns.store import Store
+from ...harness.commands.node_names import resolve_alias
 from ...harness.faults.nodes import RESTART
 from ...harness.plan import LEADER, CrashCause, Fences, Plan, PlannedOperation, ScriptCheck
 from ...harness.services.host import sharing_servers
@@ -329,6 +330,8 @@ class SimulatedCluster:
         name = self.leader if node == LEADER else node
         if name is None:
             raise UsageError("there is no leader now; wait for one with cluster.run_until(lambda: cluster.leader)")
+        if isinstance(name, str):
+            name = resolve_alias(name, self._variant.node_names)
         if not isinstance(name, str) or name not in self.nodes:
             raise UsageError(f"there is no node {name!r}; the nodes are {', '.join(self.nodes)}")
         return name
@@ -382,7 +385,7 @@ class SimulatedCluster:
 
     @property
     def nodes(self) -> list[str]:
-        """The names of the nodes: n1, n2, ..."""
+        """The names of the nodes: n1, n2, ..., or those that a service gives them. `n1` always means the first."""
         return [name for name, machine in self._driver.machines.items() if not machine.is_removed]
 
     @property

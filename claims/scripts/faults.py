@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, get_args
 
 import msgspec
 
+from ...harness.commands.node_names import resolve_alias
 from ...harness.faults import ALL_FAULTS, FAULTS, ONLY_FOR_SERVICES
 from ...harness.faults.crash_causes import POWER_LOSS
 from ...harness.faults.nodes import RESTART
@@ -81,6 +82,7 @@ def build_fault(
         fault = msgspec.convert(fields, Fault)
     except msgspec.ValidationError as error:
         raise UsageError(f"the fault {kind} has an invalid field: {str(error).replace('$.', '')}") from None
+    fault = msgspec.structs.replace(fault, cut=tuple(_resolve_ends(link, variant) for link in fault.cut))
     if problem := ALL_FAULTS[kind].problem(fault) or _find_missing_field(fault, given):
         raise UsageError(f"the fault {kind} {problem.replace('`amount_ns`', '`amount` in seconds')}")
     if not all(groups):
@@ -89,6 +91,11 @@ def build_fault(
         _check_sides(fault, nodes)
         _check_message_kinds(fault.messages, variant)
     return fault
+
+
+def _resolve_ends(link: str, variant: Variant) -> str:
+    """Return a link such as "n1>n2" with the names that the user gave to these nodes."""
+    return ">".join(resolve_alias(end, variant.node_names) for end in link.split(">"))
 
 
 def _find_missing_field(fault: Fault, given: Mapping[str, Any]) -> str:

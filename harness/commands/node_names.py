@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, TypeVar
 
 from ...histories.errors import UsageError
+
+T = TypeVar("T")
 
 NUMBERED: Final = re.compile(r"n([1-9]\d*)")
 
@@ -15,10 +17,9 @@ NAME_LENGTH_MAX: Final = 64
 """The limit of `gethostname` on Linux."""
 
 RESERVED: Final = {
-    r"(c\d+|front)(\.\d+)?": "a client",
+    r"c\d+(\.\d+)?": "a client",
     r"admin": "the machine that forms the cluster",
     r"observer": "the machine that calls `always` and `eventually`",
-    r"operator(\.\d+)?": "the client that changes the members of a cluster",
     r"leader": "the current leader in a fault",
     r"localhost": "each machine's own address",
 }
@@ -49,6 +50,18 @@ def check_names(names: Sequence[str]) -> None:
             raise UsageError(f"a node cannot be named {name!r}: {problem}; rename it")
 
 
+def list_nodes(count: int, names: Sequence[str]) -> list[str]:
+    """Return the names of so many nodes, of which the first have these `names`, or raise `UsageError`."""
+    if count < len(names):
+        raise UsageError(f"`nodes` must be at least {len(names)}, for {', '.join(names)}; got {count}")
+    return [*names, *(f"n{position + 1}" for position in range(len(names), count))]
+
+
+def unless_numbered(nodes: Sequence[str]) -> tuple[str, ...]:
+    """Return the names of the nodes, or none if all are numbered."""
+    return () if all(map(NUMBERED.fullmatch, nodes)) else tuple(nodes)
+
+
 def node_number(node: str, nodes: Sequence[str]) -> int:
     """Return the position of a node, from 1. A numbered node need not be among the `nodes`."""
     return nodes.index(node) + 1 if node in nodes else int(node.removeprefix("n"))
@@ -62,8 +75,18 @@ def resolve_alias(name: str, nodes: Sequence[str]) -> str:
     return name
 
 
+class ByNode(dict[str, T]):
+    """A value for each node, in order. `n<i>` finds that of the i-th node, whatever its name."""
+
+    def __missing__(self, name: str) -> T:
+        node = resolve_alias(str(name), list(self))
+        if node not in self:
+            raise KeyError(name)
+        return self[node]
+
+
 def format_choices(nodes: Sequence[str]) -> str:
     """Return a phrase such as "from n1 to n3" or "among db, api", for a message that asks for one of the nodes."""
-    if all(map(NUMBERED.fullmatch, nodes)):
-        return f"from n1 to n{len(nodes)}"
-    return f"among {', '.join(nodes)}"
+    if unless_numbered(nodes):
+        return f"among {', '.join(nodes)}"
+    return f"from n1 to n{len(nodes)}"

@@ -21,6 +21,7 @@ from ...impl.node import SECOND, Rng
 from ...specs.model import Call, Model
 from ...specs.workloads import checked_actions
 from ..clients.client import with_initial_value, with_keyword_hints
+from ..commands.node_names import unless_numbered
 from ..commands.server import REFUSED, Server
 from ..modules import resolve_model
 from ..plan import Fault, Phases, Plan, read_plan
@@ -47,7 +48,7 @@ class ServerCluster:
     """A running cluster of real servers, as `upheld.cluster` yields it. Iterate over it, or index it, to get them.
 
     Attributes:
-        servers: The servers n1, n2, ...
+        servers: The servers, in order.
         folder: The folder with the servers' data and logs, and the plan, history and verdict of the run.
         runner: Runs the plan.
         names_options: Whether verdicts suggest options of the command line, and not keyword arguments.
@@ -252,10 +253,11 @@ class ServerCluster:
         settle_ns = nanoseconds("settle", settle, least_ns=0)
         plan = Plan(
             system=SYSTEM,
-            variant=Path(next(iter(self._targets.nodes["n1"].command), "attached")).name,
+            variant=Path(next(iter(self._targets.nodes[self.servers[0].name].command), "attached")).name,
             profile=profile,
             seed=seed,
             nodes=len(self.servers),
+            names=unless_numbered(list(self._targets.nodes)),
             client_timeout_ns=nanoseconds("timeout", timeout),
             phases=Phases(heal_ns),
         )

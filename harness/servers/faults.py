@@ -293,7 +293,8 @@ def _needs_disks(targets: FaultTargets, _: str) -> str:
 
 
 def _needs_local_servers(targets: FaultTargets) -> str:
-    return "" if isinstance(targets.nodes["n1"].host, LocalHost) else "the servers run on other hosts"
+    first = next(iter(targets.nodes.values()))
+    return "" if isinstance(first.host, LocalHost) else "the servers run on other hosts"
 
 
 ACTIONS: Final[Mapping[str, tuple[Callable[[FaultTargets, Fault], EndFault], Callable[[FaultTargets, str], str]]]] = {

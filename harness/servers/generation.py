@@ -180,7 +180,8 @@ def plan_final_reads(plan: Plan, subject: Subject) -> list[PlannedOperation] | N
         ):
             return None
     reads = _final_reads(subject, workload, [Call(each.action, each.key, each.argument) for each in plan.operations])
-    return [PlannedOperation(0, plan.phases.final_ns, each.action, each.key, each.argument, "n1") for each in reads]
+    node = plan.node_ids[0]
+    return [PlannedOperation(0, plan.phases.final_ns, each.action, each.key, each.argument, node) for each in reads]
 
 
 def _final_reads(subject: Subject, workload: Workload | None, calls: Sequence[Call]) -> list[Call]:

@@ -91,7 +91,7 @@ def fault_notes(run: LiveRun, left_out: Mapping[str, str]) -> Iterator[str]:
     if others := [f"{format_fault(each.fault)} ({why_no_effect(each)})" for each in missed if each.name in counts]:
         yield f"without effect: {'; '.join(dict.fromkeys(others))}"
     if kinds := ", ".join(dict.fromkeys(run.targets.leaderless)):
-        yield f"no server claimed to be leader, so n1 was the target of {kinds}"
+        yield f"no server claimed to be leader, so {next(iter(run.targets.nodes))} was the target of {kinds}"
     yield from run.targets.network.bypasses[:1]
     yield from run.targets.network.notes()
 

@@ -34,13 +34,12 @@ def place_locally(
     members: Mapping[str, LiveNode],
     root: Path,
     *,
-    nodes: int,
+    names: Sequence[str],
     network: str,
     port: int | Sequence[int] | None,
     fixed: Mapping[str, str],
 ) -> Placement:
     """Return the network and the hosts of servers on this machine. `stack` removes them."""
-    names = [f"n{number}" for number in range(1, nodes + 1)]
     if network not in NETWORKS:
         raise no_such("network", network, NETWORKS)
     owners = parse_addresses(fixed, names)
@@ -62,7 +61,7 @@ def place_locally(
             "each network namespace has its own localhost, so fixed ports there reach no other node; "
             "use the network `proxy`, with a different `port` for each node"
         )
-    namespaces = dict(zip(names, stack.enter_context(private_network(nodes)).items(), strict=True))
+    namespaces = dict(zip(names, stack.enter_context(private_network(len(names))).items(), strict=True))
     addresses = {name: (address, _checked_port(port)) for name, (address, _) in namespaces.items()}
     return FirewallNetwork(members, addresses), {
         name: LocalHost(name, root / name, root / f"{name}.log", namespace)
@@ -75,6 +74,7 @@ def place_remotely(
     members: Mapping[str, LiveNode],
     root: Path,
     *,
+    names: Sequence[str],
     hosts: Sequence[str],
     via: Prefix,
     port: int | None,
@@ -82,13 +82,13 @@ def place_remotely(
     grace_s: float,
 ) -> Placement:
     """Connect to the hosts, and return them with their network. `stack` makes them clean up."""
-    addresses = {f"n{number}": _parse_host(host, port) for number, host in enumerate(hosts, 1)}
+    addresses = {name: _parse_host(host, port) for name, host in zip(names, hosts, strict=True)}
     if len(set(addresses.values())) < len(addresses):
         raise UsageError(f"a host is listed twice in {', '.join(hosts)}; give each node its own host or `host:port`")
     remotes: list[RemoteHost] = []
     stack.callback(_disconnect, remotes)
-    for name, (host, own_port) in addresses.items():
-        words = {"node": name, "number": name[1:], "host": host, "port": str(own_port)}
+    for number, (name, (host, own_port)) in enumerate(addresses.items(), 1):
+        words = {"node": name, "number": str(number), "host": host, "port": str(own_port)}
         prefix = [_fill(word, words) for word in split_command(via(host) if callable(via) else via)]
         own = attachment and Attachment(*(_fill(text, words) for text in attachment))
         remotes.append(RemoteHost(name, prefix, root / f"{name}.log", own))

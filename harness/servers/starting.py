@@ -22,6 +22,7 @@ from ...histories.sizes import parse_size
 from ...impl.node import SECOND
 from ..commands.calls import UserCalls
 from ..commands.description import CommandLine
+from ..commands.node_names import check_names, list_nodes
 from ..commands.placeholders import split_command, with_absolute_paths
 from ..commands.server import Server
 from ..platform_support import Feature, require_platform
@@ -67,6 +68,7 @@ def cluster(
     memory: str | None = None,
     in_order: bool = False,
     addresses: Mapping[str, str] | None = None,
+    names: Sequence[str] = (),
 ) -> Iterator[ServerCluster]:
     """Start a cluster of real servers for the duration of a `with` block.
 
@@ -107,6 +109,7 @@ def cluster(
         in_order: Whether each node first starts when the port of the one before it is open.
         addresses: The fixed ports at which nodes reach each other, as in `{"localhost:5001": "n1"}`. They must be free.
             Their traffic does not pass the proxy, so network faults are not injected.
+        names: Names for the first servers, in place of n1, n2, ...
 
     Raises:
         UsageError: A server cannot be started, exits, or does not become ready, or this system is not Linux.
@@ -149,6 +152,8 @@ def cluster(
     nodes = len(hosts) or 3 if nodes is None else nodes
     if nodes < 1 or nodes != (len(hosts) or nodes):
         raise UsageError(f"a cluster needs at least one node, and one host for each if any; got {nodes} nodes")
+    check_names(names)
+    all_names = list_nodes(nodes, names)
     _reject_unused(not hosts, "without `hosts`", via=via is not None, attach=attach)
     _reject_unused(bool(hosts), "with `hosts`", user=user, network=network != "proxy", addresses=addresses)
     _reject_unused(not attach, "without `attach`", data=data, log=log)
@@ -167,11 +172,19 @@ def cluster(
                 raise UsageError("with `hosts`, `port` is one number; write each host as `host:port`")
             attachment, via = Attachment(attach, data, log) if attach else None, SSH if via is None else via
             links, places = place_remotely(
-                stack, members, root, hosts=hosts, via=via, port=port, attachment=attachment, grace_s=grace
+                stack,
+                members,
+                root,
+                names=all_names,
+                hosts=hosts,
+                via=via,
+                port=port,
+                attachment=attachment,
+                grace_s=grace,
             )
         else:
             links, places = place_locally(
-                stack, members, root, nodes=nodes, network=network, port=port, fixed=addresses or {}
+                stack, members, root, names=all_names, network=network, port=port, fixed=addresses or {}
             )
         for name, place in places.items():
             server = Server(

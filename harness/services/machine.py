@@ -81,8 +81,9 @@ class Machine:
       hash of `None` varies too. A run that depends on these is reported as not deterministic.
 
     Raw sockets, out-of-band and ancillary data, CPU timers, stop signals, `os.timerfd_create`, `os.statx` and
-    `_thread.start_joinable_thread` are refused. Creating a TLS context works. A library that only tries to import uvloop or
-    aiodns does not find them. Sockets and processes in C are caught by a seccomp filter, and where there is none, the verdict
+    `_thread.start_joinable_thread` are refused. Creating a TLS context works, and so does `https://` to a stand-in.
+    A library that only tries to import uvloop or aiodns does not find them.
+    Sockets and processes in C are caught by a seccomp filter, and where there is none, the verdict
     says so. On x86-64, outgoing sockets are simulated for libpq, for ctypes, and for a library that has no threads,
     clocks or name lookups of its own. The filter guards against accidents, and is no sandbox for untrusted code.
 
