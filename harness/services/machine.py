@@ -82,10 +82,10 @@ class Machine:
 
     Raw sockets, out-of-band and ancillary data, CPU timers, stop signals, `os.timerfd_create`, `os.statx` and
     `_thread.start_joinable_thread` are refused. Creating a TLS context works, and so does `https://` to a stand-in.
-    A library that only tries to import uvloop or aiodns does not find them.
-    Sockets and processes in C are caught by a seccomp filter, and where there is none, the verdict
-    says so. On x86-64, outgoing sockets are simulated for libpq, for ctypes, and for a library that has no threads,
-    clocks or name lookups of its own. The filter guards against accidents, and is no sandbox for untrusted code.
+    A library that only tries to import uvloop or aiodns does not find them. Sockets and processes in C are caught by a
+    seccomp filter, and where there is none, the verdict says so. On x86-64, outgoing sockets are simulated for libpq,
+    for ctypes, and for a library that has no threads, clocks or name lookups of its own. The filter guards against
+    accidents, and is no sandbox for untrusted code.
 
     Attributes:
         name: Its host name: `n1`, `n2`, ... or the key of its command for a node, and `c0`, `c1`, ... for a client.

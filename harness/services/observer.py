@@ -48,6 +48,9 @@ MATCHED: Final = "matched"
 CHECKED: Final = "checked"
 """A diagnostic. The facts are a check of a function, such as an assertion, and whether it was evaluated."""
 
+REQUESTED: Final = "requested"
+"""A diagnostic. The facts are a stand-in whose requests a function read, and whether it had any."""
+
 
 class PropertyResult(NamedTuple):
     """The result of the last call of a function. It is the facts of a `PROPERTY` note.
@@ -102,6 +105,7 @@ class Observer(ServiceNode):
             property_raised=self._on_raised,
             matched=lambda pattern, is_matched: self.diagnose(MATCHED, f"`{pattern}`", is_matched),
             checked=self._on_checked,
+            requested=lambda node, has_any: self.diagnose(REQUESTED, node, has_any),
         )
 
     @property
