@@ -13,6 +13,7 @@ from ...histories.node_error import NodeError
 from ...histories.session_names import client_of_session
 from ...histories.trace import Note
 from ..programs.go.deadlocks import select_suspects
+from .left_out import describe_left_out
 from .localhost import describe_misdialed
 
 ATTEMPTED: Final = "attempted"
@@ -68,6 +69,12 @@ MISSING_CALL: Final = "missing-call"
 
 UNREADY: Final = "unready"
 """The facts are the node for which the cluster is waiting, or "", and the reason. Both are "" once it is ready."""
+
+PENDING: Final = "pending"
+"""The facts are the nodes of a compose project that have started and are not ready, whenever those change."""
+
+FINISHED: Final = "finished"
+"""A job has succeeded, in this run or in the preparation. Its node stays up without a process."""
 
 NO_ANSWER: Final = re.compile(
     r"timeout|timed out|conn.*refused|connect call failed|connection attempts failed"
@@ -155,12 +162,21 @@ def count_pooled(client: str, evidence: Evidence, *, before_ns: int) -> int:
 
 def describe_unreachable(evidence: Evidence) -> str:
     """Return a message about the addresses outside the simulation that machines tried, or "" if there are none."""
+    return ". ".join(filter(None, (describe_left_out(evidence.diagnostics), _describe_missed(evidence))))
+
+
+def _describe_missed(evidence: Evidence) -> str:
     if misdialed := describe_misdialed(evidence.diagnostics, evidence.trace.nodes, with_clients=True):
         return misdialed
     attempts = [(note.node, *note.facts) for note in evidence.diagnostics if note.kind == ATTEMPTED]
     reached = {address for _, address, is_reached in attempts if is_reached}
     missed = sorted({str(address) for _, address, _ in attempts if address not in reached})
     return f"Nothing listens at {', '.join(missed[:LINES_MAX])}. {ISOLATION_ADVICE}" if missed else ""
+
+
+def find_finished(evidence: Evidence) -> set[str]:
+    """Return the jobs that have succeeded."""
+    return {note.node for note in evidence.diagnostics if note.kind == FINISHED}
 
 
 def describe_errors(errors: Iterable[NodeError]) -> list[str]:

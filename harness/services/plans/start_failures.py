@@ -1,29 +1,24 @@
-"""Finds the nodes that have not started in a run without faults, and formats the error about them."""
+"""Finds the nodes that have not started in a run without faults."""
 
 from __future__ import annotations
 
-import os
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
-from errno import EACCES
-from textwrap import TextWrapper
+from collections.abc import Collection, Iterator
 from typing import Any, Final, NamedTuple
 
 from ....histories.event import Kind
 from ....histories.evidence import Evidence
-from ....histories.text import escape
 from ....impl.node import SECOND
-from ..diagnostics import EXITED, HEARD_PEER, ISOLATED_EXIT, MISSING_CALL, UNREADY, Exit
+from ..diagnostics import EXITED, HEARD_PEER, ISOLATED_EXIT, MISSING_CALL, PENDING, UNREADY, Exit
+from ..left_out import find_stranded
 from ..localhost import LISTENED
+from ..output import format_failure as format_failure  # noqa: PLC0414
 
 SETTLING_MAX_NS: Final = SECOND
 """A restarted node that has run for longer than this is up, however long its previous process ran."""
 
 REPEATING_MIN_NS: Final = 4 * SECOND
 """A node may exit in the same way for this long after the others are ready. A database listens before it serves."""
-
-MESSAGE_WIDTH: Final = 72
-"""With the name of the command before it, the first line fits in 80 columns."""
 
 
 class _Process(NamedTuple):
@@ -128,7 +123,8 @@ def _list_exited(evidence: Evidence, node: str) -> Iterator[_Process]:
 def _find_others_ready_ns(evidence: Evidence, exiting: Collection[str]) -> int | None:
     """Return the time since which all nodes but the `exiting` ones are ready, or None if one is not.
 
-    A node is ready once its process listens or has heard from a peer, unless `setup` or `ready` waits for it.
+    A node is ready once its process listens or has heard from a peer, unless `setup` or `ready` waits for it. In a compose
+    project, the admin knows which nodes are ready, and those that have not started wait for one that is not.
     """
     unready, reason = find_unready(evidence)
     if reason and unready not in exiting:
@@ -140,9 +136,13 @@ def _find_others_ready_ns(evidence: Evidence, exiting: Collection[str]) -> int |
         for note in evidence.diagnostics
         if note.kind in {LISTENED, HEARD_PEER} and note.node in others and note.time >= changes[note.node]
     ]
-    if {note.node for note in signs} != others or others.intersection(find_down(evidence)):
+    if pending := [note for note in evidence.diagnostics if note.kind == PENDING]:
+        are_ready = others.isdisjoint(pending[-1].facts)
+    else:
+        are_ready = {note.node for note in signs} == others
+    if not are_ready or others.intersection(find_down(evidence)):
         return None
-    readiness = [note for note in evidence.diagnostics if note.kind == UNREADY]
+    readiness = [note for note in evidence.diagnostics if note.kind in {UNREADY, PENDING}]
     return max((note.time for note in (*signs, *readiness)), default=0)
 
 
@@ -150,13 +150,6 @@ def find_unready(evidence: Evidence) -> tuple[str, str]:
     """Return the node for which the cluster is still waiting, if that is known, and the reason. Each may be ""."""
     notes = [note for note in evidence.diagnostics if note.kind == UNREADY]
     node, reason = notes[-1].facts if notes else ("", "")
+    if not reason and (stranded := find_stranded(evidence.diagnostics)):
+        return stranded, f"{stranded} has not got past its attempt to reach a service that `replace` left out"
     return str(node), str(reason)
-
-
-def format_failure(sentences: Sequence[str], output: Sequence[str], advice: str) -> str:
-    """Return an error for a narrow terminal. The lines of a node's output stay as they are."""
-    if any(os.strerror(EACCES) in line for line in (*sentences, *output)):
-        advice = f"A machine may change only the files in its own folders, so use relative paths. {advice}"
-    wrapper = TextWrapper(MESSAGE_WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
-    *lines, last = (wrapper.fill(escape(each)) for each in (*sentences, advice))
-    return "\n".join([*lines, *map(escape, output), last])

@@ -48,7 +48,12 @@ class SimulatedServers(list[Server]):
 def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
     """Form the cluster, and then keep looking for its leader."""
     LINK.declared_assertions = (AssertionError,)  # in these functions, any exception only means "no"
+    if project := cluster.project:
+        from .health import await_nodes  # noqa: PLC0415  # other services must not pay for it
+
+        await_nodes(project)
     calls = UserCalls()
+    servers = [server for server in servers if not _is_job(cluster, server)]
     running = SimulatedServers(servers, cluster.ready, calls)
     if cluster.setup and not LINK.is_prepared:
         try:
@@ -65,6 +70,11 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
     while cluster.leader:
         LINK.emit("leader", _find_leader(cluster.leader, running.servers, calls))
         time.sleep(LEADER_INTERVAL_S)
+
+
+def _is_job(cluster: ClusterDescription, server: Server) -> bool:
+    container = cluster.container_of(server.name)
+    return container is not None and container.is_job
 
 
 def _find_leader(leader: Callable[[Server], object], servers: Iterable[Server], calls: UserCalls) -> str:

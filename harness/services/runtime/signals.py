@@ -35,6 +35,11 @@ def _end(message: str, location: str | None = None) -> NoReturn:
     LINK.end("crashed", "ProcessExit", message, location or caller_location())
 
 
+def _exit(status: int) -> NoReturn:
+    LINK.emit("exit_status", int(status))
+    _end(f"os._exit({status}) was called")
+
+
 def _require_main_thread(call: str) -> None:
     if SCHEDULER.current is not SCHEDULER.main:
         raise ValueError(f"{call} only works in main thread of the main interpreter")
@@ -223,4 +228,4 @@ def install() -> None:
     )
     patch(_thread, interrupt_main=_interrupt_main)
     patch(os, kill=_kill, killpg=_kill, getpgrp=os.getpid, getpgid=lambda _: os.getpid())
-    patch(os, _exit=lambda status: _end(f"os._exit({status}) was called"), abort=lambda: _end("os.abort() was called"))
+    patch(os, _exit=_exit, abort=lambda: _end("os.abort() was called"))
