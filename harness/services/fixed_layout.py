@@ -12,10 +12,16 @@ from pathlib import Path
 from typing import Final
 
 from ..commands.description import ClusterDescription
+from ..commands.node_names import node_number
 from .layout import Layout
 
 HERE: Final = "/here"
 EXECUTABLE: Final = "/server"
+
+
+def fixed_folder(node: str, nodes: Sequence[str]) -> str:
+    """Return the path at which a node sees its folder. A name such as `etc` or `app` would hide another folder."""
+    return f"/n{node_number(node, nodes)}"
 
 
 class FixedLayout(Layout):
@@ -25,4 +31,4 @@ class FixedLayout(Layout):
         super().__init__(replace(cluster, file=Path(HERE, cluster.file.name)), addresses, nodes)
 
     def folder(self, node: str, /) -> str:
-        return f"/{node}"
+        return fixed_folder(node, self._nodes)

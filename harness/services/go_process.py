@@ -7,9 +7,10 @@ from typing import Final
 
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.go_run import GoProgram
+from ..plan import Plan
 from ..programs.go.servers import ServerBuild
 from ..programs.go.virtual_time import ENVIRONMENT
-from .fixed_layout import EXECUTABLE
+from .fixed_layout import EXECUTABLE, fixed_folder
 from .processes import ForkServer
 from .runtime.link import Boot
 from .server_process import ServerProcess, login_variables, with_fixed_paths
@@ -18,13 +19,15 @@ RUNTIME_VARIABLES: Final = {"GOGC": "off", "GOMEMLIMIT": "2GiB", "GOTRACEBACK": 
 """A command cannot change these. The runtime collects garbage only between steps, unless the heap reaches the limit."""
 
 
-def go_command(command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path) -> CommandLine:
+def go_command(
+    command: CommandLine, program: GoProgram, cluster: ClusterDescription, folder: Path, plan: Plan
+) -> CommandLine:
     """Return the arguments and the whole environment of a server, given its command in a `FixedLayout`."""
     words = command.words[len(command.words) - len(program.arguments) :]
     debugging = [command.environment.get("GODEBUG"), ENVIRONMENT["GODEBUG"]]
     environment = {
         **ENVIRONMENT,
-        **login_variables(folder.name),
+        **login_variables(fixed_folder(folder.name, plan.node_ids)),
         **command.environment,
         **RUNTIME_VARIABLES,
         "GODEBUG": ",".join(filter(None, debugging)),

@@ -1,6 +1,6 @@
 """The addresses and programs of simulated nodes that commands start. Every process computes the same ones.
 
-As in `upheld live`, the nodes seem to share localhost, unless they all have the same `port`.
+As in `upheld live`, the nodes seem to share localhost, unless they all have the same `port` or are containers.
 """
 
 from __future__ import annotations
@@ -15,8 +15,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from ...histories.errors import UsageError
-from ..commands.addresses import LOOPBACK, parse_addresses, ports_by_node
+from ..commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
 from ..commands.description import ClusterDescription, CommandLine
+from ..commands.node_names import resolve_alias
 from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
 from .machine import OUTPUT_SUFFIX, address_of
@@ -83,8 +84,11 @@ class Layout(Placeholders):
         super().__init__(nodes, cluster.here)
         self.owners = parse_addresses(addresses, nodes)
         self._cluster, self._addresses, self._root = cluster, addresses, root
-        self._shares_localhost = not isinstance(cluster.port, int) or len(nodes) == 1
+        self._nodes = nodes
+        self._shares_localhost = cluster.project is None and (not isinstance(cluster.port, int) or len(nodes) == 1)
         self._ports: dict[tuple[str, str], int] = {}
+        self._public_nodes: set[str] = set()
+        self._declare_containers()
         if cluster.port is not None:
             for node, port in ports_by_node(cluster.port, nodes).items():
                 self._assign(node, "", port)
@@ -94,6 +98,9 @@ class Layout(Placeholders):
         for node in nodes:
             for text in cluster.files.values():
                 self.fill(node, text)
+        if public_nodes := self._find_public_nodes():
+            self._public_nodes = public_nodes
+            self.commands = {node: cluster.command_line(self.servers[node]) for node in nodes}
 
     def describe_launch(self, node: str, root: Path) -> Launch:
         """Return how a Python node starts, if the machines have their folders in `root`."""
@@ -115,22 +122,27 @@ class Layout(Placeholders):
         """The ports that each node must open before the cluster is formed. `ALL_PORTS` stands for any one port.
 
         A node's `{port}` is enough. If its program cannot know that number, they are the ports of its `addresses`.
+        For a container, it is the first one that it declares.
         """
         declared: defaultdict[str, set[int]] = defaultdict(set)
         for (_, port), node in parse_addresses(self._addresses, self.servers).items():
             if not self._knows_port(node):
                 declared[node].add(port)
+        for node in self.servers:
+            if container := self._cluster.container_of(node):
+                declared[node] = {container.ports[0] if container.ports else ALL_PORTS}
         return {node: declared[node] or {self.port(node)} for node in self.servers}
 
     def host(self, node: str, /) -> str:
-        return LOOPBACK if self._shares_localhost else address_of(node)
+        return LOOPBACK if self._shares_localhost else address_of(node, self._nodes)
 
     def port(self, node: str, label: str = "", /) -> int:
         if (node, label) not in self._ports:
             taken = {*self._ports.values(), *(port for _, port in self.owners)}
             port = next(each for each in count(FIRST_PORT + 1) if each not in taken)
             for each in [node] if self._shares_localhost else self._names:
-                self._assign(each, label, port)
+                if (each, label) not in self._ports:
+                    self._assign(each, label, port)
         return self._ports[node, label]
 
     def advertised_port(self, node: str, label: str, _: str, /) -> int:
@@ -138,6 +150,30 @@ class Layout(Placeholders):
 
     def folder(self, node: str, /) -> str:
         return str(self._root / node / node)
+
+    def _expand(self, name: str, word: str, label: str) -> str:
+        node = resolve_alias(name, self._nodes)
+        if word == "host" and node in self._public_nodes:
+            return address_of(node, self._nodes)
+        return super()._expand(name, word, label)
+
+    def _declare_containers(self) -> None:
+        for node in self._nodes:
+            if container := self._cluster.container_of(node):
+                for host in container.hosts:
+                    self.owners.setdefault((host.lower(), ALL_PORTS), node)
+                if container.ports:
+                    self._assign(node, "", container.ports[0])
+
+    def _find_public_nodes(self) -> set[str]:
+        """Return the nodes with a declared address that would not lead to a server on localhost."""
+        if not self._shares_localhost:
+            return set()
+        return {
+            node
+            for (_, port), node in self.owners.items()
+            if self.owners.get((LOOPBACK, port)) != node and not (port == ALL_PORTS and self._knows_port(node))
+        }
 
     def _knows_port(self, node: str) -> bool:
         command = self.commands[node]
@@ -152,7 +188,7 @@ class Layout(Placeholders):
     def _server(self, node: str) -> Server:
         return Server(
             name=node,
-            host=self.host(node),
+            host=node if self._cluster.container_of(node) else self.host(node),
             port=self.port(node),
             folder=Path(self.folder(node)),
             log=Path(self.folder(node) + OUTPUT_SUFFIX),
