@@ -201,7 +201,7 @@ def test_a_hang_names_the_call_of_each_thread(run):
         ("daemon", "stay in the foreground"),
         ("stop", "stopping a process with SIGSTOP"),
         ("profile", "setitimer on CPU time"),
-        ("call 222", "the system call timer_create"),
+        ("call 220", "the system call semtimedop"),
         ("call 65537", "the system call 65537"),
         ("huge-read", "read exceeded a limit of this computer"),
         ("int80", "32-bit system call"),

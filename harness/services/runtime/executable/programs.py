@@ -40,6 +40,7 @@ from ..linux.process import PATH_MAX, PROCESS
 from ..linux.system import STACK_BYTES
 from ..network.descriptors import os_error
 from ..paths import path_of, real_open, resolve
+from .clocks import delete_timers
 from .failures import FAILURES
 from .frames import KEEP, STUB, WORD
 from .futexes import release_futexes
@@ -199,6 +200,7 @@ def _reset_process(thread: Thread) -> None:
     for number in list(TABLE):
         if CLOSE_ON_EXEC[number]:
             close(number)
+    delete_timers(process)
     process.actions = {number: Action(SIG_IGN) for number, each in process.actions.items() if each.handler == SIG_IGN}
 
 
