@@ -13,8 +13,10 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
+from types import TracebackType
 from typing import Any, Final
 
+from ...commands.console_scripts import SCRIPTS
 from .link import LINK
 
 UPHELD: Final = __name__.partition(".")[0]
@@ -44,7 +46,25 @@ def library_folders() -> tuple[str, ...]:
 
 
 def is_library_file(file: str) -> bool:
-    return file.startswith(library_folders())
+    """Return whether a file belongs to an installed package, as its console scripts do."""
+    return file.startswith(library_folders()) or file.rpartition("/")[0] == SCRIPTS
+
+
+class _HiddenFrame:
+    """Takes the frame of a `with` block out of an `ImportError`.
+
+    Flask and others tell a missing module from a broken one by the length of the traceback.
+    """
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, _: object, error: BaseException | None, traceback: TracebackType | None) -> None:
+        if isinstance(error, ImportError) and traceback:
+            error.__traceback__ = traceback.tb_next
+
+
+HIDDEN_FRAME: Final = _HiddenFrame()
 
 
 def current_import() -> str:
@@ -119,7 +139,8 @@ def report_imports(note_changes: Callable[[], None]) -> None:
         if not name.startswith(GRPC_ADAPTER):
             names.append(name)
         try:
-            module = load(name, importer)
+            with HIDDEN_FRAME:
+                module = load(name, importer)
             if (file := getattr(module, "__file__", None)) and not is_library_file(file):
                 _unshare(package, "has modules that are not installed")
             elif name == package and not is_standard(package):
@@ -136,7 +157,8 @@ def report_imports(note_changes: Callable[[], None]) -> None:
     def noting_import(name: str, *arguments: Any, **keywords: Any) -> Any:
         if not any(arguments[3:]):  # the level of a relative import
             _note_import(name.partition(".")[0])
-        return import_statement(name, *arguments, **keywords)
+        with HIDDEN_FRAME:
+            return import_statement(name, *arguments, **keywords)
 
     def noting_variable(self: Any, key: Any) -> Any:
         if os.fsdecode(key) in LINK.command_variables:  # even if this machine does not have it

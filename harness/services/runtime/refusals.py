@@ -23,10 +23,12 @@ PLATFORM_ADVICE: Final = (
 )
 THREAD_SOCKET: Final = "a socket in a thread that C code started"
 PROCESS_ADVICE: Final = (
-    "a machine is one process, so use a thread or another node, and run servers with one worker" + OR_AS_EXECUTABLE
+    "a machine is one process, so start a server with no reloader or debug mode, and with one worker that it does not "
+    "fork. Give other work to a thread or another node" + OR_AS_EXECUTABLE
 )
 TLS_ADVICE: Final = (
-    "its bytes differ in every run, so turn TLS off in the test (http:// instead of https://)" + OR_AS_EXECUTABLE
+    "its bytes differ in every run, so turn TLS off in the test (http:// instead of https://), or let a function "
+    "stand in for an outside host" + OR_AS_EXECUTABLE
 )
 
 PROBING_MODULES: Final = frozenset({"platform", "ctypes.util", "uuid", "_osx_support"})
