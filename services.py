@@ -7,6 +7,16 @@ See docs/services.md and docs/reference/services.md.
 
 from .harness.services.definition import DEFAULT_FAULTS, Service
 from .harness.services.machine import Machine, ServiceCall
-from .harness.services.observed import ObservedRun, PrintedLine, RecordedCall
+from .harness.services.observed import ObservedRun, PrintedLine, RecordedCall, RecordedRequest, Request
 
-__all__ = ["DEFAULT_FAULTS", "Machine", "ObservedRun", "PrintedLine", "RecordedCall", "Service", "ServiceCall"]
+__all__ = [
+    "DEFAULT_FAULTS",
+    "Machine",
+    "ObservedRun",
+    "PrintedLine",
+    "RecordedCall",
+    "RecordedRequest",
+    "Request",
+    "Service",
+    "ServiceCall",
+]

@@ -1,11 +1,16 @@
-"""What the functions `always` and `eventually` of a service know about a run."""
+"""What the functions `always` and `eventually` of a service know about a run, and a stand-in about a request."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any, Final, Literal, NamedTuple
+from urllib.parse import parse_qsl, unquote
+from wsgiref.headers import Headers
 
+from ...histories.errors import no_such
+from ..commands.addresses import is_numeric
 from ..commands.server import Server
 
 NUMBERED_WORD: Final = re.compile(r"(?<![\w{,])(?=[\w\\-]*\d)\w(?:[\w-]|\\-)*")
@@ -66,6 +71,55 @@ class PrintedLine(NamedTuple):
         return tuple.__hash__(self)
 
 
+class Request:
+    """An HTTP request, which is the argument of a function that stands in for an outside service.
+
+    Attributes:
+        method, path: Such as "POST" and "/v1/charges".
+        query: The last value of each parameter in the URL.
+        headers: Its headers, whose names ignore case. A missing one is None.
+        body: Its bytes, which `json` and `form` decode.
+    """
+
+    def __init__(self, method: str, target: str, headers: list[tuple[str, str]], body: bytes) -> None:
+        path, _, query = target.partition("?")
+        self.method = method
+        self.path = unquote(path)
+        self.query = dict(parse_qsl(query, keep_blank_values=True))
+        self.headers = Headers(headers)
+        self.body = body
+
+    @property
+    def json(self) -> Any:
+        """The JSON value in the body, or None if the body is empty."""
+        return json.loads(self.body) if self.body else None
+
+    @property
+    def form(self) -> dict[str, str]:
+        """The last value of each field in a URL-encoded body."""
+        return dict(parse_qsl(self.body.decode(), keep_blank_values=True))
+
+    def __repr__(self) -> str:
+        return f"<{self.method} {self.path} {self.body!r:.200}>"
+
+
+class RecordedRequest(Request):
+    """A request that a stand-in has answered, whether or not the reply arrived.
+
+    Attributes:
+        time: The time of the answer, in seconds on the simulator's clock.
+        node: The name of the stand-in.
+        status, reply: The status and the bytes that it returned.
+    """
+
+    def __init__(self, time: float, node: str, status: int, reply: bytes, *request: Any) -> None:
+        super().__init__(*request)
+        self.time = time
+        self.node = node
+        self.status = status
+        self.reply = reply
+
+
 class ObservedRun:
     """The argument of a service's `always` and `eventually`. No crash or partition removes anything from it.
 
@@ -81,12 +135,17 @@ class ObservedRun:
         output: Sequence[PrintedLine],
         faults_ended: float,
         servers: Mapping[str, Server],
+        requests: Sequence[RecordedRequest] = (),
+        stand_ins: Mapping[str, str] | None = None,
     ) -> None:
         self.calls = calls
         self.faults_ended = faults_ended
         self.servers = servers
         self._output = output
         self._patterns: dict[str, bool] = {}
+        self._requests = requests
+        self._stand_ins = stand_ins or {}
+        self._stand_ins_read: dict[str, bool] = {}
 
     @property
     def output(self) -> Sequence[PrintedLine]:
@@ -109,6 +168,19 @@ class ObservedRun:
         lines = [line for line in self._output if search(line.text)]
         self._count_use(NUMBERED_WORD.sub("N", pattern), is_matched=bool(lines))
         return lines
+
+    def requests(self, host: str) -> list[RecordedRequest]:
+        """Return the requests that the stand-in with this name or host name has answered, in order, up to now.
+
+        The service is undecided if there are none in any run.
+        """
+        node = self._stand_ins.get(host.lower())
+        if node is None:
+            names = [name for name in self._stand_ins if not is_numeric(name)]
+            raise no_such("stand-in", host, names)
+        requests = [each for each in self._requests if each.node == node]
+        self._stand_ins_read[node] = bool(requests)
+        return requests
 
     def _count_use(self, pattern: str, *, is_matched: bool) -> None:
         self._patterns[pattern] = is_matched or self._patterns.get(pattern, False)

@@ -7,12 +7,13 @@ import inspect
 import json
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import starmap
 from typing import Any, NoReturn
 
 from ....histories.node_error import NodeError
 from ....usercode.blame import is_pytest_failure
 from ...commands.server import Server
-from ..observed import ObservedRun, PrintedLine, RecordedCall
+from ..observed import ObservedRun, PrintedLine, RecordedCall, RecordedRequest
 from ..properties import UserProperty
 from .assertions import pop_ignored_errors
 from .checks import CheckTracer, explain_assertion
@@ -28,27 +29,33 @@ class PropertyCaller:
         self._requests: deque[tuple[int, str, float]] = deque()
         self._output: list[PrintedLine] = []
         self._finished_count = 0
+        self._served: list[RecordedRequest] = []
         self._runner = asyncio.Runner()
         self._tracer = CheckTracer()
         LINK.handlers["observe"] = lambda *request: self._requests.append(request)
         LINK.handlers["printed"] = self._on_printed
+        LINK.handlers["served"] = lambda requests: self._served.extend(starmap(RecordedRequest, requests))
 
     def _on_printed(self, finished: Sequence[Iterable[Any]], unfinished: Sequence[Iterable[Any]]) -> None:
         """Add the new lines. Those without a newline may still grow, so the next event replaces them."""
         self._output[self._finished_count :] = map(PrintedLine._make, (*finished, *unfinished))
         self._finished_count += len(finished)
 
-    def run(self, properties: Sequence[UserProperty], servers: Mapping[str, Server]) -> NoReturn:
+    def run(
+        self, properties: Sequence[UserProperty], servers: Mapping[str, Server], stand_ins: Mapping[str, str]
+    ) -> NoReturn:
         LINK.declared_assertions = (AssertionError,)  # `eventually` may fail at first
         while True:
             wait(lambda: self._requests)
             number, calls, faults_ended = self._requests.popleft()
             user = properties[number]
             recorded = [RecordedCall(*each) for each in json.loads(calls)]
-            run = ObservedRun(list(recorded), self._output, faults_ended, servers)
+            run = ObservedRun(list(recorded), self._output, faults_ended, servers, self._served, stand_ins)
             result = self._call(user, run, recorded)
             for pattern, is_matched in run._patterns.items():
                 LINK.emit("matched", pattern, is_matched)
+            for node, has_any in run._stand_ins_read.items():
+                LINK.emit("requested", node, has_any)
             for check, is_evaluated in self._tracer.list_checks().items():
                 LINK.emit("checked", check, is_evaluated)
             LINK.emit(*result)
