@@ -91,7 +91,7 @@ class Observer(ServiceNode):
         self._names = [each.name for each in properties]
         self._operations: Sequence[Operation] = ()
         self._encoded_calls = ""
-        self._sent_lines = 0
+        self._sent_lines = self._sent_requests = 0
         self._stray_error: tuple[str, str, str] | None = None
         self._last_message: str | None = None
         self._is_late = False
@@ -145,13 +145,13 @@ class Observer(ServiceNode):
         self.out.set_timer(TIMEOUT, self._bound_ns)
         self._stray_error = None
         if self.process is None:
-            self._sent_lines = 0
+            self._sent_lines = self._sent_requests = 0
             super().on_start(self.out)
         faults_ended = self.out.kernel.plan.phases.heal_ns / SECOND
         self.deliver(("observe", self._remaining[0][0], self._encoded_calls, faults_ended))
 
     def deliver(self, *events: Entry) -> None:
-        """Send the new output too, so that a function can wait for a line."""
+        """Send the new output and requests too, so that a function can wait for one."""
         run = self._current_run()
         output = run.output or []
         lines = [tuple(each) for each in output[self._sent_lines :]]
@@ -159,7 +159,9 @@ class Observer(ServiceNode):
         # A younger line without a newline may be only half written.
         begun_ns = self.out.kernel.now - self._scale_ns
         unfinished = [tuple(line) for each in run.machines.values() if (line := each.read_unfinished_line(begun_ns))]
-        super().deliver(("printed", lines, unfinished), *events)
+        requests = run.requests[self._sent_requests :]
+        self._sent_requests = len(run.requests)
+        super().deliver(("printed", lines, unfinished), ("served", requests), *events)
 
     def _on_checked(self, check: str, is_evaluated: bool) -> None:  # noqa: FBT001  # an effect has no keywords
         position, function = self._remaining[0]
