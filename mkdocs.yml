@@ -53,6 +53,7 @@ nav:
       - Write your own claims: node.md
       - Plug in a server: services.md
       - Test an application: applications.md
+      - Start from a compose file: compose.md
       - Build a Raft: tutorial.md
   - Other tools:
       - Choosing how to plug in: choosing.md

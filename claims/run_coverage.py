@@ -28,6 +28,7 @@ from .claim import Claim, Trials
 from .conformance.suite import needs_requests
 from .registry import Registry
 from .services.coverage import by_relevance, untried_calls, untried_faults
+from .services.substitutions import substitution_entries
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -79,11 +80,13 @@ class RunAccount:
         actions = () if tally.failures else (*action_entries(self.claim, tally.steps), *field_entries(tally.fields))
         runs = (each for each in entries if each.count)
         others = [*error_entries(errors), *tally.entries.values()]
-        if names_service(self.campaign.group.origin):
-            group, seeds = self.campaign.group, self.campaign.seeds[: self.totals.taken]
+        group = self.campaign.group
+        if names_service(group.origin):
+            seeds = self.campaign.seeds[: self.totals.taken]
             calls = untried_calls(group, seeds, self.totals.successes)
             untried = () if tally.failures else (*untried_faults(group, self.totals.fired), *calls)
             others = [*untried, *by_relevance(others)]
+        others += substitution_entries(group.system.variant(group.variant))
         return Coverage((*runs, *self._fault_entries(), *self.feature_entries(), *actions, *others))
 
     def feature_entries(self) -> Iterator[CoverageEntry]:

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from ..checkers.verdict import Refuted
 from ..claims.replay import ReplayResult
+from ..harness.commands.node_names import resolve_alias
 from ..harness.exhaustive.recording import record_schedule, run_schedule_to_step
 from ..harness.exhaustive.schedule import ScheduledPlan
 from ..harness.plan import Plan
@@ -94,6 +95,7 @@ def _parse_step(text: str, record: StepRecord) -> Step:
 def parse_stop(text: str, plan: Plan) -> Stop:
     """Parse the value of `--debug-at`, or raise `UsageError`."""
     machine, _, time = text.partition("@")
+    machine = resolve_alias(machine, plan.names)
     machines = [*plan.node_ids, *(f"c{number}" for number in sorted({each.client for each in plan.operations}))]
     if not time:
         raise UsageError(f"--debug-at: {text!r} is not MACHINE@TIME; use a value such as n1@1.25s")

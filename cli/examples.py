@@ -30,7 +30,7 @@ def examples(
     from ..histories.io.sinks import open_atomically
     from ..reports.rows import Rows
 
-    files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*.*")) if _is_example(path)}
+    files = {path.relative_to(SOURCE): path.read_bytes() for path in sorted(SOURCE.rglob("*")) if _is_example(path)}
     changed = [name for name, content in files.items() if _differs(folder / name, content)]
     if changed:
         raise UsageError(f"{folder / changed[0]} already exists with different content; choose another directory")

@@ -29,6 +29,9 @@ OMITTED_ACTION: Final = "omitted-action"
 UNCHECKED_RESULT: Final = "unchecked-result"
 """The code of a caveat that names an action whose results were set aside. The first screen shows all of these."""
 
+SUBSTITUTION: Final = "substitution"
+"""The code of a caveat that names what ran in place of a container. The first screen shows all of these too."""
+
 
 class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
     """One part of the input, and how it was treated.

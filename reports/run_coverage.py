@@ -10,7 +10,14 @@ from msgspec.structs import replace
 from ..claims.failure_rate import RATE_SCOPE
 from ..claims.results import ClaimResult, GroupResult
 from ..harness.campaigns.late_work import LATE
-from ..histories.coverage import OMITTED_ACTION, UNCHECKED_RESULT, Coverage, CoverageEntry, describe_omitted
+from ..histories.coverage import (
+    OMITTED_ACTION,
+    SUBSTITUTION,
+    UNCHECKED_RESULT,
+    Coverage,
+    CoverageEntry,
+    describe_omitted,
+)
 from ..histories.text import counted
 from .text import format_counts, subject
 
@@ -28,7 +35,7 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
-        *_caveat_lines(upheld, about_results=True),
+        *_caveat_lines(upheld, is_essential=True),
         *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]
@@ -118,7 +125,7 @@ def detail_lines(row: ClaimResult) -> list[str]:
         *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
         *untaken_action_lines([row]),
         *exception_lines([row], names_systems=False),
-        *_caveat_lines([row], about_results=True),
+        *_caveat_lines([row], is_essential=True),
         *_error_lines([row]),
         *_caveat_lines([row]),
     ]
@@ -162,11 +169,11 @@ def _error_lines(rows: Sequence[ClaimResult]) -> list[str]:
     ]
 
 
-def _caveat_lines(rows: Sequence[ClaimResult], *, about_results: bool = False) -> list[str]:
+def _caveat_lines(rows: Sequence[ClaimResult], *, is_essential: bool = False) -> list[str]:
     return [
         prefix + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
         for prefix, each in _distinct_entries(rows, "caveat")
-        if (each.code in {UNCHECKED_RESULT, LATE}) == about_results
+        if (each.code in {UNCHECKED_RESULT, LATE, SUBSTITUTION}) == is_essential
     ]
 
 

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Final
 
 from ..histories.errors import UsageError
+from .derived import DerivedData, find_derived
 from .ownership import PACKAGE, display_path, owner
 from .packages import identify_package
 from .sources import IMPORTED_BY, read_source, record_imports, sources_on_disk
@@ -40,6 +41,7 @@ class UserCode:
         sources: The contents of their files, by path.
         folders: The folders from which the top-level modules are imported, in the order of `sys.path`.
         versions: The versions of the installed packages that they import, by top-level name.
+        derived: What the modules computed at their import. It is part of the digest.
     """
 
     digest: str
@@ -47,6 +49,7 @@ class UserCode:
     sources: Mapping[str, bytes]
     folders: tuple[str, ...]
     versions: Mapping[str, str]
+    derived: DerivedData
 
     def require_unchanged(self) -> None:
         """Raise `UsageError` if a file has changed since this process imported it."""
@@ -74,7 +77,9 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
             found.add(origin)
             entries.add(f"{spec.name} {source_digest(sources[spec.origin])}")
             depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
-            folders.update(map(str, file.parents[depth : depth + 1]))
+            # A file that is known only by its path may be part of a package, whose modules must not hide others.
+            if not origin.endswith(".py") or str(file.parent) in sys.path:
+                folders.update(map(str, file.parents[depth : depth + 1]))
             package = spec.parent or ""
             imported = _imports(spec.name, package, sources[spec.origin])
             if "*" in imported and (file.parent, package) not in scanned:
@@ -84,10 +89,12 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
         elif owner(spec.origin) == "library":
             found.add(origin)
             packages.add(origin.partition(".")[0])
+    derived = {key: each for file in sources for key, each in find_derived(file).items()}
+    entries.update(blake2b(each.content).hexdigest() for each in derived.values())
     digest = blake2b("\n".join(sorted(entries)).encode(), digest_size=16).hexdigest()
     in_order = dict.fromkeys([*filter(folders.__contains__, sys.path), *sorted(folders)])
     versions = {name: identify_package(name, _location_of(specs[name])) for name in sorted(packages)}
-    return UserCode(digest, frozenset(found), sources, tuple(in_order), versions)
+    return UserCode(digest, frozenset(found), sources, tuple(in_order), versions, derived)
 
 
 def record_program(origin: str, folders: Iterable[str], *, started_by: str) -> bool:

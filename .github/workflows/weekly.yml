@@ -20,6 +20,7 @@ jobs:
           - cap
           - causal
           - claims
+          - compose
           - consensus
           - convergence
           - crdts
@@ -47,7 +48,7 @@ jobs:
           - zoo
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    # applications, browser, executables, live, postgres and windows install Debian's packages as root,
+    # applications, browser, compose, executables, live, postgres and windows install Debian's packages as root,
     # and live also creates network namespaces.
     # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
@@ -72,7 +73,7 @@ jobs:
         with:
           node-version: "20"
       - uses: mamba-org/setup-micromamba@v2
-        if: contains(fromJSON('["live", "services", "windows"]'), matrix.environment)
+        if: contains(fromJSON('["compose", "live", "postgres", "services", "windows"]'), matrix.environment)
         with:
           init-shell: none
       - run: python3 -m venv /opt/tox && /opt/tox/bin/pip install tox

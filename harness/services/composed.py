@@ -44,16 +44,16 @@ def describe_project(
         # A machine has no compose and other variables. It uses only the service under test, whatever else the file has.
         project = msgspec.json.decode(LINK.project, type=Project) if LINK.project else Project(containers={})
     else:
-        from ..compose.reading import read_project  # noqa: PLC0415  # machines must not pay for it
+        from .projects import resolve_project  # noqa: PLC0415  # machines must not pay for it
 
-        project = read_project(
-            [caller.parent / each for each in files],
-            images=images,
-            replace={name: each for name, each in replace.items() if name not in stand_ins},
-            stand_ins=list(stand_ins),
-            jobs=sorted(read_names("jobs", "a list of names", jobs)),
-            as_executable=as_executable,
-        )
+        arguments = {
+            "images": dict(images),
+            "replace": {name: each for name, each in replace.items() if name not in stand_ins},
+            "stand_ins": list(stand_ins),
+            "jobs": sorted(read_names("jobs", "a list of names", jobs)),
+            "as_executable": as_executable,
+        }
+        project = resolve_project(caller, [caller.parent / each for each in files], arguments)
     containers = project.containers
     is_slow = any(each.is_job or each.starts_slowly for each in containers.values())
     cluster = ClusterDescription(

@@ -11,6 +11,7 @@ from math import inf
 from typing import Final
 
 from ....histories.errors import UsageError
+from ....usercode.derived import DERIVED, DerivedData, receive_derived
 from ....usercode.sources import record_imports, sources_on_disk
 from ...plan_listeners import Progress
 from ...temporary_space import require_temporary_space
@@ -174,7 +175,7 @@ class Local:
 
     def _start_worker(self) -> Worker:
         self._sources = self._sources or sources_on_disk()
-        setup = self._setup or partial(_set_up, self._sources, self._environment)
+        setup = self._setup or partial(_set_up, self._sources, DERIVED, self._environment)
         hash_seed = self._hash_seed or hash_seeds.PINNED or "0"
         return Worker.start(self._memory_max, hash_seed, setup, is_watched=self._environment is None)
 
@@ -224,8 +225,9 @@ class Local:
             raise UsageError(f"{problem}; the last {reason}; {advice}")
 
 
-def _set_up(sources: Mapping[str, bytes], environment: Mapping[str, str] | None) -> None:
+def _set_up(sources: Mapping[str, bytes], derived: DerivedData, environment: Mapping[str, str] | None) -> None:
     record_imports(sources)
+    receive_derived(derived)
     if environment is not None:
         os.environ.clear()
         os.environ.update(environment)

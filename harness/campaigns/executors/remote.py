@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import os
 import pickle
+import stat
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -25,6 +26,7 @@ from typing import Any, ClassVar, Final
 from uuid import uuid4
 
 from ....histories.errors import UsageError
+from ....usercode.derived import receive_derived
 from ....usercode.digests import UserCode, find_user_code
 from ....usercode.ownership import display_path, owner
 from ....usercode.sources import record_imports
@@ -54,6 +56,7 @@ class Session:
     code: UserCode = field(default_factory=partial(find_user_code, ()))
     programs: dict[ProgramOrigin, str] = field(default_factory=dict)  # the digest of each
     executables: dict[str, dict[str, str]] = field(default_factory=dict)  # `describe_executables` by origin
+    files: dict[str, tuple[bytes, int]] = field(default_factory=dict)  # of `code.derived`, with their modes
 
 
 def pack(job: Job, session: Session) -> tuple[Job, Session]:
@@ -77,9 +80,20 @@ def pack(job: Job, session: Session) -> tuple[Job, Session]:
 
     job = replace(job, work=partial(_Child.run_seed, _dumps(job.work, to_reference)))
     if find_user_code(origins - session.code.origins).origins:
-        session = replace(session, code=find_user_code(origins))
-        session.code.require_unchanged()
+        code = find_user_code(origins)
+        code.require_unchanged()
+        session = replace(session, code=code, files=_read_derived_files(code))
     return job, replace(session, programs=programs, executables=executables)
+
+
+def _read_derived_files(code: UserCode) -> dict[str, tuple[bytes, int]]:
+    files = {}
+    for (module, _), derived in code.derived.items():
+        for name in derived.files:
+            file = Path(os.path.normpath(Path(module).parent / name))
+            with suppress(OSError):  # it may have been a temporary one
+                files[str(file)] = file.read_bytes(), file.stat().st_mode
+    return files
 
 
 def _dumps(value: object, to_reference: Callable[[Any], Any]) -> bytes:
@@ -157,15 +171,23 @@ class _Child:
         _Child.current, self.runner = self, SeedRunner(self._load)
         with suppress(OSError):
             self._found = self._enter("")
-            if self._found.digest == self.session.code.digest:
+            has_files = all(Path(file).read_bytes() == content for file, (content, _) in self.session.files.items())
+            if has_files and self._found.digest == self.session.code.digest:
                 self.mirror = ""
                 record_imports(self._found.sources)
                 return
         Path(self.mirror + self.session.cwd).mkdir(parents=True, exist_ok=True)
+        for file, (content, mode) in self.session.files.items():
+            self._write(file, content).chmod(mode | stat.S_IWUSR)
         for file, source in self.session.code.sources.items():
-            Path(self.mirror + file).parent.mkdir(parents=True, exist_ok=True)
-            Path(self.mirror + file).write_bytes(source)
+            self._write(file, source)
         self._found = self._enter(self.mirror)
+
+    def _write(self, file: str, content: bytes) -> Path:
+        path = Path(self.mirror + file)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content)
+        return path
 
     def _enter(self, prefix: str) -> UserCode:
         """Switch to the client's working directory and import path below `prefix`, and return the code found there."""
@@ -174,6 +196,7 @@ class _Child:
         folders = dict.fromkeys([*(prefix + each for each in self.session.code.folders), *sys.path])
         sys.path[:] = sorted(folders, key=lambda folder: owner(folder + os.sep) != "stdlib")
         code = self.session.code
+        receive_derived({(prefix + module, key): each for (module, key), each in code.derived.items()})
         return find_user_code(prefix + each if each in code.sources else each for each in code.origins)
 
     @classmethod
