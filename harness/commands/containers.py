@@ -21,11 +21,12 @@ class Mount(msgspec.Struct, frozen=True):
 
 
 class HealthCheck(msgspec.Struct, frozen=True):
-    """How to ask a node whether it is ready. `path` is that of an HTTP request."""
+    """How to ask a node whether it is ready. `path` is that of an HTTP request, whose status may not matter."""
 
     protocol: Literal["http", "postgres", "redis"]
     port: int
     path: str = ""
+    accepts_errors: bool = False
 
 
 class Container(msgspec.Struct, frozen=True, kw_only=True):

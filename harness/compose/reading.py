@@ -4,16 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeAlias
 
-from ..commands.containers import Project
+import msgspec
+
+from ...histories.errors import UsageError, advise
+from ...usercode.ownership import display_path
+from ..commands.containers import Container, Project
+from ..commands.description import STAND_IN_COMMAND
+from .config import ServiceConfig, ask_compose, list_inputs, parse_services
+from .dockerfiles import Image, find_dockerfile, read_image, repository_of
+from .refusals import check_host_names, check_keys, check_shared_volumes
+from .service import ServiceReader, add_substitution, read_ports
+from .stock import CannotRun
+
+Replacement: TypeAlias = str | Mapping[str, Any] | None
 
 
 def read_project(
     files: Sequence[Path],
     *,
     images: Mapping[str, str],
-    replace: Mapping[str, str | Mapping[str, Any] | None],
+    replace: Mapping[str, Replacement],
     stand_ins: Collection[str],
     jobs: Collection[str],
     as_executable: Collection[str] | bool,
@@ -23,4 +35,150 @@ def read_project(
     Raises:
         UsageError: Compose cannot read the files, or services cannot run. The message lists each with its remedy.
     """
-    raise NotImplementedError
+    files = [file.absolute() for file in files]
+    overrides = {name: keys for name, keys in replace.items() if isinstance(keys, Mapping) and keys}
+    return build_project(
+        ask_compose(files, overrides),
+        files,
+        images=images,
+        replace=replace,
+        stand_ins=stand_ins,
+        jobs=jobs,
+        as_executable=as_executable,
+    )
+
+
+def build_project(
+    config: str,
+    files: Sequence[Path],
+    *,
+    images: Mapping[str, str],
+    replace: Mapping[str, Replacement],
+    stand_ins: Collection[str],
+    jobs: Collection[str],
+    as_executable: Collection[str] | bool,
+) -> Project:
+    """Return the project in compose's JSON, into which the dictionaries of `replace` are merged already."""
+    services = parse_services(config)
+    _require_services(files[0], services, {"replace": replace.keys() - set(stand_ins), "jobs": jobs})
+    left_out = [name for name in services if name in replace and replace[name] is None and name not in stand_ins]
+    running = {name: service for name, service in services.items() if name not in left_out and name not in stand_ins}
+    hosts = {name: _list_hosts(name, services) for name in (*services, *sorted(stand_ins)) if name not in left_out}
+    all_jobs = {*jobs, *_list_awaited_jobs(services)}
+
+    containers = {name: _describe_stand_in(name, services, hosts[name]) for name in stand_ins}
+    inputs = list_inputs(files)
+    problems: list[tuple[str, str]] = []
+    for name, service in running.items():
+        problems += [(name, problem) for problem in check_keys(name, service)]
+        build = _find_build(service, services)
+        replacement = replace.get(name)
+        health = None
+        try:
+            reader = ServiceReader(
+                name=name,
+                config=service,
+                hosts=hosts[name],
+                image=read_image(build) if build else Image(service["image"], has_python="python" in service["image"]),
+                is_built=build is not None,
+                folder=files[0].parent,
+                images={repository_of(image): program for image, program in images.items()},
+                given_command=replacement if isinstance(replacement, str) else "",
+                is_executable=as_executable if isinstance(as_executable, bool) else name in as_executable,
+                is_job=name in all_jobs,
+                nodes=list(hosts),
+            )
+            try:
+                health = reader.read_health()
+            except CannotRun as error:  # its program may be missing too, and one message must have both
+                problems.append((name, str(error)))
+            container = reader.read_container(health)
+        except CannotRun as error:
+            problems.append((name, str(error)))
+            continue
+        if isinstance(replacement, Mapping) and replacement:
+            container = add_substitution(container, f"changes to {', '.join(f'`{key}`' for key in replacement)}")
+        after = _list_dependencies(name, services, left_out)
+        containers[name] = msgspec.structs.replace(container, after=after)
+        if build and (dockerfile := find_dockerfile(build)):
+            inputs.append(dockerfile)
+
+    problems += [*check_shared_volumes(running), *check_host_names(hosts)]
+    if problems:
+        lines = [f"  {names}: {problem}" for names, problem in problems]
+        advice = 'To leave a service out, give replace={"NAME": None}. A function in place of None stands in for it.'
+        raise UsageError("\n".join([f"{display_path(files[0])} has services that cannot run:", *lines, advice]))
+    if not running:
+        raise UsageError(f"`replace` leaves no service of {display_path(files[0])} to run; keep one")
+    taken = {host for name, aliases in hosts.items() for host in (name, *aliases)}
+    return Project(
+        containers={name: containers[name] for name in hosts},
+        left_out={
+            host: name for name in left_out for host in (name, *_list_hosts(name, services)) if host not in taken
+        },
+        inputs=tuple(dict.fromkeys(str(file.resolve()) for file in inputs)),
+    )
+
+
+def _require_services(file: Path, services: Collection[str], options: Mapping[str, Collection[str]]) -> None:
+    """Raise `UsageError` if there are no services, or if an option names another one."""
+    if not services:
+        raise UsageError(f"{display_path(file)} has no active service; if they have profiles, set COMPOSE_PROFILES")
+    for option, names in options.items():
+        if unknown := sorted(name for name in names if name not in services):
+            raise UsageError(
+                f"`{option}` names {unknown[0]!r}, which is not an active service of {display_path(file)}; "
+                f"{advise(unknown[0], services)}"
+            )
+
+
+def _find_build(service: ServiceConfig, services: Mapping[str, ServiceConfig]) -> Mapping[str, Any] | None:
+    """Return the `build` of a service's image, which may be that of another service."""
+    image = service.get("image", "").removesuffix(":latest")
+    builders = [each for each in services.values() if image and each.get("image", "").removesuffix(":latest") == image]
+    return next((each["build"] for each in (service, *builders) if each.get("build")), None)
+
+
+def _list_hosts(name: str, services: Mapping[str, ServiceConfig]) -> tuple[str, ...]:
+    """Return the other names and the fixed addresses under which the services reach `name`."""
+    service = services.get(name, {})
+    hosts = [service.get("container_name"), service.get("hostname")]
+    if "hostname" in service and "domainname" in service:
+        hosts.append(f"{service['hostname']}.{service['domainname']}")
+    for network in filter(None, service.get("networks", {}).values()):
+        hosts += [*network.get("aliases", ()), network.get("ipv4_address")]
+    for other in services.values():
+        hosts += [link.partition(":")[2] for link in other.get("links", ()) if link.startswith(f"{name}:")]
+    return tuple(sorted({host for host in hosts if host and host not in {name, "localhost"}}))
+
+
+def _list_awaited_jobs(services: Mapping[str, ServiceConfig]) -> list[str]:
+    return [
+        name
+        for service in services.values()
+        for name, dependency in service.get("depends_on", {}).items()
+        if dependency.get("condition") == "service_completed_successfully"
+    ]
+
+
+def _list_dependencies(name: str, services: Mapping[str, ServiceConfig], left_out: Collection[str]) -> tuple[str, ...]:
+    """Return the services that start before `name`. Compose has refused cycles."""
+    found: set[str] = set()
+    for other in services[name].get("depends_on", ()):
+        if other in left_out:
+            found.update(_list_dependencies(other, services, left_out))
+        elif other in services:  # an optional one may have an inactive profile
+            found.add(other)
+    return tuple(sorted(found))
+
+
+def _describe_stand_in(name: str, services: Mapping[str, ServiceConfig], hosts: tuple[str, ...]) -> Container:
+    service = services.get(name, {})
+    replaced = service.get("image", "the service") if service else "the outside service"
+    return Container(
+        words=STAND_IN_COMMAND,
+        shown="a stand-in",
+        hosts=hosts,
+        ports=tuple(dict.fromkeys([80, 443, *read_ports(service)])),
+        substitution=f"a function in place of {replaced}",
+    )

@@ -1,0 +1,234 @@
+"""Follows a Dockerfile to the image that it would build. Nothing is built, and no base image is pulled."""
+
+from __future__ import annotations
+
+import copy
+import io
+import json
+import posixpath
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final
+
+from ...histories.errors import UsageError
+from ...usercode.ownership import display_path
+from ..commands.containers import Container, Mount
+from .stock import CannotRun
+
+DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+_HEREDOC: Final = re.compile(r"""(?m)^([^#\n]*<<-?["']?(\w+).*\n)(?:.*\n)*?\t*\2$""")
+_WITH_MODIFIER: Final = re.compile(r"\$\{(\w+):?([-+])([^{}]*)\}")
+_FLAGS: Final = re.compile(r"(?:--\S+\s+)*")
+
+
+@dataclass
+class Image:
+    """What is known of an image, or of a stage of a Dockerfile.
+
+    Attributes:
+        base: The published image from which it starts.
+        copies: The files and folders that it has from the project.
+        built: The paths that the build fills with something else, such as a compiled program.
+        health_test: Its health check, in the form of compose's `test`.
+        has_run: Whether the build runs commands.
+        has_python: Whether it may have Python's console scripts.
+    """
+
+    base: str
+    workdir: str = ""
+    environment: dict[str, str] = field(default_factory=lambda: {"PATH": DEFAULT_PATH})
+    arguments: dict[str, str] = field(default_factory=dict)
+    entrypoint: Sequence[str] = ()
+    command: Sequence[str] = ()
+    copies: list[Mount] = field(default_factory=list)
+    built: list[str] = field(default_factory=list)
+    health_test: Sequence[str] = ()
+    has_run: bool = False
+    has_python: bool = False
+
+
+def repository_of(image: str) -> str:
+    """Return the name of an image without its tag, its digest and the default registry."""
+    name = re.sub(r":[^/]*$", "", image.partition("@")[0])
+    return name.removeprefix("docker.io/").removeprefix("library/")
+
+
+def resolve_path(workdir: str, path: str) -> str:
+    """Return the absolute form of a path in an image."""
+    return posixpath.normpath(posixpath.join("/", workdir, path))
+
+
+def find_dockerfile(build: Mapping[str, Any]) -> Path | None:
+    """Return the path of the Dockerfile of compose's `build`, or None if it is inline."""
+    if "dockerfile_inline" in build:
+        return None
+    return Path(build["context"], build.get("dockerfile", "Dockerfile"))
+
+
+def read_image(build: Mapping[str, Any]) -> Image:
+    """Return the image of compose's `build`, or raise `CannotRun`."""
+    file = find_dockerfile(build)
+    try:
+        text = file.read_text(encoding="utf-8-sig", errors="replace") if file else build["dockerfile_inline"]
+        image = _Build(build).follow(text)
+    except (OSError, ValueError, IndexError) as error:
+        name = display_path(file) if file else "its inline Dockerfile"
+        problem = error.strerror if isinstance(error, OSError) else error
+        raise CannotRun(f"cannot read {name}: {problem}; correct its `build`, or leave it out") from error
+    image.has_python = bool(re.search(r"(?i)python|conda|\b(pip3?|uv|poetry)\b", text))
+    return image
+
+
+class _Build:
+    """The stages of one Dockerfile, as far as it has been read."""
+
+    def __init__(self, build: Mapping[str, Any]) -> None:
+        try:
+            import dockerfile_parse.util  # noqa: PLC0415  # an extra
+        except ImportError as error:
+            raise UsageError(
+                "reading a Dockerfile needs dockerfile-parse; run `pip install 'upheld[compose]'`"
+            ) from error
+        self._library = dockerfile_parse
+        self._context = Path(build["context"])
+        self._target = build.get("target", "").lower()
+        self._given = {name: value for name, value in build.get("args", {}).items() if value is not None}
+        self._stages: dict[str, Image] = {}  # by number and by name
+        self._stage_count = 0
+        self._preamble = Image("")  # holds the arguments before the first stage
+        self._image = self._preamble
+        self._has_own_command = False
+
+    def follow(self, text: str) -> Image:
+        # The library would take the lines of a here-document for instructions.
+        source = io.BytesIO(_HEREDOC.sub(r"\1", text).encode())
+        for line in self._library.DockerfileParser(fileobj=source).structure:
+            self._apply(line["instruction"], line["value"].strip())
+        if not self._stages:
+            raise ValueError("it has no FROM")
+        if self._target and self._target not in self._stages:
+            raise ValueError(f"it has no stage {self._target}")
+        return self._stages.get(self._target, self._image)
+
+    def _apply(self, instruction: str, text: str) -> None:
+        image = self._image
+        match instruction:
+            case "FROM":
+                self._begin_stage(_FLAGS.sub("", text, count=1))
+            case "ARG":
+                for word in self._split(text):
+                    name, has_default, default = word.partition("=")
+                    if not has_default:
+                        default = image.arguments.get(name) or self._preamble.arguments.get(name, "")
+                    image.arguments[name] = self._given.get(name, default)
+            case "ENV":
+                text = self._apply_modifiers(text)
+                image.environment.update(self._library.util.extract_key_values(True, {}, self._variables(), text))
+            case "WORKDIR":
+                image.workdir = resolve_path(image.workdir, " ".join(self._split(text)))
+            case "CMD":
+                image.command = _read_command(text)
+                self._has_own_command = True
+            case "ENTRYPOINT":
+                image.entrypoint = _read_command(text)
+                if not self._has_own_command:  # it resets an inherited CMD
+                    image.command = ()
+            case "HEALTHCHECK":
+                command = _FLAGS.sub("", text, count=1).split(maxsplit=1)[1:]  # what follows CMD; NONE has nothing
+                image.health_test = ["CMD", *_read_command(command[0])] if command else ()
+            case "COPY" | "ADD":
+                self._copy(text, unpacks=instruction == "ADD")
+            case "RUN":
+                image.has_run = True
+                image.built += [resolve_path(image.workdir, each) for each in re.findall(r"\s-o\s+([\w./-]+)", text)]
+
+    def _begin_stage(self, text: str) -> None:
+        self._image = self._preamble  # FROM sees only its arguments
+        base, *naming = self._split(text)
+        self._image = copy.deepcopy(self._stages.get(base.lower(), Image(base)))
+        self._has_own_command = False
+        self._stages[str(self._stage_count)] = self._image
+        self._stage_count += 1
+        if naming:
+            self._stages[naming[-1].lower()] = self._image
+
+    def _copy(self, text: str, *, unpacks: bool) -> None:
+        paths = _FLAGS.sub("", text, count=1)
+        flags = self._split(text.removesuffix(paths))
+        origin = next((each.removeprefix("--from=") for each in flags if each.startswith("--from=")), "")
+        if paths.startswith("["):
+            paths = " ".join(f'"{each}"' for each in json.loads(paths))
+        *patterns, destination = self._split(paths)
+        target = resolve_path(self._image.workdir, destination)
+        is_folder = destination.endswith(("/", ".")) or target == self._image.workdir or self._is_folder(target)
+        for pattern in patterns:
+            file_target = resolve_path(target, posixpath.basename(pattern)) if is_folder else target
+            if origin:
+                mounts = self._find_in_stage(origin, resolve_path("/", pattern), target, file_target)
+            elif unpacks and re.search(r"://|\.(tar(\.\w+)?|tgz)$", pattern):
+                mounts = []
+            else:
+                mounts = self._find_in_context(pattern, target, is_folder=is_folder, keeps_parents="--parents" in flags)
+            self._image.copies += mounts
+            if not mounts:
+                self._image.built.append(file_target)
+
+    def _find_in_context(self, pattern: str, target: str, *, is_folder: bool, keeps_parents: bool) -> list[Mount]:
+        pattern = resolve_path("/", pattern).lstrip("/")
+        mounts = []
+        for source in sorted(self._context.glob(pattern)) if pattern else [self._context]:
+            if keeps_parents:
+                inner = source.relative_to(self._context).as_posix()
+            else:
+                inner = source.name if is_folder and not source.is_dir() else ""
+            mounts.append(Mount(resolve_path(target, inner), str(source.resolve())))
+        return mounts
+
+    def _find_in_stage(self, origin: str, path: str, target: str, file_target: str) -> list[Mount]:
+        """Return the parts of the project that an earlier stage has at `path` and below it."""
+        stage = self._stages.get(origin.lower(), Image(origin))
+        mounts = []
+        if source := Container(mounts=tuple(stage.copies)).locate(path):
+            mounts.append(Mount(target if Path(source).is_dir() else file_target, source))
+        prefix = path.rstrip("/") + "/"
+        for mount in stage.copies:
+            if mount.target.startswith(prefix):
+                mounts.append(Mount(resolve_path(target, mount.target.removeprefix(prefix)), mount.source))  # noqa: PERF401
+        return mounts
+
+    def _is_folder(self, path: str) -> bool:
+        known = [*DEFAULT_PATH.split(":"), "/etc", "/opt", "/srv", "/docker-entrypoint-initdb.d"]
+        if path in known or any(mount.target.startswith(f"{path}/") for mount in self._image.copies):
+            return True
+        source = Container(mounts=tuple(self._image.copies)).locate(path)
+        return source is not None and Path(source).is_dir()
+
+    def _variables(self) -> dict[str, str]:
+        return {**self._image.arguments, **self._image.environment}
+
+    def _split(self, text: str) -> list[str]:
+        return list(self._library.util.WordSplitter(self._apply_modifiers(text), envs=self._variables()).split())
+
+    def _apply_modifiers(self, text: str) -> str:
+        """Return `text` without `${NAME:-default}` and `${NAME:+other}`, which the library does not know."""
+
+        def choose(match: re.Match[str]) -> str:
+            name, modifier, word = match.groups()
+            is_set = bool(self._variables().get(name))
+            if modifier == "+":
+                return word if is_set else ""
+            return f"${{{name}}}" if is_set else word
+
+        return _WITH_MODIFIER.sub(choose, text)
+
+
+def _read_command(text: str) -> list[str]:
+    """Return the words of a command. As in Docker, any text that is not a JSON list is one for the shell."""
+    try:
+        words = json.loads(text)
+    except ValueError:
+        words = None
+    return [str(word) for word in words] if isinstance(words, list) else ["/bin/sh", "-c", text]

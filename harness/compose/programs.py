@@ -1,0 +1,167 @@
+"""Chooses the local program for a container's command.
+
+An image's program is taken from this computer only if it is Python, a console script, a shell or the program of the
+base image. Any other may be one that the Dockerfile builds, and a local program of that name may be something else.
+"""
+
+from __future__ import annotations
+
+import os
+import posixpath
+import re
+import shlex
+import shutil
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from itertools import dropwhile
+from pathlib import Path
+from typing import Final
+
+from msgspec.structs import replace
+
+from ..commands.console_scripts import SCRIPTS
+from ..commands.containers import Container
+from ..commands.description import CommandLine
+from ..commands.placeholders import PLACEHOLDER, placeholder_pattern, split_command
+from .dockerfiles import DEFAULT_PATH, Image, repository_of, resolve_path
+from .stock import CannotRun
+from .wrappers import SHELLS
+
+_PYTHON: Final = re.compile(r"python(3(\.\d+)?)?")
+_PYTHON_SETTING: Final = re.compile(r"PYTHON(?!PATH$|UNBUFFERED$|DONTWRITEBYTECODE$)\w*|LD_LIBRARY_PATH|LD_PRELOAD")
+_HARMLESS_SETTING: Final = re.compile(r"PYTHON(FAULTHANDLER|HASHSEED|IOENCODING|UTF8|PYCACHEPREFIX|_\w*VERSION)")
+_SCRIPT_BYTES_MAX: Final = 65_536
+
+
+class ProgramMissing(CannotRun):
+    """An image's program is not on this computer. The caller adds the remedy."""
+
+
+def escape(text: str, nodes: Collection[str] = ()) -> str:
+    """Return a text that expands to `text`, even if that has words such as `{port}`."""
+    return placeholder_pattern(nodes).sub(lambda match: f"{{{match[0]}}}", text)
+
+
+def read_given_command(command: str, folder: Path) -> list[str]:
+    """Return the words of a command in `images` or `replace`, with absolute paths for the files in `folder`."""
+    words = split_command(command)
+    is_go = words[:2] == ["go", "run"]
+    for index, word in enumerate(words):
+        path = os.path.normpath(folder / word)
+        is_file = bool({".", "/"} & set(word)) and os.path.isfile(path)  # noqa: PTH113  # accepts names of any length
+        if is_file or (is_go and word.startswith(".")):
+            words[index] = escape(path)
+        if index > 1 and not word.startswith("-"):
+            is_go = False  # the words after the package are the program's
+    return words
+
+
+def with_local_program(
+    name: str, container: Container, image: Image, *, is_given: bool, is_executable: bool
+) -> Container:
+    """Return the container with a command and a `PATH` for this computer, or raise `CannotRun`.
+
+    `is_given` says that the user has chosen the program, so that it may be any local one.
+    """
+    program, *arguments = container.words
+    environment = dict(container.environment)
+    folders = environment.pop("PATH", DEFAULT_PATH).split(":")
+    words = [*_find_program(program, container, folders, image, is_given=is_given), *arguments]
+    if CommandLine.parse(words).is_python:
+        environment = {key: value for key, value in environment.items() if not _HARMLESS_SETTING.fullmatch(key)}
+        words = _prepare_python(
+            name, replace(container, words=tuple(words), environment=environment), is_executable=is_executable
+        )
+    if words[0] in SHELLS or "/" in words[0]:
+        if not is_given:
+            _refuse_built_programs(words, folders, image)
+        in_project = [each for each in folders if each not in DEFAULT_PATH.split(":") and container.locate(each)]
+        environment["PATH"] = ":".join([escape(SCRIPTS), *in_project, DEFAULT_PATH])
+    return replace(container, words=tuple(words), environment=environment)
+
+
+def _find_program(
+    program: str, container: Container, folders: Sequence[str], image: Image, *, is_given: bool
+) -> list[str]:
+    """Return the words that start `program` on this computer."""
+    name = posixpath.basename(program)
+    if is_given and "/" in program and (PLACEHOLDER.search(program) or Path(program).is_absolute()):
+        if os.path.isfile(program):  # noqa: PTH113  # accepts names of any length
+            return _start_file(program)
+        if PLACEHOLDER.search(program):
+            return [program]
+    if _PYTHON.fullmatch(name):
+        return ["python"]
+    if name in SHELLS:
+        return ["bash" if name == "bash" else "sh"]
+    paths = [program] if "/" in program else [f"{folder}/{program}" for folder in folders]
+    paths = [resolve_path(container.workdir, path) for path in paths]
+    # The scripts of a virtual environment in the project may be for another interpreter.
+    is_installable = "/" not in program or posixpath.dirname(program).endswith("/bin")
+    is_console_script = is_installable and CommandLine.parse([name]).is_python
+    for path in paths:
+        file = container.locate(path)
+        if file and Path(file).is_file() and not (is_console_script and "venv/" in path):
+            return _start_file(file)
+    if is_given:
+        if "/" not in program and (is_console_script or shutil.which(program)):
+            return [program]
+        raise CannotRun(f"{program} was not found; install or build it, and give a path relative to the compose file")
+    if not set(paths).isdisjoint(image.built):
+        raise ProgramMissing(f"its Dockerfile builds {program}")
+    if is_console_script and image.has_python:
+        return [name]
+    if is_installable and name == repository_of(image.base) and shutil.which(name):
+        return [name]
+    advice = ", nor a script of an installed Python package" if image.has_python else ""
+    raise ProgramMissing(f"its program {program} is not a file of the project{advice}")
+
+
+def _start_file(file: str) -> list[str]:
+    first_line = _read_script(file).partition("\n")[0]
+    if "python" in first_line:
+        return ["python", escape(file)]
+    if first_line.endswith("sh") and not os.access(file, os.X_OK):  # a Dockerfile often makes it executable
+        return ["bash" if first_line.endswith("bash") else "sh", escape(file)]
+    return [escape(file)]
+
+
+def _read_script(file: str) -> str:
+    """Return the text of a file that begins with `#!`, or ""."""
+    with suppress(OSError), Path(file).open("rb") as stream:
+        if stream.read(2) == b"#!":
+            return stream.read(_SCRIPT_BYTES_MAX).decode(errors="replace")
+    return ""
+
+
+def _prepare_python(name: str, container: Container, *, is_executable: bool) -> list[str]:
+    """Return the words of a Python command, behind a shell if only a real interpreter can follow them."""
+    words = list(container.words)
+    obstacles = [key for key in container.environment if _PYTHON_SETTING.fullmatch(key)]
+    if words[0] == "python":
+        target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")
+        if target.endswith(".py"):
+            _require_script(target, container)
+        elif target != "-m" and not target.startswith("/"):
+            obstacles.append(f"`python {target}`")
+    if not obstacles:
+        return words
+    if not is_executable:
+        raise CannotRun(f'the Python runtime does not support {obstacles[0]}; give as_executable=["{name}"]')
+    return ["sh", "-c", 'exec "$@"', "sh", *words]
+
+
+def _require_script(script: str, container: Container) -> None:
+    path = resolve_path(container.workdir, script)
+    if not (container.locate(path) or PLACEHOLDER.search(script) or (script == path and Path(script).is_file())):
+        raise ProgramMissing(f"no COPY or bind mount puts a file of the project at {path}")
+
+
+def _refuse_built_programs(words: Sequence[str], folders: Sequence[str], image: Image) -> None:
+    """Raise `ProgramMissing` if a shell would look on the `PATH` for a program that the Dockerfile builds."""
+    text = " ".join([shlex.join(words), *(_read_script(word) for word in words[:2] if word.startswith("/"))])
+    used = re.findall(r"[\w./-]+", text)
+    for path in image.built:
+        folder, name = posixpath.split(path)
+        if folder in folders and (name in used or path in used):
+            raise ProgramMissing(f"its Dockerfile builds {path}")

@@ -1,0 +1,200 @@
+"""Turns one service of a compose project into a container that runs a local program."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from msgspec.structs import replace
+
+from ..commands.containers import Container, HealthCheck
+from .config import ServiceConfig
+from .dockerfiles import Image, repository_of
+from .health import read_health_check
+from .programs import ProgramMissing, escape, read_given_command, with_local_program
+from .stock import CannotRun, as_stock, is_stock_image
+from .volumes import read_mounts
+from .wrappers import SHELLS, unwrap
+
+STOCK_SERVERS: Final = frozenset({"postgres", "redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"})
+
+
+@dataclass(frozen=True, kw_only=True)
+class ServiceReader:
+    """One service, and what the user says of it.
+
+    Attributes:
+        is_built: Whether a Dockerfile of the project describes `image`.
+        folder: That of the first compose file.
+        images: The local programs, by the repositories of the images.
+        given_command: Its command in `replace`, or "".
+        nodes: The names of all nodes, which placeholders may have.
+    """
+
+    name: str
+    config: ServiceConfig
+    hosts: tuple[str, ...]
+    image: Image
+    is_built: bool
+    folder: Path
+    images: Mapping[str, str]
+    given_command: str
+    is_executable: bool
+    is_job: bool
+    nodes: Sequence[str]
+
+    def read_health(self) -> HealthCheck | None:
+        """Return the health check, or raise `CannotRun`."""
+        check = self.config.get("healthcheck", {})
+        if check.get("disable") or self.is_job:
+            return None
+        test = check.get("test") or self.image.health_test
+        if not self.given_command:
+            return read_health_check(self.name, test, self.hosts, self._read_environment())
+        # `replace` cannot also hold a dictionary that disables the check. That of a foreign image is for its program.
+        try:
+            return read_health_check(self.name, test, self.hosts, self._read_environment()) if self.is_built else None
+        except CannotRun:
+            return None
+
+    def read_container(self, health: HealthCheck | None) -> Container:
+        """Return the container without its place among the others, or raise `CannotRun`."""
+        ports = read_ports(self.config)
+        if health and health.port not in ports:
+            ports += (health.port,)
+        entrypoint, command = self._read_command()
+        environment = {name: escape(value, self.nodes) for name, value in self._read_environment().items()}
+        if self.given_command:
+            words = unwrap(read_given_command(self.given_command, self.folder), environment)
+        else:
+            words = unwrap([escape(word, self.nodes) for word in (*entrypoint, *command)], environment)
+        container = Container(
+            words=tuple(words),
+            environment=environment,
+            shown=_format_command([*entrypoint, *command]) or self._image_name,
+            workdir=posixpath.normpath(self.config["working_dir"])
+            if self.config.get("working_dir")
+            else self.image.workdir,
+            mounts=(*self.image.copies, *read_mounts(self.name, self.config, is_stock=is_stock_image(self.image.base))),
+            hosts=self.hosts,
+            ports=ports,
+            health=health,
+            is_job=self.is_job,
+        )
+        try:
+            return self._choose_program(container)
+        except ProgramMissing as error:
+            by_image = "" if self.given_command else f'images={{"{repository_of(self._image_name)}": "PROGRAM"}} or '
+            raise CannotRun(f'{error}; give {by_image}replace={{"{self.name}": "COMMAND"}}') from error
+
+    @property
+    def _image_name(self) -> str:
+        return str(self.config.get("image", self.name))
+
+    def _read_environment(self) -> dict[str, str]:
+        """Return the variables. Compose has no value for one that it would pass on, but that the shell lacks."""
+        hostname = {"HOSTNAME": self.config["hostname"]} if "hostname" in self.config else {}
+        merged = {**hostname, **self.image.environment, **self.config.get("environment", {})}
+        return {name: value for name, value in merged.items() if value is not None}
+
+    def _read_command(self) -> tuple[Sequence[str], Sequence[str]]:
+        """Return the entrypoint and its arguments."""
+        entrypoint = self.config.get("entrypoint")
+        command = self.config.get("command")
+        if entrypoint is not None:  # even an empty one discards the image's CMD
+            return entrypoint, command or ()
+        return self.image.entrypoint, self.image.command if command is None else command
+
+    def _choose_program(self, container: Container) -> Container:
+        base = self.image.base
+        program = self.images.get(repository_of(self._image_name)) or self.images.get(repository_of(base))
+        if self.given_command:
+            replaced = f"`{container.shown}`" if self.is_built else self._image_name
+            substitution = f"`{self.given_command}` in place of {replaced}"
+            container = replace(container, shown=self.given_command, substitution=substitution)
+            if is_stock_image(base) and container.words and container.words[0] in STOCK_SERVERS:
+                return as_stock(base, replace(container, substitution=f"the command `{self.given_command}`"))
+        elif program:
+            environment = dict(container.environment)
+            words = unwrap(read_given_command(program, self.folder), environment)
+            container = replace(
+                container,
+                words=(*words, *self._find_arguments(words, container.words)),
+                environment=environment,
+                substitution=f"`{program}` in place of {'its image' if self.is_built else base}",
+            )
+        elif is_stock_image(base):
+            return self._start_stock(container)
+        elif not self.is_built and repository_of(base) != "python":
+            raise ProgramMissing(f"its image {base} is not built from this project")
+        if not container.words:
+            raise ProgramMissing(f"its command is that of the image {base}")
+        is_given = bool(self.given_command or program)
+        container = with_local_program(
+            self.name, container, self.image, is_given=is_given, is_executable=self.is_executable
+        )
+        return add_substitution(container, self._compare_base(container, is_given=is_given))
+
+    def _start_stock(self, container: Container) -> Container:
+        base = self.image.base
+        if self.image.has_run:
+            raise ProgramMissing(f"its Dockerfile changes {base} with RUN")
+        words = container.words
+        if words and posixpath.basename(words[0]) == "docker-entrypoint.sh" and not container.locate(words[0]):
+            words = words[1:]  # the image's own
+        return as_stock(base, replace(container, words=words, shown=base))
+
+    def _find_arguments(self, program: Sequence[str], words: Sequence[str]) -> Sequence[str]:
+        """Return those words of the service's command that follow the program from `images`."""
+        if not words or not program:
+            return ()
+        folder, name = posixpath.split(words[0])
+        has_entrypoint = bool(self.image.entrypoint) and self.config.get("entrypoint") is None
+        if name == posixpath.basename(program[0]) and not (has_entrypoint and len(program) > 1):
+            return words[1:]
+        if has_entrypoint:
+            return [escape(word, self.nodes) for word in self._read_command()[1]]
+        if name not in SHELLS and self.is_built and (folder or name in map(posixpath.basename, self.image.built)):
+            return words[1:]  # the program that the Dockerfile builds
+        if name in SHELLS or folder.endswith("bin") or self.config.get("entrypoint"):
+            raise CannotRun(
+                f"it starts {words[0]}, and not the program in `images`; "
+                f'give its whole command with replace={{"{self.name}": "COMMAND"}}'
+            )
+        return words
+
+    def _compare_base(self, container: Container, *, is_given: bool) -> str:
+        """Return how the local interpreter differs from that of the base image, or ""."""
+        base = self.image.base
+        local = f"{sys.version_info.major}.{sys.version_info.minor}"
+        if version := re.search(r"python:?(\d\.\d+)", base):
+            return "" if version[1] == local else f"Python {local} in place of {version[1]}"
+        if not is_given and container.words[0] == repository_of(base) != "python":
+            return f"the local {container.words[0]} in place of {base}"
+        return ""
+
+
+def read_ports(service: ServiceConfig) -> tuple[int, ...]:
+    """Return the TCP ports inside the container that a service publishes or exposes."""
+    ports = [int(each["target"]) for each in service.get("ports", ()) if each.get("protocol", "tcp") == "tcp"]
+    for exposed in service.get("expose", ()):
+        if match := re.fullmatch(r"(\d+)(?:-(\d+))?(?:/tcp)?", str(exposed)):
+            ports += range(int(match[1]), int(match[2] or match[1]) + 1)
+    return tuple(dict.fromkeys(ports))
+
+
+def add_substitution(container: Container, phrase: str) -> Container:
+    """Return the container with one more difference from what compose would run, unless `phrase` is empty."""
+    return replace(container, substitution=" and ".join(filter(None, [container.substitution, phrase])))
+
+
+def _format_command(words: Sequence[str]) -> str:
+    if len(words) == 3 and list(words[:2]) == ["/bin/sh", "-c"]:  # a Dockerfile's shell form
+        return words[2]
+    return shlex.join(words)
