@@ -15,7 +15,6 @@ from ..diagnostics import UNREADY
 from ..start_watch import watching_start
 from .polling import run_until
 from .probing import ALL_DOWN_WAIT_NS, STARTUP_WAITS_NS, Probe, ServiceTiming
-from .start_failures import find_down, find_unready
 
 
 class ClientlessProbe(Probe):
@@ -51,10 +50,6 @@ class ClientlessProbe(Probe):
 
     def _failing_actions(self, evidence: Evidence) -> list[str]:  # noqa: ARG002
         return []
-
-    def _works(self, evidence: Evidence) -> bool:
-        _, why_unready = find_unready(evidence)
-        return not (why_unready or find_down(evidence))
 
 
 def _has_programming_error(evidence: Evidence) -> bool:

@@ -36,12 +36,12 @@ from ...system import System
 from ..diagnostics import describe_errors, describe_missing_call, describe_unreachable, describe_waiting, is_unanswered
 from ..host import ServiceHost
 from ..localhost import LISTENED
-from ..output import quote_first_process
+from ..output import format_failure, quote_first_process
 from ..start_watch import report_wait, watching_start
 from ..transport import splits_writes
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_numbered_arguments, with_unique_values
-from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, format_failure, latest_time_ns
+from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -313,7 +313,8 @@ class Probe:
         return run_plan(plan, self.system, **options)
 
     def _works(self, evidence: Evidence) -> bool:
-        return not (self._failing_actions(evidence) or find_down(evidence))
+        _, why_unready = find_unready(evidence)
+        return not (self._failing_actions(evidence) or find_down(evidence) or why_unready)
 
     def _failing_actions(self, evidence: Evidence) -> list[str]:
         return sorted({each.action for each in self.samples} - {each.action for each in _succeeded(evidence)})

@@ -12,7 +12,6 @@ from ....impl.node import SECOND
 from ..diagnostics import EXITED, HEARD_PEER, ISOLATED_EXIT, MISSING_CALL, PENDING, UNREADY, Exit
 from ..left_out import find_stranded
 from ..localhost import LISTENED
-from ..output import format_failure as format_failure  # noqa: PLC0414
 
 SETTLING_MAX_NS: Final = SECOND
 """A restarted node that has run for longer than this is up, however long its previous process ran."""

@@ -27,7 +27,7 @@ from msgspec.structs import replace
 
 from ...plan import Delay, Fault, Link, Plan
 from ...randomness import SeededRng, stream
-from ..definition import Service, crashable_among, minority_size, targets_among
+from ..definition import Service, crashable_among, minority_size, targets_among, without_jobs
 from .faults import fault_settings
 from .probing import ServiceTiming
 
@@ -114,7 +114,7 @@ class Turns:
         self._seed = plan.seed
         self._kinds = kinds
         self._fault_settings = fault_settings(plan.seed, plan.profile)
-        self._nodes = plan.node_ids
+        self._nodes = without_jobs(service, plan.node_ids)
         self._infrastructure = frozenset(service.infrastructure)
         self._targets = targets_among(service, plan.node_ids)
         self._has_chains = has_chains and "partition" in kinds and len(self._targets) >= 3
