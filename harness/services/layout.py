@@ -5,6 +5,7 @@ As in `upheld live`, the nodes seem to share localhost, unless they all have the
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 from collections import defaultdict
@@ -16,14 +17,16 @@ from typing import Final, NamedTuple
 
 from ...histories.errors import UsageError
 from ..commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
+from ..commands.console_scripts import is_console_script
 from ..commands.description import ClusterDescription, CommandLine
 from ..commands.node_names import resolve_alias
 from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
+from .image import Image
 from .machine import OUTPUT_SUFFIX, address_of
 
-IGNORED_OPTIONS: Final = frozenset({"-u", "-B", "PYTHONUNBUFFERED", "PYTHONDONTWRITEBYTECODE"})
-"""The interpreter's options and variables that do not change what a program does."""
+IGNORED_OPTIONS: Final = frozenset({"-u", "-B"})
+"""The interpreter's options that do not change what a program does."""
 
 
 class PythonProgram(NamedTuple):
@@ -41,6 +44,7 @@ class Launch(NamedTuple):
         program: The fields of a `PythonProgram`.
         files: The texts of its initial files.
         owners: As in `Layout`.
+        places: For a container, the result of `Image.list_places`.
     """
 
     program: tuple[str, Sequence[str], bool]
@@ -49,13 +53,11 @@ class Launch(NamedTuple):
     files: dict[str, str]
     owners: dict[tuple[str, int], str]
     here: str
+    places: dict[str, str]
 
 
 def read_program(command: CommandLine) -> PythonProgram:
     """Return the Python program that a command runs, or raise `UsageError` if the simulator cannot run it."""
-    for name in command.environment:
-        if name.startswith("PYTHON") and name not in {*IGNORED_OPTIONS, "PYTHONPATH"}:
-            raise UsageError(f"the simulator cannot set {name} for one node; remove it, or use `upheld live`")
     match list(dropwhile(IGNORED_OPTIONS.__contains__, command.words[1:])):
         case ["-m", module, *arguments]:
             return PythonProgram(module, arguments, is_module=True)
@@ -65,6 +67,27 @@ def read_program(command: CommandLine) -> PythonProgram:
         f"the simulator cannot run `{shlex.join(command.words)}`, only `python FILE.py` and `python -m MODULE`; "
         "use one of these, or test this service on real processes with `upheld live`"
     )
+
+
+def _in_image(launch: Launch, image: Image, folder: str) -> Launch:
+    """Return the launch of a container, with the places that the paths of its image have on the node."""
+    target, arguments, is_module = launch.program
+    if not is_module and not is_console_script(target):
+        path = image.absolute(image.path_of(target))
+        if image.locate(path):
+            target = image.place(path, folder)
+    entries = filter(None, launch.environment.get("PYTHONPATH", "").split(os.pathsep))
+    return launch._replace(
+        program=(target, [image.rewrite(each, folder) for each in arguments], is_module),
+        environment={name: image.rewrite(value, folder) for name, value in launch.environment.items()},
+        python_path=[_place_folder(image, each, folder) for each in entries],
+        places=image.list_places(folder),
+    )
+
+
+def _place_folder(image: Image, entry: str, folder: str) -> str:
+    path = image.absolute(entry)
+    return image.place(path, folder) if path in image.entries or image.covers(path) else entry
 
 
 class Layout(Placeholders):
@@ -102,20 +125,22 @@ class Layout(Placeholders):
             self._public_nodes = public_nodes
             self.commands = {node: cluster.command_line(self.servers[node]) for node in nodes}
 
-    def describe_launch(self, node: str, root: Path) -> Launch:
+    def describe_launch(self, node: str, root: Path, image: Image | None = None) -> Launch:
         """Return how a Python node starts, if the machines have their folders in `root`."""
         cluster = self._cluster
         layout = Layout(cluster, self._addresses, list(self.servers), root)
         command = layout.commands[node]
         target, arguments, is_module = read_program(command)
-        return Launch(
+        launch = Launch(
             program=(target, arguments, is_module),
             environment=dict(command.environment),
             python_path=cluster.python_path(command),
             files=cluster.files_of(layout.servers[node]),
             owners=layout.owners,
             here=str(cluster.here),
+            places={},
         )
+        return _in_image(launch, image, layout.folder(node)) if image else launch
 
     @cached_property
     def awaited_ports(self) -> dict[str, set[int]]:

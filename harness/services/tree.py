@@ -10,6 +10,9 @@ HOME: Final = ".home"
 TEMPORARY: Final = ".tmp"
 """The suffixes that turn the path of a machine's working directory into those of its other folders."""
 
+IMAGE: Final = ".image"
+"""The same for the folder in which a container has the paths outside its working folder; see `image`."""
+
 Tree: TypeAlias = dict[str, tuple[int, int, str]]
 """The mode, real inode number and symbolic link target for each path. Parents precede their contents."""
 
@@ -23,6 +26,11 @@ def scan(root: str) -> Tree:
         if entry.is_dir(follow_symlinks=False):
             tree.update(scan(entry.path))
     return tree
+
+
+def is_below(path: str, folder: str) -> bool:
+    """Return whether a path is that of the folder, or of something in it."""
+    return f"{path}/".startswith(f"{folder.rstrip('/')}/")
 
 
 def replace_folder(path: str, replacements: Iterable[tuple[str, str]]) -> str:

@@ -15,17 +15,20 @@ from pathlib import Path
 from traceback import walk_tb
 from typing import Final, NoReturn
 
+from ...commands.console_scripts import is_console_script
 from ...commands.description import write_texts
 from ...commands.placeholders import with_absolute_paths
 from ..definition import Service
 from ..layout import Launch, PythonProgram
 from ..machine import ADMIN
 from ..tree import HOME
+from . import image_imports
 from .errors import describe
 from .link import LINK
 from .main_program import program_folder, run_main, set_arguments
 from .network.declared import declare
 from .network.names import hosts
+from .paths import IMAGE_PLACES
 
 FILES_WRITTEN: Final = ".upheld-files"
 """A file in a node's home folder. It says that the initial files are durable, so that a restart leaves them alone."""
@@ -51,6 +54,9 @@ def _load_under_command(launch: Launch, load: Callable[[], Service]) -> Service:
     if "TZ" in launch.environment:  # `time` has read it in the fork server
         time.tzset()
     program, here = _program(launch), Path(launch.here)
+    IMAGE_PLACES.update(launch.places)
+    if launch.places or is_console_script(program.target):
+        image_imports.install()
     set_arguments(program, here)
     if launch.python_path:
         sys.path[:0] = [program_folder(program, here), *launch.python_path]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import gc
 import io
+import os
 import runpy
 import sys
 import threading
@@ -14,9 +15,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import NoReturn
 
+from ...commands.console_scripts import is_console_script
 from ..layout import PythonProgram
 from .errors import crash, report
 from .link import LINK
+from .paths import IMAGE_PLACES, is_own
 
 
 def run_main(program: PythonProgram, here: Path) -> NoReturn:
@@ -35,17 +38,27 @@ def run_main(program: PythonProgram, here: Path) -> NoReturn:
 def end_program(location: str) -> NoReturn:
     """End the process as the interpreter does when the main program has returned."""
     _shut_down()
+    LINK.emit("exit_status", 0)
     LINK.end("crashed", "ProcessExit", "the program ended", location)
 
 
 def set_arguments(program: PythonProgram, here: Path) -> None:
-    name = "-m" if program.is_module else str((here / program.target).resolve())
+    name = "-m" if program.is_module else str(_script_of(program, here))
     sys.argv[:] = [name, *program.arguments]
 
 
 def program_folder(program: PythonProgram, here: Path) -> str:
     """Return the folder that the interpreter searches for modules before those of `PYTHONPATH`."""
-    return str(here if program.is_module else (here / program.target).resolve().parent)
+    # An image may have installed the project, so its console scripts look in the working folder too.
+    if IMAGE_PLACES and (program.is_module or is_console_script(program.target)):
+        return LINK.folder
+    return str(here if program.is_module else _script_of(program, here).parent)
+
+
+def _script_of(program: PythonProgram, here: Path) -> Path:
+    """Return the script's path. In a container it is not resolved, since the image has no link there."""
+    script = here / program.target
+    return script if IMAGE_PLACES and is_own(program.target) else script.resolve()
 
 
 def _execute(program: PythonProgram, here: Path) -> None:
@@ -54,12 +67,12 @@ def _execute(program: PythonProgram, here: Path) -> None:
     sys.path.insert(0, program_folder(program, here))
     if program.is_module:
         # An import that searches the machine's folder cannot be shared with other machines, which is much slower.
-        if any(Path(LINK.folder).rglob("*.py")):
+        if not IMAGE_PLACES and any(Path(LINK.folder).rglob("*.py")):
             sys.path.insert(0, LINK.folder)
         vars(runpy)["_run_module_as_main"](program.target)  # unlike `run_module`, it leaves the module in place
         return
     script = sys.argv[0]
-    loader = SourceFileLoader("__main__", script)
+    loader = SourceFileLoader("__main__", os.path.realpath(script) if IMAGE_PLACES else script)
     vars(main).update(__file__=script, __loader__=loader)
     loader.exec_module(main)
 
