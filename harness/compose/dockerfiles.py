@@ -196,7 +196,8 @@ class _Build:
         prefix = path.rstrip("/") + "/"
         for mount in stage.copies:
             if mount.target.startswith(prefix):
-                mounts.append(Mount(resolve_path(target, mount.target.removeprefix(prefix)), mount.source))  # noqa: PERF401
+                inner = mount.target.removeprefix(prefix)
+                mounts.append(Mount(resolve_path(target, inner), mount.source))
         return mounts
 
     def _is_folder(self, path: str) -> bool:

@@ -8,6 +8,7 @@ import shlex
 from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
+from ..commands.addresses import LOOPBACK, LOOPBACK_NAMES
 from ..commands.containers import HealthCheck
 from .stock import CannotRun
 from .wrappers import expand_variables, find_script
@@ -18,7 +19,7 @@ _DATABASE_CLIENTS: Final = {
     "redis-cli": HealthCheck("redis", 6379),
     "valkey-cli": HealthCheck("redis", 6379),
 }
-_LOCAL_HOSTS: Final = ("localhost", "127.0.0.1", "0.0.0.0", "[::1]", "$HOSTNAME", "${HOSTNAME}")  # noqa: S104  # only read
+_LOCAL_HOSTS: Final = (LOOPBACK, *LOOPBACK_NAMES, "[::1]", "$HOSTNAME", "${HOSTNAME}")
 _WITHOUT_EFFECT: Final = re.compile(
     r"\s*(\|\|\s*(exit( \d+)?|false);?\s*$|[12&]?>\s*(/dev/null|&[12])|\|\s*grep.*PONG\S*)"
 )
@@ -30,7 +31,7 @@ def read_health_check(
     name: str, test: Sequence[str], hosts: Collection[str], environment: Mapping[str, str]
 ) -> HealthCheck | None:
     """Return the check in compose's `test` of the service `name`, or None if it has none, or raise `CannotRun`."""
-    if len(test) < 2:
+    if len(test) < 2 or test[1] in {"true", "/bin/true", "exit 0"}:
         return None
     script = test[1] if test[0] == "CMD-SHELL" else find_script(test[1:])
     words = _split(expand_variables(script, environment)) if script else test[1:]

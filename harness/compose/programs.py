@@ -36,6 +36,10 @@ _SCRIPT_BYTES_MAX: Final = 65_536
 class ProgramMissing(CannotRun):
     """An image's program is not on this computer. The caller adds the remedy."""
 
+    def __init__(self, problem: str, *, may_be_installed: bool = False) -> None:
+        super().__init__(problem)
+        self.may_be_installed = may_be_installed
+
 
 def escape(text: str, nodes: Collection[str] = ()) -> str:
     """Return a text that expands to `text`, even if that has words such as `{port}`."""
@@ -45,14 +49,13 @@ def escape(text: str, nodes: Collection[str] = ()) -> str:
 def read_given_command(command: str, folder: Path) -> list[str]:
     """Return the words of a command in `images` or `replace`, with absolute paths for the files in `folder`."""
     words = split_command(command)
-    is_go = words[:2] == ["go", "run"]
+    if words[:2] == ["go", "run"] and "-C" not in words:  # its package is a folder
+        words[2:2] = ["-C", "."]
     for index, word in enumerate(words):
         path = os.path.normpath(folder / word)
         is_file = bool({".", "/"} & set(word)) and os.path.isfile(path)  # noqa: PTH113  # accepts names of any length
-        if is_file or (is_go and word.startswith(".")):
+        if is_file or (words[:3] == ["go", "run", "-C"] and index == 3):
             words[index] = escape(path)
-        if index > 1 and not word.startswith("-"):
-            is_go = False  # the words after the package are the program's
     return words
 
 
@@ -113,8 +116,8 @@ def _find_program(
         return [name]
     if is_installable and name == repository_of(image.base) and shutil.which(name):
         return [name]
-    advice = ", nor a script of an installed Python package" if image.has_python else ""
-    raise ProgramMissing(f"its program {program} is not a file of the project{advice}")
+    problem = f"its program {program} is not a file of the project"
+    raise ProgramMissing(problem, may_be_installed=is_installable and image.has_python)
 
 
 def _start_file(file: str) -> list[str]:
@@ -140,9 +143,11 @@ def _prepare_python(name: str, container: Container, *, is_executable: bool) -> 
     obstacles = [key for key in container.environment if _PYTHON_SETTING.fullmatch(key)]
     if words[0] == "python":
         target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")
-        if target.endswith(".py"):
+        if not target.startswith("-"):
             _require_script(target, container)
-        elif target != "-m" and not target.startswith("/"):
+            if not target.endswith(".py") and not PLACEHOLDER.match(target):  # only an absolute one needs no suffix
+                words[words.index(target, 1)] = resolve_path(container.workdir, target)
+        elif target != "-m":
             obstacles.append(f"`python {target}`")
     if not obstacles:
         return words

@@ -14,7 +14,7 @@ from ..commands.containers import Container, Project
 from ..commands.description import STAND_IN_COMMAND
 from .config import ServiceConfig, ask_compose, list_inputs, parse_services
 from .dockerfiles import Image, find_dockerfile, read_image, repository_of
-from .refusals import check_host_names, check_keys, check_shared_volumes
+from .refusals import check_host_names, check_shared_volumes
 from .service import ServiceReader, add_substitution, read_ports
 from .stock import CannotRun
 
@@ -61,6 +61,9 @@ def build_project(
     """Return the project in compose's JSON, into which the dictionaries of `replace` are merged already."""
     services = parse_services(config)
     _require_services(files[0], services, {"replace": replace.keys() - set(stand_ins), "jobs": jobs})
+    for key, command in (*images.items(), *replace.items()):
+        if isinstance(command, str) and not command.strip():
+            raise UsageError(f"the command for {key} is empty; name a program, or leave a service out with None")
     left_out = [name for name in services if name in replace and replace[name] is None and name not in stand_ins]
     running = {name: service for name, service in services.items() if name not in left_out and name not in stand_ins}
     hosts = {name: _list_hosts(name, services) for name in (*services, *sorted(stand_ins)) if name not in left_out}
@@ -70,31 +73,28 @@ def build_project(
     inputs = list_inputs(files)
     problems: list[tuple[str, str]] = []
     for name, service in running.items():
-        problems += [(name, problem) for problem in check_keys(name, service)]
         build = _find_build(service, services)
         replacement = replace.get(name)
-        health = None
         try:
-            reader = ServiceReader(
-                name=name,
-                config=service,
-                hosts=hosts[name],
-                image=read_image(build) if build else Image(service["image"], has_python="python" in service["image"]),
-                is_built=build is not None,
-                folder=files[0].parent,
-                images={repository_of(image): program for image, program in images.items()},
-                given_command=replacement if isinstance(replacement, str) else "",
-                is_executable=as_executable if isinstance(as_executable, bool) else name in as_executable,
-                is_job=name in all_jobs,
-                nodes=list(hosts),
-            )
-            try:
-                health = reader.read_health()
-            except CannotRun as error:  # its program may be missing too, and one message must have both
-                problems.append((name, str(error)))
-            container = reader.read_container(health)
+            image = read_image(build) if build else Image(service["image"], has_python="python" in service["image"])
         except CannotRun as error:
             problems.append((name, str(error)))
+            continue
+        container, own_problems = ServiceReader(
+            name=name,
+            config=service,
+            hosts=hosts[name],
+            image=image,
+            is_built=build is not None,
+            folder=files[0].parent,
+            images={repository_of(key): program for key, program in images.items()},
+            given_command=replacement if isinstance(replacement, str) else "",
+            is_executable=as_executable if isinstance(as_executable, bool) else name in as_executable,
+            is_job=name in all_jobs,
+            nodes=list(hosts),
+        ).read()
+        problems += [(name, problem) for problem in own_problems]
+        if container is None:
             continue
         if isinstance(replacement, Mapping) and replacement:
             container = add_substitution(container, f"changes to {', '.join(f'`{key}`' for key in replacement)}")

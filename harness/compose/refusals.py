@@ -10,7 +10,7 @@ from typing import Any, Final
 from ...usercode.ownership import display_path
 from ..commands.node_names import find_name_problem
 from .config import ServiceConfig
-from .volumes import is_part_of_project
+from .volumes import has_files, is_only_read
 
 HONORED_KEYS: Final = frozenset({
     "build", "command", "container_name", "depends_on", "deploy", "domainname", "entrypoint", "env_file", "environment",
@@ -36,7 +36,18 @@ def check_keys(name: str, service: ServiceConfig) -> Iterator[str]:
         yield f'upheld does not support {keys}; if the service works without, give replace={{"{name}": {{{removal}}}}}'
     for key, count in (("scale", service.get("scale", 1)), ("deploy", service.get("deploy", {}).get("replicas", 1))):
         if count != 1:
-            yield f'it has {count} replicas; write a service for each, or run one with replace={{"{name}": {{"{key}": None}}}}'
+            remedy = f'replace={{"{name}": {{"{key}": None}}}}'
+            yield f"it has {count} replicas; write a service for each, or run one with {remedy}"
+
+
+def check_old_data(name: str, service: ServiceConfig) -> Iterator[str]:
+    """Yield a problem for each folder that may hold either the service's input or what an earlier start wrote."""
+    for volume in service.get("volumes", ()):
+        if has_files(volume) and not is_only_read(volume):
+            yield (
+                f"it may write to {display_path(Path(volume['source']))}, which is neither empty nor source code; "
+                f'add `:ro` if it only reads there, or give replace={{"{name}": {{"volumes": ["{volume["target"]}"]}}}}'
+            )
 
 
 def check_shared_volumes(services: Mapping[str, ServiceConfig]) -> Iterator[tuple[str, str]]:
@@ -44,7 +55,7 @@ def check_shared_volumes(services: Mapping[str, ServiceConfig]) -> Iterator[tupl
     users: defaultdict[tuple[str, str], dict[str, Mapping[str, Any]]] = defaultdict(dict)
     for name, service in services.items():
         for volume in service.get("volumes", ()):
-            if volume.get("source") and not is_part_of_project(volume):
+            if volume.get("source") and not is_only_read(volume):
                 users[volume["source"], volume.get("volume", {}).get("subpath", "")][name] = volume
     for (source, _), volumes in users.items():
         if len(volumes) == 1 or all(volume.get("read_only") for volume in volumes.values()):

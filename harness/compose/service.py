@@ -18,6 +18,7 @@ from .config import ServiceConfig
 from .dockerfiles import Image, repository_of
 from .health import read_health_check
 from .programs import ProgramMissing, escape, read_given_command, with_local_program
+from .refusals import check_keys, check_old_data
 from .stock import CannotRun, as_stock, is_stock_image
 from .volumes import read_mounts
 from .wrappers import SHELLS, unwrap
@@ -49,8 +50,22 @@ class ServiceReader:
     is_job: bool
     nodes: Sequence[str]
 
-    def read_health(self) -> HealthCheck | None:
-        """Return the health check, or raise `CannotRun`."""
+    def read(self) -> tuple[Container | None, list[str]]:
+        """Return the container without its dependencies, or None if it has no program, and all its problems."""
+        problems = list(check_keys(self.name, self.config))
+        if not is_stock_image(self.image.base):  # its data folder is known, and starts empty
+            problems += check_old_data(self.name, self.config)
+        health = None
+        try:
+            health = self._read_health()
+        except CannotRun as error:
+            problems.append(str(error))
+        try:
+            return self._read_container(health), problems
+        except CannotRun as error:
+            return None, [*problems, str(error)]
+
+    def _read_health(self) -> HealthCheck | None:
         check = self.config.get("healthcheck", {})
         if check.get("disable") or self.is_job:
             return None
@@ -63,8 +78,7 @@ class ServiceReader:
         except CannotRun:
             return None
 
-    def read_container(self, health: HealthCheck | None) -> Container:
-        """Return the container without its place among the others, or raise `CannotRun`."""
+    def _read_container(self, health: HealthCheck | None) -> Container:
         ports = read_ports(self.config)
         if health and health.port not in ports:
             ports += (health.port,)
@@ -81,7 +95,7 @@ class ServiceReader:
             workdir=posixpath.normpath(self.config["working_dir"])
             if self.config.get("working_dir")
             else self.image.workdir,
-            mounts=(*self.image.copies, *read_mounts(self.name, self.config, is_stock=is_stock_image(self.image.base))),
+            mounts=(*self.image.copies, *read_mounts(self.config)),
             hosts=self.hosts,
             ports=ports,
             health=health,
@@ -91,7 +105,8 @@ class ServiceReader:
             return self._choose_program(container)
         except ProgramMissing as error:
             by_image = "" if self.given_command else f'images={{"{repository_of(self._image_name)}": "PROGRAM"}} or '
-            raise CannotRun(f'{error}; give {by_image}replace={{"{self.name}": "COMMAND"}}') from error
+            by_package = "install the Python package that has it, or " if error.may_be_installed else ""
+            raise CannotRun(f'{error}; {by_package}give {by_image}replace={{"{self.name}": "COMMAND"}}') from error
 
     @property
     def _image_name(self) -> str:

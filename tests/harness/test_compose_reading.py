@@ -1,0 +1,249 @@
+"""The step from compose's JSON to a project."""
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+from upheld.harness.commands.containers import HealthCheck, Mount
+from upheld.harness.commands.description import STAND_IN_COMMAND
+from upheld.harness.commands.placeholders import placeholder_pattern
+from upheld.harness.compose.reading import build_project, read_project
+from upheld.histories.errors import UsageError
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="simulated services need Linux")
+
+PYTHON = f"FROM python:{sys.version_info.major}.{sys.version_info.minor}\nWORKDIR /app\nCOPY src .\n"
+COMPILED = "FROM golang AS build\nRUN make\nFROM alpine\nCOPY --from=build /out/cat /usr/local/bin/\n"
+DEFAULTS = {"images": {}, "replace": {}, "stand_ins": (), "jobs": (), "as_executable": False}
+FILES = {
+    "compose.yaml": "",
+    "src/api.py": "",
+    "src/manage": "#!/usr/bin/env python\n",
+    "src/start.sh": "#!/bin/bash\n",
+    "old/rows.db": "",
+    "new/.gitkeep": "",
+}
+
+
+@pytest.fixture
+def root(tmp_path):
+    for name, text in FILES.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    return tmp_path.resolve()
+
+
+def built(dockerfile=PYTHON + 'CMD ["python", "api.py"]', build=(), **keys):
+    """Return a service as compose prints it."""
+    build = {"context": "ROOT", "dockerfile_inline": dockerfile, **dict(build)}
+    return {"build": build, "command": None, "entrypoint": None, "networks": {"default": None}, **keys}
+
+
+def bind(source, target, **keys):
+    return {"type": "bind", "source": f"ROOT/{source}", "target": target, **keys}
+
+
+def read(root, services, **options):
+    config = json.dumps({"services": services}).replace("$", "$$").replace("ROOT", str(root))
+    return build_project(config, [root / "compose.yaml"], **DEFAULTS | options)
+
+
+def read_one(root, service, **options):
+    return read(root, {"api": service}, **options).containers["api"]
+
+
+def format_words(root, container):
+    return "|".join(container.words).replace(str(root), "ROOT")
+
+
+@pytest.mark.parametrize(
+    ("lines", "keys", "expected"),
+    [
+        pytest.param('ENTRYPOINT ["python3"]\nCMD ["api.py"]', {}, "python|api.py", id="entrypoint and CMD"),
+        pytest.param('ENTRYPOINT ["python"]\nCMD ["x"]', {"command": ["api.py"]}, "python|api.py", id="command"),
+        pytest.param('CMD ["x"]', {"entrypoint": ["pytest"]}, "pytest", id="entrypoint resets CMD"),
+        pytest.param('ENTRYPOINT ["x"]', {"entrypoint": [], "command": ["pytest"]}, "pytest", id="empty entrypoint"),
+        pytest.param('CMD ["x"]\nFROM 0\nENTRYPOINT ["pytest"]', {}, "pytest", id="ENTRYPOINT resets inherited CMD"),
+        pytest.param('ENTRYPOINT pytest -q\nCMD ["x"]', {}, "pytest|-q", id="shell form ignores CMD"),
+        pytest.param('CMD ["/sbin/tini", "-g", "--", "/opt/venv/bin/pytest"]', {}, "pytest", id="init"),
+        pytest.param(
+            'ENV A="b c"\nCMD exec pytest "$A" $A \'$A\' ${P:-80}', {}, "pytest|b c|b|c|$A|80", id="variables"
+        ),
+        pytest.param("CMD pytest $HOME", {}, "sh|-c|pytest $HOME", id="variable of the real container"),
+        pytest.param("CMD pytest && pytest", {}, "sh|-c|pytest && pytest", id="two commands"),
+        pytest.param("CMD pytest *.py", {}, "sh|-c|pytest *.py", id="pattern"),
+        pytest.param("CMD ./manage run", {}, "python|ROOT/src/manage|run", id="Python script"),
+        pytest.param("CMD python manage", {}, "python|/app/manage", id="script without a suffix"),
+        pytest.param(
+            "ENV PATH=/app:$PATH\nCMD start.sh", {}, "bash|ROOT/src/start.sh", id="script on the image's PATH"
+        ),
+        pytest.param("CMD pytest\nRUN python <<EOF\nfrom a import b\nEOF", {}, "pytest", id="here-document"),
+    ],
+)
+def test_command(root, lines, keys, expected):
+    assert format_words(root, read_one(root, built(PYTHON + lines, **keys))) == expected
+
+
+@pytest.mark.parametrize(
+    ("service", "options", "expected"),
+    [
+        pytest.param({"command": ["-n"]}, {"images": {"a.io:1/store:2": "cat -u"}}, "cat|-u|-n", id="arguments"),
+        pytest.param({"command": ["/usr/bin/cat", "-n"]}, {"images": {"a.io:1/store": "cat"}}, "cat|-n", id="own path"),
+        pytest.param({"entrypoint": ["sh", "-c", "cat -n"]}, {"images": {"a.io:1/store": "cat"}}, "cat|-n", id="shell"),
+        pytest.param(
+            {}, {"replace": {"api": "A=b python src/api.py {port}"}}, "python|ROOT/src/api.py|{port}", id="replace"
+        ),
+        pytest.param(
+            built(COMPILED + "CMD cat -n"), {"images": {"api": "src/manage"}}, "python|ROOT/src/manage|-n", id="built"
+        ),
+        pytest.param(
+            built(PYTHON + "CMD python -O api.py"),
+            {"as_executable": ["api"]},
+            'sh|-c|exec "$@"|sh|python|-O|api.py',
+            id="option",
+        ),
+    ],
+)
+def test_program_that_the_user_chooses(root, service, options, expected):
+    service = service if "build" in service else {"image": "a.io:1/store:3@sha256:0", **service}
+    container = read_one(root, service, **options)
+    assert format_words(root, container) == expected
+    assert ("in place of" in container.substitution) == ("as_executable" not in options)
+
+
+def test_stages_arguments_and_copies(root):
+    dockerfile = """
+        ARG VERSION=3.1
+        FROM python:${VERSION}-slim AS base
+        ARG HOME_DIR MODE=slow
+        WORKDIR ${HOME_DIR:-/srv}
+        COPY --chown=1:1 src/*.py lib/
+        FROM base AS app
+        ENV MODE=$MODE PYTHONFAULTHANDLER=1 UNSET=1
+        COPY --from=base /srv/lib /code
+        COPY ["src/manage", "./"]
+        CMD ["python", "/code/api.py"]
+        FROM scratch
+    """
+    service = built(dockerfile, {"target": "app", "args": {"MODE": "fast"}}, environment={"UNSET": None})
+    container = read_one(root, service)
+    assert container.workdir == "/srv"
+    assert container.environment == {"MODE": "fast"}
+    assert [mount.target for mount in container.mounts] == ["/srv/lib/api.py", "/code/api.py", "/srv/manage"]
+    assert container.substitution.endswith("in place of 3.1")
+
+
+def test_texts_survive_placeholders(root):
+    text = "{port} {{port}} ${port} {api.host} {unknown} $$"
+    escaped = read_one(root, built(environment={"A": text})).environment["A"]
+    assert placeholder_pattern(["api"]).sub(lambda match: match[1], escaped) == text
+
+
+def test_shell_finds_this_python_but_nothing_of_the_users_path(root, monkeypatch):
+    monkeypatch.setenv("PATH", "/private")
+    path = read_one(root, built(PYTHON + "CMD a; b")).environment["PATH"].split(":")
+    assert path[0] == str(Path(sys.executable).parent)
+    assert "/private" not in path
+
+
+@pytest.mark.parametrize(
+    ("test", "expected"),
+    [
+        (["CMD", "curl", "-f", "http://localhost"], HealthCheck("http", 80, "/")),
+        (["CMD-SHELL", "curl -s api:$PORT/up"], HealthCheck("http", 81, "/up", accepts_errors=True)),
+        (["CMD-SHELL", "wget -qO- http://127.0.0.1:82/a?b >/dev/null || exit 1"], HealthCheck("http", 82, "/a?b")),
+        (["CMD", "python", "-c", "import a; a.get('http://localhost:83/up')"], HealthCheck("http", 83, "/up")),
+        (["CMD-SHELL", "pg_isready -U $USER -p 84"], HealthCheck("postgres", 84)),
+        (["CMD-SHELL", "redis-cli ping | grep PONG"], HealthCheck("redis", 6379)),
+        (["NONE"], None),
+    ],
+)
+def test_health_check(root, test, expected):
+    assert read_one(root, built(healthcheck={"test": test}, environment={"PORT": "81"})).health == expected
+
+
+@pytest.mark.parametrize(
+    ("service", "expected"),
+    [
+        pytest.param({"image": "example/redis:1"}, 'images={"example/redis": ', id="foreign image"),
+        pytest.param(built(COMPILED + "CMD cat"), "builds cat", id="built program that is also on the PATH"),
+        pytest.param(built(COMPILED + "CMD sleep 1; cat"), "builds /usr/local/bin/cat", id="the same behind a shell"),
+        pytest.param(built("FROM golang\nRUN go install\nCMD pytest"), "pytest is not a file", id="installed by RUN"),
+        pytest.param(built(PYTHON + "CMD absent"), "install the Python package", id="missing console script"),
+        pytest.param(built(PYTHON + "CMD python absent.py"), "/app/absent.py", id="missing script"),
+        pytest.param(built(PYTHON), "command is that of the image", id="no command"),
+        pytest.param(built(build={"target": "absent"}), "no stage absent", id="missing stage"),
+        pytest.param({"build": {"context": "ROOT"}}, "cannot read", id="missing Dockerfile"),
+        pytest.param(built("FROM redis\nRUN a"), "changes redis with RUN", id="changed stock image"),
+        pytest.param(built(environment={"PYTHONOPTIMIZE": "1"}), 'as_executable=["api"]', id="setting of Python"),
+        pytest.param(built(secrets=[{"source": "a"}]), '{"secrets": None}', id="secrets"),
+        pytest.param(built(deploy={"replicas": 2}), "2 replicas", id="replicas"),
+        pytest.param(built(volumes=[bind("old", "/data")]), "neither empty nor source code", id="old data"),
+        pytest.param(built(healthcheck={"test": ["CMD", "curl", "http://other/"]}), '"disable"', id="other host"),
+        pytest.param(
+            built(healthcheck={"test": ["CMD-SHELL", "curl api | grep a"]}), '"disable"', id="checks the body"
+        ),
+        pytest.param(built(PYTHON + "CMD pytest\nHEALTHCHECK --retries=1 CMD a"), '"disable"', id="HEALTHCHECK"),
+    ],
+)
+def test_refusal(root, service, expected):
+    with pytest.raises(UsageError) as refusal:
+        read_one(root, service)
+    assert expected in str(refusal.value)
+
+
+def test_one_message_has_every_problem(root):
+    services = {
+        "a": {"image": "x", "pid": "host", "healthcheck": {"test": ["CMD", "x"]}},
+        "admin": built(),
+        "b": built(volumes=[{"type": "volume", "source": "tray", "target": "/tray"}], hostname="same"),
+        "c": built(volumes=[{"type": "volume", "source": "tray", "target": "/in", "read_only": True}], hostname="same"),
+        "d": built(volumes=[bind("new", "/data"), bind("src", "/app")]),
+        "e": built(volumes=[bind("new", "/data"), bind("src", "/app")]),
+    }
+    with pytest.raises(UsageError) as refusal:
+        read(root, services)
+    names = [line.partition(":")[0].strip() for line in str(refusal.value).splitlines()[1:-1]]
+    assert names == ["a", "a", "a", "b, c", "d, e", "admin", "b, c"]
+
+
+def test_project(root):
+    services = {
+        "worker": {"image": "shop", "depends_on": {"proxy": {}, "inactive": {}}, "links": ["api:backend"]},
+        "proxy": {"image": "x", "container_name": "edge", "depends_on": {"api": {}}},
+        "pay": {"image": "x", "expose": ["7000-7001", "53/udp"]},
+        "migrate": built(),
+        "api": built(
+            image="shop:latest",
+            depends_on={"migrate": {"condition": "service_completed_successfully"}},
+            ports=[{"target": 81, "published": "1", "protocol": "tcp"}],
+            networks={"a": {"aliases": ["www"]}},
+            volumes=[bind("old", "/seed", read_only=True), bind("new", "/data")],
+        ),
+    }
+    project = read(root, services, replace={"proxy": None}, stand_ins=["pay", "mail.test"])
+    assert list(project.containers) == ["api", "migrate", "pay", "worker", "mail.test"]
+    assert project.left_out == {"proxy": "proxy", "edge": "proxy"}
+    api, migrate, pay, worker, _ = project.containers.values()
+    assert (api.hosts, api.ports, api.after) == (("backend", "www"), (81,), ("migrate",))
+    assert api.mounts == (Mount("/app", str(root / "src")), Mount("/data"), Mount("/seed", str(root / "old")))
+    assert migrate.is_job
+    assert (pay.words, pay.ports) == (STAND_IN_COMMAND, (80, 443, 7000, 7001))
+    assert (worker.words, worker.after) == (api.words, ("api",))
+
+
+@pytest.mark.parametrize("options", [{"jobs": ["apy"]}, {"replace": {"apy": None}}])
+def test_unknown_service(root, options):
+    with pytest.raises(UsageError, match="names 'apy'.*there are api"):
+        read_one(root, built(), **options)
+
+
+def test_missing_tools(root, monkeypatch):
+    monkeypatch.setenv("PATH", str(root))
+    monkeypatch.setitem(sys.modules, "dockerfile_parse.util", None)
+    with pytest.raises(UsageError, match="version 2 or later"):
+        read_project([root / "compose.yaml"], **DEFAULTS)
+    with pytest.raises(UsageError, match=r"upheld\[compose\]"):
+        read_one(root, built())
