@@ -13,6 +13,7 @@ from upheld.harness.compose.reading import build_project, read_project
 from upheld.histories.errors import UsageError
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="simulated services need Linux")
+pytest.importorskip("dockerfile_parse")
 
 PYTHON = f"FROM python:{sys.version_info.major}.{sys.version_info.minor}\nWORKDIR /app\nCOPY src .\n"
 COMPILED = "FROM golang AS build\nRUN make\nFROM alpine\nCOPY --from=build /out/cat /usr/local/bin/\n"
@@ -236,7 +237,7 @@ def test_project(root):
 
 @pytest.mark.parametrize("options", [{"jobs": ["apy"]}, {"replace": {"apy": None}}])
 def test_unknown_service(root, options):
-    with pytest.raises(UsageError, match="names 'apy'.*there are api"):
+    with pytest.raises(UsageError, match=r"names 'apy'.*there are api"):
         read_one(root, built(), **options)
 
 

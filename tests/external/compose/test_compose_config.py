@@ -26,6 +26,7 @@ FILES = {
 }
 
 
+@pytest.mark.slow
 def test_remedies_make_a_project_run(tmp_path):
     for name, text in FILES.items():
         (tmp_path / name).write_text(text)
