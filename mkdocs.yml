@@ -110,6 +110,7 @@ nav:
           - reference/conform.md
           - reference/services.md
           - reference/service-commands.md
+          - reference/compose.md
           - reference/grpc.md
           - reference/stress.md
           - reference/maelstrom.md

@@ -32,6 +32,9 @@ UNCHECKED_RESULT: Final = "unchecked-result"
 SUBSTITUTION: Final = "substitution"
 """The code of a caveat that names what ran in place of a container. The first screen shows all of these too."""
 
+REWRITTEN_PATH: Final = "rewritten-path"
+"""The code of a caveat that names a path of an image which a node got in another form. Only `--details` shows it."""
+
 
 class CoverageEntry(msgspec.Struct, frozen=True, kw_only=True):
     """One part of the input, and how it was treated.

@@ -12,6 +12,7 @@ from ..claims.results import ClaimResult, GroupResult
 from ..harness.campaigns.late_work import LATE
 from ..histories.coverage import (
     OMITTED_ACTION,
+    REWRITTEN_PATH,
     SUBSTITUTION,
     UNCHECKED_RESULT,
     Coverage,
@@ -31,11 +32,12 @@ def first_screen_lines(rows: Sequence[ClaimResult]) -> list[str]:
     missed = {each.name for row in upheld for each in _entries(row, "fault") if each.treatment == "accepted"}
     return [
         *_tested_lines(rows),
+        *_project_lines(rows, SUBSTITUTION),
         *_abbreviate([f"accepted for {row.id}: {text}" for row in upheld if (text := _accepted_runs(row))], "claim"),
         *([f"not tested: these faults never had an effect: {', '.join(sorted(missed))}"] if missed else []),
         *_unused_lines(upheld),
         *_abbreviate(untaken_action_lines(upheld), "claim"),
-        *_caveat_lines(upheld, is_essential=True),
+        *_caveat_lines(upheld, about_results=True),
         *_abbreviate(_error_lines(rows), "error", upheld),
         *_abbreviate(_caveat_lines(rows), "note"),
     ]
@@ -125,9 +127,11 @@ def detail_lines(row: ClaimResult) -> list[str]:
         *(f"accepted {counted(each.count, f'{each.name} run')}; {each.reason}" for each in accepted),
         *untaken_action_lines([row]),
         *exception_lines([row], names_systems=False),
-        *_caveat_lines([row], is_essential=True),
+        *_caveat_lines([row], about_results=True),
         *_error_lines([row]),
         *_caveat_lines([row]),
+        *_project_lines([row], SUBSTITUTION),
+        *_project_lines([row], REWRITTEN_PATH),
     ]
 
 
@@ -169,12 +173,17 @@ def _error_lines(rows: Sequence[ClaimResult]) -> list[str]:
     ]
 
 
-def _caveat_lines(rows: Sequence[ClaimResult], *, is_essential: bool = False) -> list[str]:
+def _caveat_lines(rows: Sequence[ClaimResult], *, about_results: bool = False) -> list[str]:
     return [
         prefix + each.name + (f" ({counted(each.count, 'run')})" if each.count else "")
         for prefix, each in _distinct_entries(rows, "caveat")
-        if (each.code in {UNCHECKED_RESULT, LATE, SUBSTITUTION}) == is_essential
+        if (each.code in {UNCHECKED_RESULT, LATE}) == about_results and each.code not in {SUBSTITUTION, REWRITTEN_PATH}
     ]
+
+
+def _project_lines(rows: Sequence[ClaimResult], code: str) -> list[str]:
+    """Return a line for each caveat with this code, which says how a node differs from its container."""
+    return [prefix + each.name for prefix, each in _distinct_entries(rows, "caveat") if each.code == code]
 
 
 def _distinct_entries(rows: Sequence[ClaimResult], kind: str) -> list[tuple[str, CoverageEntry]]:

@@ -77,9 +77,7 @@ def find_user_code(origins: Iterable[str]) -> UserCode:
             found.add(origin)
             entries.add(f"{spec.name} {source_digest(sources[spec.origin])}")
             depth = spec.name.count(".") + (spec.submodule_search_locations is not None)
-            # A file that is known only by its path may be part of a package, whose modules must not hide others.
-            if not origin.endswith(".py") or str(file.parent) in sys.path:
-                folders.update(map(str, file.parents[depth : depth + 1]))
+            folders.update(map(str, file.parents[depth : depth + 1]))
             package = spec.parent or ""
             imported = _imports(spec.name, package, sources[spec.origin])
             if "*" in imported and (file.parent, package) not in scanned:

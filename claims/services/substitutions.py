@@ -4,28 +4,31 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from functools import partial
 
 from ...harness.system import Variant
-from ...histories.coverage import SUBSTITUTION, CoverageEntry
+from ...histories.coverage import REWRITTEN_PATH, SUBSTITUTION, CoverageEntry
 
 
 def substitution_entries(variant: Variant) -> Iterator[CoverageEntry]:
-    """Yield an entry for each substitution, and one for the services that were left out."""
+    """Yield an entry for each substitution, for the services that were left out, and for each rewritten path."""
     if not variant.is_service:
         return
-    from ...harness.services.definition import cluster_of  # noqa: PLC0415  # only for services
-    from ...harness.services.host import ServiceHost  # noqa: PLC0415
+    from ...harness.services.host import ServiceHost  # noqa: PLC0415  # only for services
+    from ...harness.services.programs import list_rewritten_paths  # noqa: PLC0415
 
-    service = variant.host.described if isinstance(variant.host, ServiceHost) else None
-    cluster = cluster_of(service) if service else None
-    if cluster is None or cluster.project is None:
+    host = variant.host
+    if not (isinstance(host, ServiceHost) and host.described and host.cluster and (project := host.cluster.project)):
         return
+    caveat = partial(CoverageEntry, kind="caveat", treatment="interpreted")
     nodes_by_phrase = defaultdict[str, list[str]](list)
-    for node, container in cluster.project.containers.items():
+    for node, container in project.containers.items():
         if container.substitution:
             nodes_by_phrase[container.substitution].append(node)
-    texts = [f"substituted in {', '.join(nodes)}: {phrase}" for phrase, nodes in nodes_by_phrase.items()]
-    if left_out := sorted(set(cluster.project.left_out.values())):
-        texts.append(f"left out: {', '.join(left_out)}")
-    for text in texts:
-        yield CoverageEntry(kind="caveat", name=text, treatment="interpreted", code=SUBSTITUTION)
+    for phrase, nodes in nodes_by_phrase.items():
+        yield caveat(name=f"substituted in {', '.join(nodes)}: {phrase}", code=SUBSTITUTION)
+    if left_out := sorted(set(project.left_out.values())):
+        yield caveat(name=f"left out: {', '.join(left_out)}", code=SUBSTITUTION)
+    for node, paths in list_rewritten_paths(host.described, host.cluster).items():
+        for old, new in paths:
+            yield caveat(name=f"rewritten in {node}: {old} -> {new}", code=REWRITTEN_PATH)

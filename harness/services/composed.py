@@ -23,7 +23,7 @@ def describe_project(
     caller: Path,
     file: str | Path | Sequence[str | Path],
     *,
-    has_client: bool = False,
+    has_client: bool,
     images: Mapping[str, str],
     replace: Mapping[str, Any],
     jobs: Collection[str],

@@ -5,8 +5,10 @@ from __future__ import annotations
 import json
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -27,6 +29,10 @@ REFERENCE: Final = re.compile(
 LOCAL_VARIABLES: Final = frozenset({"HOME", "PATH", "PWD"})
 """They describe the computer, so a replay uses the current ones."""
 
+ROOT: Final = "\0root\0"
+SCRIPTS: Final = "\0scripts\0"
+"""They stand for the folders of the project and of the interpreter. No argument or variable can have a null."""
+
 SKIPPED_FOLDERS: Final = frozenset({"__pycache__", "node_modules"})
 GENERATED_FOLDER_MARKS: Final = frozenset({"pyvenv.cfg", "CACHEDIR.TAG", "plan.json", "world.json"})
 """The files by which a virtual environment, a cache and a saved run are recognized."""
@@ -38,44 +44,89 @@ _STATES: Final[dict[tuple[str, str], object]] = {}
 """For each project that this process has read, the result of `_observe` at that time."""
 
 
-class _Resolved(msgspec.Struct):
-    """A project whose paths are relative to the test's folder, and the digests of its files."""
+class _Portable(msgspec.Struct):
+    """A project with `ROOT` and `SCRIPTS` in place of those folders.
+
+    Attributes:
+        root: The path from the test's folder to the smallest one that also has the project's files.
+        digests: The digests of the files that the containers see.
+    """
 
     project: Project
-    digests: dict[str, str] = {}
+    root: str
+    digests: dict[str, str]
 
 
 def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str, Any]) -> Project:
-    """Return the result of `read_project` with these arguments, or the one that the process above has sent."""
+    """Return the result of `read_project` with these arguments, or the one that another process has sent."""
     here = caller.parent
     request = json.dumps([[os.path.relpath(each, here) for each in files], arguments], default=str)
-    key = str(caller), request.replace(str(here), "{here}")
+    key = str(caller), _with_marks(request, here)
     if key in RECEIVED or (key in DERIVED and _STATES[key] == _observe(DERIVED[key], here)):
-        project = _with_paths(_decode(DERIVED[key]), lambda path: os.path.normpath(here / path))
+        project = _restore(DERIVED[key], here)
         _note_variables(project)
         return project
 
     from ..compose.reading import read_project  # noqa: PLC0415  # workers must not pay for it
 
     project = read_project(files, **arguments)
-    _note_variables(project)
-    paths = {_relative_path(str(file), here): file for file in _list_files(project)}
-    # Beside the test and above it, commands leave logs and reports, which must not count as a change of the code.
-    digests = {path: digest_file(file) for path, file in paths.items() if not here.is_relative_to(file.parent)}
-    portable = _with_paths(project, lambda path: _relative_path(path, here))
-    content = msgspec.json.encode(_Resolved(portable, digests))
-    DERIVED[key] = Derived(content, record_variables(_find_variables(project, request)), tuple(paths))
+    _note_variables(project)  # first, since it decides which variables of the shell are secrets
+    DERIVED[key] = _derive(project, here, _find_variables(project, request))
     _STATES[key] = _observe(DERIVED[key], here)
     return project
 
 
-def _decode(derived: Derived) -> Project:
-    return msgspec.json.decode(derived.content, type=_Resolved).project
+def _derive(project: Project, here: Path, variables: Iterable[str]) -> Derived:
+    sources = _keep_nearby((mount.source for each in project.containers.values() for mount in each.mounts), here)
+    root = Path(os.path.commonpath([here, *sources, *_keep_nearby(project.inputs, here)]))
+    files = {os.path.relpath(file, here): file for file in _list_files(sources)}
+    # Beside the test and above it, commands leave logs and reports, which must not count as a change of the code.
+    code = {name: file for name, file in files.items() if file.suffix == ".py" or not here.is_relative_to(file.parent)}
+    portable = _Portable(
+        project=_convert_paths(project, partial(_with_marks, root=root)),
+        root=os.path.relpath(root, here),
+        digests={name: digest_file(file) for name, file in code.items()},
+    )
+    return Derived(msgspec.json.encode(portable), record_variables(variables), tuple(files))
+
+
+def _restore(derived: Derived, here: Path) -> Project:
+    portable = msgspec.json.decode(derived.content, type=_Portable)
+    root = os.path.normpath(here / portable.root)
+    scripts = str(Path(sys.executable).parent)
+    return _convert_paths(portable.project, lambda text: text.replace(ROOT, root).replace(SCRIPTS, scripts))
+
+
+def _keep_nearby(paths: Iterable[str], here: Path) -> list[str]:
+    """Return the paths without those in another tree, such as /etc, which do not move with the project."""
+    return [path for path in paths if path and os.path.commonpath([path, here]) != here.anchor]
+
+
+def _with_marks(text: str, root: Path) -> str:
+    for folder, mark in ((Path(sys.executable).parent, SCRIPTS), (root, ROOT)):  # the first may be inside the second
+        text = re.sub(rf"(?<![\w.-]){re.escape(str(folder))}(?![\w.-])", mark, text)
+    return text
+
+
+def _convert_paths(project: Project, convert: Callable[[str], str]) -> Project:
+    """Return the project with `convert` applied to each text that may have paths of this computer."""
+    containers = {
+        name: replace(
+            container,
+            words=tuple(map(convert, container.words)),
+            environment={variable: convert(value) for variable, value in container.environment.items()},
+            shown=convert(container.shown),
+            mounts=tuple(replace(mount, source=convert(mount.source)) for mount in container.mounts),
+            substitution=convert(container.substitution),
+        )
+        for name, container in project.containers.items()
+    }
+    return replace(project, containers=containers, inputs=tuple(map(convert, project.inputs)))
 
 
 def _observe(derived: Derived, here: Path) -> object:
     """Return a value that changes if the project must be read again."""
-    stamps = [stamp_of(here / path) for path in (*_decode(derived).inputs, *derived.files)]
+    stamps = [stamp_of(here / path) for path in (*_restore(derived, here).inputs, *derived.files)]
     return stamps, [os.environ.get(name) for name in derived.variables]
 
 
@@ -83,19 +134,6 @@ def _note_variables(project: Project) -> None:
     for container in project.containers.values():
         for name, value in container.environment.items():
             note_variable(name, value)
-
-
-def _with_paths(project: Project, convert: Callable[[str], str]) -> Project:
-    containers = {}
-    for name, container in project.containers.items():
-        mounts = tuple(replace(each, source=convert(each.source)) if each.source else each for each in container.mounts)
-        containers[name] = replace(container, mounts=mounts)
-    return replace(project, containers=containers, inputs=tuple(map(convert, project.inputs)))
-
-
-def _relative_path(path: str, here: Path) -> str:
-    """Return the path from `here`, unless it is in another tree, such as /etc, which does not move with the project."""
-    return path if os.path.commonpath([path, here]) == here.anchor else os.path.relpath(path, here)
 
 
 def _find_variables(project: Project, request: str) -> set[str]:
@@ -109,10 +147,10 @@ def _find_variables(project: Project, request: str) -> set[str]:
     return (names | {"COMPOSE_PROFILES"}) - LOCAL_VARIABLES - {""}
 
 
-def _list_files(project: Project) -> list[Path]:
-    """Return the files that the containers see, without very large ones and those in hidden or generated folders."""
-    sources = {Path(mount.source) for each in project.containers.values() for mount in each.mounts if mount.source}
-    files = {file for source in sources for file in (source, *_walk(source)) if file.is_file()}
+def _list_files(sources: Iterable[str]) -> list[Path]:
+    """Return the files at these paths, without very large ones and those in hidden or generated folders."""
+    paths = {path for source in map(Path, set(sources)) for path in (source, *_walk(source))}
+    files = filter(os.path.isfile, paths)  # it accepts folders that cannot be read
     return sorted(file for file in files if file.stat().st_size <= FILE_BYTES_MAX)
 
 
