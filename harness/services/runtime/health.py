@@ -63,7 +63,8 @@ def _ask_http(connection: socket.socket, reply: BinaryIO, check: HealthCheck) ->
     if status is None:
         return f"GET {path} got no HTTP reply"
     reply.read()  # a server that is cut off in mid-reply may raise an exception
-    return "" if int(status[1]) < 400 else f"GET {path} returned the status {int(status[1])}"
+    code = int(status[1])
+    return "" if code < 400 or check.accepts_errors else f"GET {path} returned the status {code}"
 
 
 def _ask_postgres(connection: socket.socket, reply: BinaryIO, _: HealthCheck) -> str:

@@ -185,3 +185,16 @@ def test_a_node_that_keeps_exiting_after_its_dependencies_is_reported_soon(start
     )
     assert "api keeps crashing" in message
     assert runs[0].ended_ns < 7 * SECOND
+
+
+def test_a_stand_in_listens_before_the_other_nodes_start(tmp_path):
+    (tmp_path / "shop.py").write_text(
+        "import time, urllib.request\nurllib.request.urlopen('http://bank')\ntime.sleep(99)\n"
+    )
+    (tmp_path / "paying.py").write_text(
+        "from upheld import Service\n"
+        "SERVICE = Service.from_command({'shop': 'python shop.py', 'bank': lambda _: ''}, lambda _: None, actions='get')"
+    )
+    with closing(SimulatedCluster(str(tmp_path / "paying.py"))) as cluster:
+        cluster.sleep(1)
+        assert not list(cluster.trace.of_kind("crash"))
