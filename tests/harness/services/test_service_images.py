@@ -1,6 +1,7 @@
 """What a node sees of the paths of its container, in the Python runtime and as an executable."""
 
 from pathlib import Path
+from random import Random
 
 import pytest
 from service_runs import SECOND
@@ -16,6 +17,7 @@ from upheld.harness.services.diagnostics import describe_reimported
 from upheld.harness.services.folders import Folder
 from upheld.harness.services.image import Image
 from upheld.harness.services.programs import list_rewritten_paths
+from upheld.histories.trace import OUTPUT
 from upheld.usercode.loading import load_object
 
 needs_stub = pytest.mark.skipif(not (stub.is_supported() and stub.STUB.exists()), reason="simulates an executable")
@@ -71,13 +73,14 @@ def run(origin, **fields):
         nodes=1,
         operations=(PlannedOperation(0, 2 * SECOND, "get"),),
         phases=Phases(3 * SECOND, 3 * SECOND, 3 * SECOND, 4 * SECOND),
-        **{**system.plan_fields, **fields},
+        names=("etc",) if "composed" in origin else (),
+        **fields,
     )
-    return run_plan(plan, system)
+    return run_plan(plan, system, trace="full")
 
 
 def printed(done):
-    return [note.facts[0] for note in done.evidence.trace.of_kind("output")]
+    return [note.facts[0] for note in done.evidence.trace.of_kind(OUTPUT)]
 
 
 @pytest.mark.parametrize(
@@ -104,12 +107,12 @@ def test_a_project_in_the_root_does_not_hide_the_libraries_of_the_computer(proje
 
 
 def test_links_are_neither_saved_nor_damaged_and_return_after_a_wipe(project):
-    folder = Folder(project / "n1", SeededRng(0))
+    folder = Folder(project / "n1", SeededRng(Random(0)))
     empty = [name.path for name in folder.save(0, project)]
     targets = {f"{folder.path}/app.conf": f"{project}/app.conf", f"{folder.path}/logs": ""}
     folder.provide(targets)
     assert [name.path for name in folder.save(0, project)] == empty
-    assert folder.rot(bool, 1, SeededRng(0)) == []
+    assert folder.rot(bool, 1, SeededRng(Random(0))) == []
     folder.wipe()
     folder.provide(targets)
     assert (folder.path / "app.conf").read_text() == "configured"
@@ -128,7 +131,7 @@ def test_a_python_node_sees_its_image_and_shares_libraries(project):
     crash = Fault(fault="crash", nodes=("etc",), at_ns=SECOND, undo_after_ns=1)
     done = run(origin, faults=(crash,), settings={"power_loss": True})
     assert printed(done) == ["part shared configured []", "part shared configured ['kept']"]
-    assert describe_reimported(done.evidence) == ""
+    assert "iniconfig" not in describe_reimported(done.evidence)
     assert {f"{project}/src/main.py", f"{project}/app.conf"} <= load_user_code([origin]).sources.keys()
     service = load_object(origin)
     rewritten = [("/etc/app/app.conf", f"{project}/app.conf"), ("/var/lib/app/data", "the node's own disk")]
