@@ -8,11 +8,15 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Callable
+from functools import partial
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from typing import Any
 
+from ..tree import replace_folder
 from . import originals
-from .paths import is_own
+from .patching import patch
+from .paths import IMAGE_PLACES, find_image_path, is_own, resolve
 
 
 class _Finder:
@@ -28,7 +32,7 @@ class _Finder:
         spec = sys.path_hooks[-1](self.path).find_spec(name, target)
         if spec and isinstance(spec.loader, SourceFileLoader):
             # Lines are reported in the project's file. `__file__` stays, so that paths from it lead to the volumes.
-            spec.loader = SourceFileLoader(name, os.path.realpath(spec.loader.path))
+            spec.loader = SourceFileLoader(name, resolve(spec.loader.path))
         return spec
 
     def iter_modules(self, prefix: str = "") -> Any:
@@ -51,5 +55,15 @@ def _find_finder(entry: str) -> _Finder:
     return _Finder(folder)
 
 
+def _realpath(original: Callable[..., Any], path: Any, **options: Any) -> Any:
+    """Stay on the node, since the image has no links. `Path(__file__).resolve()` then leads to the volumes too."""
+    real = original(path, **options)
+    if not isinstance(real, str) or is_own(real) or not is_own(os.path.abspath(path)):
+        return real
+    return replace_folder(find_image_path(real), reversed(IMAGE_PLACES.items())) or real
+
+
 def install() -> None:
     sys.path_hooks.insert(0, _find_finder)
+    if IMAGE_PLACES:
+        patch(os.path, realpath=partial(_realpath, os.path.realpath))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import atexit
 import gc
 import io
-import os
 import runpy
 import sys
 import threading
@@ -19,7 +18,7 @@ from ...commands.console_scripts import is_console_script
 from ..layout import PythonProgram
 from .errors import crash, report
 from .link import LINK
-from .paths import IMAGE_PLACES, is_own
+from .paths import IMAGE_PLACES, resolve
 
 
 def run_main(program: PythonProgram, here: Path) -> NoReturn:
@@ -43,7 +42,7 @@ def end_program(location: str) -> NoReturn:
 
 
 def set_arguments(program: PythonProgram, here: Path) -> None:
-    name = "-m" if program.is_module else str(_script_of(program, here))
+    name = "-m" if program.is_module else str((here / program.target).resolve())
     sys.argv[:] = [name, *program.arguments]
 
 
@@ -52,13 +51,7 @@ def program_folder(program: PythonProgram, here: Path) -> str:
     # An image may have installed the project, so its console scripts look in the working folder too.
     if IMAGE_PLACES and (program.is_module or is_console_script(program.target)):
         return LINK.folder
-    return str(here if program.is_module else _script_of(program, here).parent)
-
-
-def _script_of(program: PythonProgram, here: Path) -> Path:
-    """Return the script's path. In a container it is not resolved, since the image has no link there."""
-    script = here / program.target
-    return script if IMAGE_PLACES and is_own(program.target) else script.resolve()
+    return str(here if program.is_module else (here / program.target).resolve().parent)
 
 
 def _execute(program: PythonProgram, here: Path) -> None:
@@ -72,7 +65,7 @@ def _execute(program: PythonProgram, here: Path) -> None:
         vars(runpy)["_run_module_as_main"](program.target)  # unlike `run_module`, it leaves the module in place
         return
     script = sys.argv[0]
-    loader = SourceFileLoader("__main__", os.path.realpath(script) if IMAGE_PLACES else script)
+    loader = SourceFileLoader("__main__", resolve(script) if IMAGE_PLACES else script)
     vars(main).update(__file__=script, __loader__=loader)
     loader.exec_module(main)
 

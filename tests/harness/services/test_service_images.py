@@ -123,7 +123,7 @@ def test_a_python_node_sees_its_image_and_shares_libraries(project):
     code = (
         "import os, time; sys.path.insert(0, '.'); import iniconfig, lib.part, common.shared;"
         "print(lib.part.NAME, common.shared.NAME, open(sys.argv[2]).read(), os.listdir(os.environ['DATA']));"
-        "open(os.path.dirname(__file__) + '/logs/x', 'w');"
+        "open(os.path.dirname(os.path.realpath(__file__)) + '/logs/x', 'w');"
         "open(os.environ['DATA'] + '/kept', 'w'); os.sync(); time.sleep(99)"
     )
     variables = "DATA=/var/lib/app/data", "PYTHONFAULTHANDLER=1", "PYTHONIOENCODING=UTF-8"
