@@ -6,6 +6,7 @@ A real handshake differs in every run, and would hide the requests from the acco
 from __future__ import annotations
 
 import ssl
+import warnings
 import weakref
 from collections.abc import Callable, Collection
 from typing import Any
@@ -86,3 +87,4 @@ def skip_handshakes(hosts: Collection[str]) -> None:
         return wrap(context, options["server_hostname"], options["owner"], *buffers)
 
     patch(ssl.SSLContext, _wrap_socket=wrap_socket, _wrap_bio=wrap_buffers)
+    warnings.filterwarnings("ignore", "System time is way off")  # urllib3 doubts the simulated date

@@ -455,6 +455,22 @@ BEHAVIOR(invalid_clock_calls_fail) {
     FAILS(nanosleep(&(struct timespec){0, -1}, 0), EINVAL);
 }
 
+BEHAVIOR(a_posix_timer_repeats_its_signal_until_it_is_deleted) {
+    timer_t timer;
+    siginfo_t info;
+    sigset_t set;
+    struct itimerspec left, setting = {{0, 5000000}, {0, 5000000}};
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1, .sigev_value.sival_int = 7};
+    CHECK(!sigemptyset(&set) && !sigaddset(&set, SIGUSR1) && !sigprocmask(SIG_BLOCK, &set, 0));
+    CHECK(!timer_create(CLOCK_MONOTONIC, &event, &timer) && !timer_settime(timer, 0, &setting, 0));
+    for (int i = 0; i < 2; i++)
+        CHECK(sigwaitinfo(&set, &info) == SIGUSR1 && info.si_code == SI_TIMER && info.si_value.sival_int == 7);
+    CHECK(!timer_gettime(timer, &left) && left.it_interval.tv_nsec == 5000000 && !timer_delete(timer));
+    FAILS(timer_gettime(timer, &left), EINVAL);
+}
+
+BEHAVIOR(there_is_no_terminal) { FAILS(open("/dev/tty", O_WRONLY | O_CREAT, 0), ENXIO); }
+
 BEHAVIOR(the_auxiliary_vector_is_filled) {
     extern char _start[];
     CHECK(getauxval(AT_ENTRY) == (long)_start && getauxval(AT_UID) == getuid() && sysconf(_SC_CLK_TCK) == 100);
