@@ -8,19 +8,18 @@ from contextlib import contextmanager
 from typing import Final
 
 from ..histories.errors import UsageError
-from ..histories.masking import redact
-from ..histories.secret_values import find_secrets
+from ..histories.secret_values import find_secrets, is_ordinary
 
 SECRET: Final = "***"  # noqa: S105  # it stands for one
-"""The recorded value of a variable that holds a secret. A replay takes that from the shell."""
+"""The recorded value of a variable that may hold a secret. A replay takes that from the shell."""
 
 
 def record_variables(names: Iterable[str]) -> dict[str, str | None]:
-    """Return the values of these variables without secrets, and None for those that are not set."""
+    """Return the values of these variables if they are ordinary and no secrets, and None for those that are not set."""
     secrets = set(find_secrets().values())
     variables = {name: os.environ.get(name) for name in sorted(names)}
     for name, value in variables.items():
-        if value and (value in secrets or redact(value) != value):
+        if value and (value in secrets or not is_ordinary(value)):
             variables[name] = SECRET
     return variables
 
@@ -28,7 +27,7 @@ def record_variables(names: Iterable[str]) -> dict[str, str | None]:
 def find_variable_changes(recorded: Mapping[str, str | None]) -> dict[str, str | None]:
     """Return the recorded variables that are different now, or raise `UsageError` if a secret is missing."""
     if missing := [name for name, value in recorded.items() if value == SECRET and name not in os.environ]:
-        raise UsageError(f"the run needs a secret, which was not saved; set {', '.join(missing)} in the environment")
+        raise UsageError(f"the run needs a value that was not saved; set {', '.join(missing)} in the environment")
     return {name: value for name, value in recorded.items() if value not in {SECRET, os.environ.get(name)}}
 
 

@@ -13,11 +13,12 @@ class Mount(msgspec.Struct, frozen=True):
     """A file or folder at the absolute path `target` of an image.
 
     `source` is the real path of a part of the project, which nodes only read. It is "" for a volume, which starts
-    empty and belongs to one node.
+    empty and belongs to one node. `is_shared` says that another service would see the files that this one adds there.
     """
 
     target: str
     source: str = ""
+    is_shared: bool = False
 
 
 class HealthCheck(msgspec.Struct, frozen=True):
@@ -41,6 +42,7 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
         hosts: Its host names, other than the name of the service.
         ports: The ports that it declares. Clients contact the first.
         after: The services that must be ready before its first start. A job is ready when it has succeeded.
+        after_started: Those of them whose health compose would not wait for.
         health: Its health check, or None if it is ready once it listens, or at once if it has no port.
         is_job: Whether it runs once, until it exits with status 0.
         is_stock: Whether it is a database that upheld starts as its image would. That is infrastructure by default.
@@ -56,11 +58,17 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
     hosts: tuple[str, ...] = ()
     ports: tuple[int, ...] = ()
     after: tuple[str, ...] = ()
+    after_started: tuple[str, ...] = ()
     health: HealthCheck | None = None
     is_job: bool = False
     is_stock: bool = False
     starts_slowly: bool = False
     substitution: str = ""
+
+    def with_substitution(self, phrase: str) -> Container:
+        """Return the container with one more difference from what compose would run, unless `phrase` is empty."""
+        phrases = filter(None, [self.substitution, phrase])
+        return msgspec.structs.replace(self, substitution=" and ".join(phrases))
 
     def locate(self, path: str) -> str | None:
         """Return the existing file or folder of the project at an absolute path of the image, or None."""

@@ -34,6 +34,7 @@ class Image:
         built: The paths that the build fills with something else, such as a compiled program.
         health_test: Its health check, in the form of compose's `test`.
         has_run: Whether the build runs commands.
+        ignores_files: Whether the build has a `.dockerignore`.
         has_python: Whether it may have Python's console scripts.
     """
 
@@ -47,6 +48,7 @@ class Image:
     built: list[str] = field(default_factory=list)
     health_test: Sequence[str] = ()
     has_run: bool = False
+    ignores_files: bool = False
     has_python: bool = False
 
 
@@ -78,6 +80,7 @@ def read_image(build: Mapping[str, Any]) -> Image:
         name = display_path(file) if file else "its inline Dockerfile"
         problem = error.strerror if isinstance(error, OSError) else error
         raise CannotRun(f"cannot read {name}: {problem}; correct its `build`, or leave it out") from error
+    image.ignores_files = Path(build["context"], ".dockerignore").is_file()
     image.has_python = bool(re.search(r"(?i)python|conda|\b(pip3?|uv|poetry)\b", text))
     return image
 

@@ -61,6 +61,8 @@ def _read_database_check(words: Sequence[str], own_hosts: Collection[str]) -> He
     host = re.search(r" (?:-h ?|--host[ =])(\S+)", text)
     if default is None or (host and host[1] not in own_hosts):
         return None
+    if posixpath.basename(words[0]) == "psql" and not re.search(r"(?i)select 1;?( -|$)", text):  # it may await a table
+        return None
     port = re.search(r" (?:-p ?|--port[ =])(\d+)", text)
     return HealthCheck(default.protocol, int(port[1])) if port else default
 

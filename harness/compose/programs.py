@@ -28,8 +28,12 @@ from .stock import CannotRun
 from .wrappers import SHELLS
 
 _PYTHON: Final = re.compile(r"python(3(\.\d+)?)?")
-_PYTHON_SETTING: Final = re.compile(r"PYTHON(?!PATH$|UNBUFFERED$|DONTWRITEBYTECODE$)\w*|LD_LIBRARY_PATH|LD_PRELOAD")
-_HARMLESS_SETTING: Final = re.compile(r"PYTHON(FAULTHANDLER|HASHSEED|IOENCODING|UTF8|PYCACHEPREFIX|_\w*VERSION)")
+_DECISIVE_SETTING: Final = re.compile(
+    r"PYTHON(HOME|OPTIMIZE|SAFEPATH|PLATLIBDIR|INTMAXSTRDIGITS|TZPATH|_GIL|_CPU_COUNT)=(?!0?$)"
+    r"|PYTHONUTF8=0|PYTHONIOENCODING=(?!(?i:utf[-_]?8)|$)|PYTHONWARNINGS=.*error|LD_LIBRARY_PATH=|LD_PRELOAD="
+)
+"""The settings that change what a Python program does. Images set many others out of habit."""
+
 _SCRIPT_BYTES_MAX: Final = 65_536
 
 
@@ -71,10 +75,7 @@ def with_local_program(
     folders = environment.pop("PATH", DEFAULT_PATH).split(":")
     words = [*_find_program(program, container, folders, image, is_given=is_given), *arguments]
     if CommandLine.parse(words).is_python:
-        environment = {key: value for key, value in environment.items() if not _HARMLESS_SETTING.fullmatch(key)}
-        words = _prepare_python(
-            name, replace(container, words=tuple(words), environment=environment), is_executable=is_executable
-        )
+        words = _prepare_python(name, replace(container, words=tuple(words)), is_executable=is_executable)
     if words[0] in SHELLS or "/" in words[0]:
         if not is_given:
             _refuse_built_programs(words, folders, image)
@@ -140,7 +141,7 @@ def _read_script(file: str) -> str:
 def _prepare_python(name: str, container: Container, *, is_executable: bool) -> list[str]:
     """Return the words of a Python command, behind a shell if only a real interpreter can follow them."""
     words = list(container.words)
-    obstacles = [key for key in container.environment if _PYTHON_SETTING.fullmatch(key)]
+    obstacles = [key for key, value in container.environment.items() if _DECISIVE_SETTING.match(f"{key}={value}")]
     if words[0] == "python":
         target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")
         if not target.startswith("-"):

@@ -15,7 +15,7 @@ from ..commands.description import STAND_IN_COMMAND
 from .config import ServiceConfig, ask_compose, list_inputs, parse_services
 from .dockerfiles import Image, find_dockerfile, read_image, repository_of
 from .refusals import check_host_names, check_shared_volumes
-from .service import ServiceReader, add_substitution, read_ports
+from .service import ServiceReader, read_ports
 from .stock import CannotRun
 
 Replacement: TypeAlias = str | Mapping[str, Any] | None
@@ -92,14 +92,17 @@ def build_project(
             is_executable=as_executable if isinstance(as_executable, bool) else name in as_executable,
             is_job=name in all_jobs,
             nodes=list(hosts),
+            others=[each for other, each in running.items() if other != name],
         ).read()
         problems += [(name, problem) for problem in own_problems]
         if container is None:
             continue
         if isinstance(replacement, Mapping) and replacement:
-            container = add_substitution(container, f"changes to {', '.join(f'`{key}`' for key in replacement)}")
+            container = container.with_substitution(f"changes to {', '.join(f'`{key}`' for key in replacement)}")
         after = _list_dependencies(name, services, left_out)
-        containers[name] = msgspec.structs.replace(container, after=after)
+        conditions = {other: each.get("condition") for other, each in service.get("depends_on", {}).items()}
+        after_started = tuple(other for other in after if conditions.get(other) == "service_started")
+        containers[name] = msgspec.structs.replace(container, after=after, after_started=after_started)
         if build and (dockerfile := find_dockerfile(build)):
             inputs.append(dockerfile)
 

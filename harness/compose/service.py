@@ -36,6 +36,7 @@ class ServiceReader:
         images: The local programs, by the repositories of the images.
         given_command: Its command in `replace`, or "".
         nodes: The names of all nodes, which placeholders may have.
+        others: The other services that run.
     """
 
     name: str
@@ -49,6 +50,7 @@ class ServiceReader:
     is_executable: bool
     is_job: bool
     nodes: Sequence[str]
+    others: Sequence[ServiceConfig]
 
     def read(self) -> tuple[Container | None, list[str]]:
         """Return the container without its dependencies, or None if it has no program, and all its problems."""
@@ -95,7 +97,7 @@ class ServiceReader:
             workdir=posixpath.normpath(self.config["working_dir"])
             if self.config.get("working_dir")
             else self.image.workdir,
-            mounts=(*self.image.copies, *read_mounts(self.config)),
+            mounts=(*self.image.copies, *read_mounts(self.config, self.others)),
             hosts=self.hosts,
             ports=ports,
             health=health,
@@ -132,6 +134,8 @@ class ServiceReader:
         if self.given_command:
             replaced = f"`{container.shown}`" if self.is_built else self._image_name
             substitution = f"`{self.given_command}` in place of {replaced}"
+            if container.health is None and (self.config.get("healthcheck") or self.image.health_test):
+                substitution += ", without its health check"
             container = replace(container, shown=self.given_command, substitution=substitution)
             if is_stock_image(base) and container.words and container.words[0] in STOCK_SERVERS:
                 return as_stock(base, replace(container, substitution=f"the command `{self.given_command}`"))
@@ -154,7 +158,14 @@ class ServiceReader:
         container = with_local_program(
             self.name, container, self.image, is_given=is_given, is_executable=self.is_executable
         )
-        return add_substitution(container, self._compare_base(container, is_given=is_given))
+        container = container.with_substitution(self._compare_base(container, is_given=is_given))
+        if container.words[0] in SHELLS and not is_given:
+            container = container.with_substitution("local programs in its shell")
+        if self.image.has_run:
+            container = container.with_substitution("local packages in place of its RUN steps")
+        if self.image.ignores_files:
+            container = container.with_substitution("no .dockerignore")
+        return container
 
     def _start_stock(self, container: Container) -> Container:
         base = self.image.base
@@ -202,11 +213,6 @@ def read_ports(service: ServiceConfig) -> tuple[int, ...]:
         if match := re.fullmatch(r"(\d+)(?:-(\d+))?(?:/tcp)?", str(exposed)):
             ports += range(int(match[1]), int(match[2] or match[1]) + 1)
     return tuple(dict.fromkeys(ports))
-
-
-def add_substitution(container: Container, phrase: str) -> Container:
-    """Return the container with one more difference from what compose would run, unless `phrase` is empty."""
-    return replace(container, substitution=" and ".join(filter(None, [container.substitution, phrase])))
 
 
 def _format_command(words: Sequence[str]) -> str:

@@ -52,7 +52,7 @@ def as_stock(image: str, container: Container) -> Container:
     server = _find_server(name, wanted)
     major = _read_major(server)
     if str(major) != wanted:
-        container = _with_substitution(container, f"the local {server.name} {major} in place of {image}")
+        container = container.with_substitution(f"the local {server.name} {major} in place of {image}")
     container = replace(container, environment={**container.environment, "PATH": f"{server.parent}:{SYSTEM_PATH}"})
 
     words = container.words
@@ -201,12 +201,8 @@ def _with_data_folder(container: Container, folder: str) -> Container:
     real = container.locate(folder)
     # Docker leaves such a folder to another user, so it may not be readable.
     if real and (not os.access(real, os.R_OK) or any(Path(real).iterdir())):
-        container = _with_substitution(container, f"an empty {folder}")
+        container = container.with_substitution(f"an empty {folder}")
     others = [mount for mount in container.mounts if mount.target != folder]
     inside = [mount for mount in others if mount.target.startswith(f"{folder}/")]
     outside = [mount for mount in others if mount not in inside]
     return replace(container, mounts=(*outside, Mount(folder), *inside))
-
-
-def _with_substitution(container: Container, phrase: str) -> Container:
-    return replace(container, substitution=" and ".join(filter(None, [container.substitution, phrase])))

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import posixpath
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import Any, Final
 
 from ..commands.containers import Mount
@@ -17,12 +18,15 @@ SOURCE_SUFFIXES: Final = (
 """A folder with such a file is source code or configuration, and not data."""
 
 
-def read_mounts(service: ServiceConfig) -> list[Mount]:
+def read_mounts(service: ServiceConfig, others: Sequence[ServiceConfig]) -> list[Mount]:
     """Return the volumes and bind mounts of a service, outer ones first."""
+    binds = (volume for other in others for volume in other.get("volumes", ()) if volume["type"] == "bind")
+    seen = [os.path.realpath(volume["source"]) for volume in binds]
     mounts = [Mount(posixpath.normpath(each.partition(":")[0])) for each in service.get("tmpfs", ())]
     for volume in service.get("volumes", ()):
         source = os.path.realpath(volume["source"]) if has_files(volume) else ""
-        mounts.append(Mount(posixpath.normpath(volume["target"]), source))
+        is_shared = bool(source) and not volume.get("read_only") and any(map(Path(source).is_relative_to, seen))
+        mounts.append(Mount(posixpath.normpath(volume["target"]), source, is_shared))
     return sorted(mounts, key=lambda mount: mount.target)
 
 

@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import fields
 from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
-from ...histories.errors import UsageError, no_such
 from ..commands.containers import Project
 from ..commands.description import ClusterDescription, read_names, require_option
-from .definition import OptionChecks, Service
-from .runtime.link import LINK
 
 CLUSTER_OPTIONS: Final = ("ready", "setup", "leader", "as_executable", "prepare_once")
 """The options of `from_command` that a compose file does not replace."""
@@ -23,7 +19,7 @@ def describe_project(
     caller: Path,
     file: str | Path | Sequence[str | Path],
     *,
-    has_client: bool,
+    booted: bytes | None,
     images: Mapping[str, str],
     replace: Mapping[str, Any],
     jobs: Collection[str],
@@ -31,18 +27,20 @@ def describe_project(
 ) -> tuple[ClusterDescription, dict[str, Any]]:
     """Return the cluster of a compose project, and the keyword arguments of its `Service`.
 
+    `booted` is as in `BootedProject`.
+
     Raises:
         UsageError: An argument is invalid, or a service cannot run.
     """
     files = [file] if isinstance(file, str | Path) else file
-    _check_arguments(files, images, replace, options)
+    _check_arguments(files, images, replace)
     stand_ins = {name: each for name, each in replace.items() if callable(each)}
     as_executable = options.get("as_executable", False)
     if not isinstance(as_executable, bool):
         as_executable = sorted(read_names("as_executable", "True or False, or a list of names", as_executable))
-    if LINK.name:
+    if booted is not None:
         # A machine has no compose and other variables. It uses only the service under test, whatever else the file has.
-        project = msgspec.json.decode(LINK.project, type=Project) if LINK.project else Project(containers={})
+        project = msgspec.json.decode(booted, type=Project) if booted else Project(containers={})
     else:
         from .projects import resolve_project  # noqa: PLC0415  # machines must not pay for it
 
@@ -70,14 +68,11 @@ def describe_project(
         project=project,
         stand_ins=stand_ins,
     )
-    if has_client and not options.get("targets") and OptionChecks.are_enabled:
-        names = ", ".join(name for name, each in containers.items() if not each.is_job)
-        raise UsageError(f"Service: a client needs `targets`, the services that it contacts; the project has {names}")
-    stock = [name for name, each in containers.items() if each.is_stock or name in stand_ins]
+    stock = [name for name, each in containers.items() if each.is_stock]
     infrastructure = read_names("infrastructure", "a list of names", options.get("infrastructure", stock))
     service_options = {name: value for name, value in options.items() if name not in CLUSTER_OPTIONS}
     service_options["nodes"] = len(containers)
-    service_options["infrastructure"] = [*infrastructure, *(name for name, each in containers.items() if each.is_job)]
+    service_options["infrastructure"] = [*infrastructure, *cluster.jobs, *stand_ins]
     return cluster, service_options
 
 
@@ -86,10 +81,7 @@ def _command_of(name: str, project: Project) -> list[str]:
     return [*(f"{variable}={value}" for variable, value in container.environment.items()), *container.words]
 
 
-def _check_arguments(files: object, images: object, replace: object, options: Collection[str]) -> None:
-    known = [*CLUSTER_OPTIONS, *(each.name for each in fields(Service) if each.kw_only and each.name != "nodes")]
-    if unknown := set(options).difference(known):
-        raise no_such("option", min(unknown), known, of="Service.from_compose")
+def _check_arguments(files: object, images: object, replace: object) -> None:
     are_paths = isinstance(files, Sequence) and files and all(isinstance(each, str | Path) for each in files)
     require_option("file", "the path of a compose file, or a list of them", files, are_paths)
     are_texts = isinstance(images, Mapping) and all(isinstance(each, str) for each in (*images, *images.values()))

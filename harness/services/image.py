@@ -70,6 +70,12 @@ class Image:
         """Return the places of the working folder and of the entries that `covers` accepts."""
         return {path: self.place(path, folder) for path in self.entries if path == self.workdir or self.covers(path)}
 
+    def list_sharing(self, folder: str) -> dict[str, str]:
+        """Return the place of each mount, the innermost first, with its path if it is shared and otherwise ""."""
+        mounts = sorted(self._container.mounts, key=lambda mount: len(mount.target))
+        sharing = {self.place(each.target, folder): each.target if each.is_shared else "" for each in mounts}
+        return dict(reversed(sharing.items()))
+
     def covers(self, path: str) -> bool:
         """Return whether a path is in the working folder or a mount. Others belong to the computer."""
         return any(is_below(path, each) for each in self._mounted)

@@ -19,7 +19,6 @@ from ...histories.errors import UsageError
 from ..commands.addresses import ALL_PORTS, LOOPBACK, parse_addresses, ports_by_node
 from ..commands.console_scripts import is_console_script
 from ..commands.description import ClusterDescription, CommandLine
-from ..commands.node_names import resolve_alias
 from ..commands.placeholders import FIRST_PORT, Placeholders
 from ..commands.server import Server
 from .image import Image
@@ -44,7 +43,7 @@ class Launch(NamedTuple):
         program: The fields of a `PythonProgram`.
         files: The texts of its initial files.
         owners: As in `Layout`.
-        places: For a container, the result of `Image.list_places`.
+        places, sharing: For a container, the results of `Image.list_places` and `Image.list_sharing`.
     """
 
     program: tuple[str, Sequence[str], bool]
@@ -54,6 +53,7 @@ class Launch(NamedTuple):
     owners: dict[tuple[str, int], str]
     here: str
     places: dict[str, str]
+    sharing: dict[str, str]
 
 
 def read_program(command: CommandLine) -> PythonProgram:
@@ -82,6 +82,7 @@ def _in_image(launch: Launch, image: Image, folder: str) -> Launch:
         environment={name: image.rewrite(value, folder) for name, value in launch.environment.items()},
         python_path=[_place_folder(image, each, folder) for each in entries],
         places=image.list_places(folder),
+        sharing=image.list_sharing(folder),
     )
 
 
@@ -123,6 +124,7 @@ class Layout(Placeholders):
                 self.fill(node, text)
         if public_nodes := self._find_public_nodes():
             self._public_nodes = public_nodes
+            self.servers = {node: self._server(node) for node in nodes}
             self.commands = {node: cluster.command_line(self.servers[node]) for node in nodes}
 
     def describe_launch(self, node: str, root: Path, image: Image | None = None) -> Launch:
@@ -139,6 +141,7 @@ class Layout(Placeholders):
             owners=layout.owners,
             here=str(cluster.here),
             places={},
+            sharing={},
         )
         return _in_image(launch, image, layout.folder(node)) if image else launch
 
@@ -147,19 +150,16 @@ class Layout(Placeholders):
         """The ports that each node must open before the cluster is formed. `ALL_PORTS` stands for any one port.
 
         A node's `{port}` is enough. If its program cannot know that number, they are the ports of its `addresses`.
-        For a container, it is the first one that it declares.
         """
         declared: defaultdict[str, set[int]] = defaultdict(set)
         for (_, port), node in parse_addresses(self._addresses, self.servers).items():
             if not self._knows_port(node):
                 declared[node].add(port)
-        for node in self.servers:
-            if container := self._cluster.container_of(node):
-                declared[node] = {container.ports[0] if container.ports else ALL_PORTS}
         return {node: declared[node] or {self.port(node)} for node in self.servers}
 
     def host(self, node: str, /) -> str:
-        return LOOPBACK if self._shares_localhost else address_of(node, self._nodes)
+        is_local = self._shares_localhost and node not in self._public_nodes
+        return LOOPBACK if is_local else address_of(node, self._nodes)
 
     def port(self, node: str, label: str = "", /) -> int:
         if (node, label) not in self._ports:
@@ -176,12 +176,6 @@ class Layout(Placeholders):
     def folder(self, node: str, /) -> str:
         return str(self._root / node / node)
 
-    def _expand(self, name: str, word: str, label: str) -> str:
-        node = resolve_alias(name, self._nodes)
-        if word == "host" and node in self._public_nodes:
-            return address_of(node, self._nodes)
-        return super()._expand(name, word, label)
-
     def _declare_containers(self) -> None:
         for node in self._nodes:
             if container := self._cluster.container_of(node):
@@ -191,14 +185,16 @@ class Layout(Placeholders):
                     self._assign(node, "", container.ports[0])
 
     def _find_public_nodes(self) -> set[str]:
-        """Return the nodes with a declared address that would not lead to a server on localhost."""
+        """Return the nodes that use `{host}`, and have a declared address that would not lead to localhost."""
         if not self._shares_localhost:
             return set()
-        return {
-            node
-            for (_, port), node in self.owners.items()
-            if self.owners.get((LOOPBACK, port)) != node and not (port == ALL_PORTS and self._knows_port(node))
-        }
+        public = set()
+        for (_, port), node in self.owners.items():
+            is_local = self.owners.get((LOOPBACK, port)) == node or (port == ALL_PORTS and self._knows_port(node))
+            texts = [self._cluster.format_command(node), *self._cluster.files.values()]
+            if not is_local and any("{host}" in text for text in texts):
+                public.add(node)
+        return public
 
     def _knows_port(self, node: str) -> bool:
         command = self.commands[node]

@@ -15,7 +15,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from ...histories.secret_values import note_variable
+from ...histories.secret_values import note_command, note_variable
 from ...usercode.derived import DERIVED, RECEIVED, Derived
 from ...usercode.shell_variables import record_variables
 from ..commands.containers import Project
@@ -132,6 +132,7 @@ def _observe(derived: Derived, here: Path) -> object:
 
 def _note_variables(project: Project) -> None:
     for container in project.containers.values():
+        note_command(container.words)
         for name, value in container.environment.items():
             note_variable(name, value)
 

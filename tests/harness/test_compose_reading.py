@@ -131,7 +131,7 @@ def test_stages_arguments_and_copies(root):
     service = built(dockerfile, {"target": "app", "args": {"MODE": "fast"}}, environment={"UNSET": None})
     container = read_one(root, service)
     assert container.workdir == "/srv"
-    assert container.environment == {"MODE": "fast"}
+    assert container.environment == {"MODE": "fast", "PYTHONFAULTHANDLER": "1"}
     assert [mount.target for mount in container.mounts] == ["/srv/lib/api.py", "/code/api.py", "/srv/manage"]
     assert container.substitution.endswith("in place of 3.1")
 
@@ -208,6 +208,26 @@ def test_one_message_has_every_problem(root):
         read(root, services)
     names = [line.partition(":")[0].strip() for line in str(refusal.value).splitlines()[1:-1]]
     assert names == ["a", "a", "a", "b, c", "d, e", "admin", "b, c"]
+
+
+def test_a_folder_is_shared_if_another_service_would_see_new_files_in_it(root):
+    services = {
+        "a": built(volumes=[bind("src", "/app")], depends_on={"b": {"condition": "service_started"}}),
+        "b": built(volumes=[bind("src", "/app", read_only=True)]),
+        "c": built(volumes=[bind("", "/app/all")], depends_on={"b": {"condition": "service_healthy"}}),
+    }
+    containers = read(root, services).containers.values()
+    assert [(each.mounts[-1].is_shared, each.after_started) for each in containers] == [
+        (True, ("b",)),
+        (False, ()),
+        (False, ()),
+    ]
+
+
+def test_the_verdict_names_what_the_build_would_have_done(root):
+    (root / ".dockerignore").touch()
+    substitution = read_one(root, built(PYTHON + "RUN make\nCMD a; b")).substitution
+    assert [each for each in ("its shell", "RUN steps", ".dockerignore") if each not in substitution] == []
 
 
 def test_project(root):

@@ -53,7 +53,7 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
 
         await_nodes(project)
     calls = UserCalls()
-    servers = [server for server in servers if not _is_job(cluster, server)]
+    servers = [server for server in servers if server.name not in cluster.jobs]
     running = SimulatedServers(servers, cluster.ready, calls)
     if cluster.setup and not LINK.is_prepared:
         try:
@@ -70,11 +70,6 @@ def administer(cluster: ClusterDescription, servers: Iterable[Server]) -> None:
     while cluster.leader:
         LINK.emit("leader", _find_leader(cluster.leader, running.servers, calls))
         time.sleep(LEADER_INTERVAL_S)
-
-
-def _is_job(cluster: ClusterDescription, server: Server) -> bool:
-    container = cluster.container_of(server.name)
-    return container is not None and container.is_job
 
 
 def _find_leader(leader: Callable[[Server], object], servers: Iterable[Server], calls: UserCalls) -> str:

@@ -7,6 +7,7 @@ import socket
 import struct
 import time
 from collections import deque
+from contextlib import suppress
 from threading import Thread
 from typing import BinaryIO, Final
 
@@ -62,7 +63,8 @@ def _ask_http(connection: socket.socket, reply: BinaryIO, check: HealthCheck) ->
     status = re.match(rb"HTTP/\S+ (\d{3})", reply.readline())
     if status is None:
         return f"GET {path} got no HTTP reply"
-    reply.read()  # a server that is cut off in mid-reply may raise an exception
+    with suppress(TimeoutError):  # the server may keep the connection open
+        reply.read()  # a server that is cut off in mid-reply may raise an exception
     code = int(status[1])
     return "" if code < 400 or check.accepts_errors else f"GET {path} returned the status {code}"
 

@@ -28,7 +28,7 @@ from .link import LINK
 from .main_program import program_folder, run_main, set_arguments
 from .network.declared import declare
 from .network.names import hosts
-from .paths import IMAGE_PLACES
+from .paths import IMAGE_PLACES, IMAGE_SHARING
 
 FILES_WRITTEN: Final = ".upheld-files"
 """A file in a node's home folder. It says that the initial files are durable, so that a restart leaves them alone."""
@@ -55,6 +55,7 @@ def _load_under_command(launch: Launch, load: Callable[[], Service]) -> Service:
         time.tzset()
     program, here = _program(launch), Path(launch.here)
     IMAGE_PLACES.update(launch.places)
+    IMAGE_SHARING.update(launch.sharing)
     if launch.places or is_console_script(program.target):
         image_imports.install()
     set_arguments(program, here)

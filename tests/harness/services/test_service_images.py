@@ -38,7 +38,7 @@ from upheld.harness.commands.description import ClusterDescription
 
 ROOT = Path(__file__).parents[1]
 MOUNTS = (
-    Mount("/app", f"{{ROOT}}/src"),
+    Mount("/app", f"{{ROOT}}/src", {is_shared}),
     Mount("/app/common", f"{{ROOT}}/common"),
     Mount("/etc/app/app.conf", f"{{ROOT}}/app.conf"),
     Mount("/var/lib/app/data"),
@@ -60,9 +60,9 @@ def project(tmp_path):
     return tmp_path.resolve()
 
 
-def describe(project, *words):
+def describe(project, *words, is_shared=False):
     (project / "tests").mkdir()
-    (project / "tests" / "composed.py").write_text(DESCRIPTION.format(words=words))
+    (project / "tests" / "composed.py").write_text(DESCRIPTION.format(words=words, is_shared=is_shared))
     return f"{project}/tests/composed.py:S"
 
 
@@ -157,7 +157,6 @@ def test_an_executable_sees_the_mounts(project):
         (("python", "main.py", "open('lib/new', 'w')"), '{"etc": {"volumes": ["/app/lib"]}}'),
         (("python", "main.py", "open('/etc/app/app.conf')"), "as_executable"),
         (("python", "main.py", "open('/var/lib/app/data/new', 'w')"), "as_executable"),
-        (("PYTHONOPTIMIZE=1", "python", "main.py"), "cannot set PYTHONOPTIMIZE"),
         pytest.param(("sh", "-c", "echo > /srv/logs/new"), '{"etc": {"volumes": ["/srv/logs"]}}', marks=needs_stub),
         pytest.param(("mkdir", "/app/lib/new"), '{"etc": {"volumes": ["/app/lib"]}}', marks=needs_stub),
     ],
@@ -166,6 +165,24 @@ def test_a_refusal_names_its_remedy(project, words, remedy):
     with pytest.raises(UsageError) as raised:
         run(describe(project, *words))
     assert remedy in str(raised.value)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "words",
+    [
+        (
+            "DATA=/var/lib/app/data",
+            "python",
+            "main.py",
+            "import os; os.mkdir(os.environ['DATA'] + '/a'); os.mkdir('job')",
+        ),
+        pytest.param(("sh", "-c", "mkdir /var/lib/app/data/a job"), marks=needs_stub),
+    ],
+)
+def test_a_new_file_that_another_service_would_see_is_refused(project, words):
+    with pytest.raises(UsageError, match=r"'/app/job'.*another service mounts that folder"):
+        run(describe(project, *words, is_shared=True))
 
 
 @needs_stub
