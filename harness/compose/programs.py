@@ -141,6 +141,9 @@ def _read_script(file: str) -> str:
 def _prepare_python(name: str, container: Container, *, is_executable: bool) -> list[str]:
     """Return the words of a Python command, behind a shell if only a real interpreter can follow them."""
     words = list(container.words)
+    if "--reload" in words:
+        remedy = f'replace={{"{name}": {{"command": "{container.shown.replace(" --reload", "")}"}}}}'
+        raise CannotRun(f"its reloader would start another process and watch files; give {remedy}")
     obstacles = [key for key, value in container.environment.items() if _DECISIVE_SETTING.match(f"{key}={value}")]
     if words[0] == "python":
         target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")

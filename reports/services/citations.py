@@ -82,5 +82,7 @@ def mark_tracebacks(entries: Sequence[Entry]) -> list[Entry]:
 
 
 def _shorten_stack(stack: list[SourceLine]) -> Stack:
-    lines = trim_stack(line for line in reversed(stack) if owner(line.file) in {"user", "library"})
+    # `owner` knows only the modules of upheld that this process has imported, and those of a machine are not.
+    foreign = (line for line in reversed(stack) if "/harness/services/runtime/" not in line.file)
+    lines = trim_stack(line for line in foreign if owner(line.file) in {"user", "library"})
     return tuple(line._replace(file="/".join(PurePosixPath(line.file).parts[-1 - line.is_library :])) for line in lines)

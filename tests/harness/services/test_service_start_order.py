@@ -89,6 +89,16 @@ def test_a_node_waits_for_its_dependencies_and_theirs(start):
         assert sorted(cluster.call("get", "x").split()) == ["api", "worker"]
 
 
+def test_a_plain_dependency_does_not_wait_for_a_health_check_that_needs_the_dependent(start):
+    is_up = 'socket.socket().connect_ex(("peer", 80)) == 0'
+    reply = f'lambda _: b"HTTP/1.0 200 OK" if {is_up} else b""'
+    with start(
+        f"db=runs('serve({reply})', ports=(80,), health=HealthCheck('http', 80))",
+        """peer=runs('kept = socket.create_server(("", 80))', ports=(80,), after=("db",), after_started=("db",))""",
+    ) as cluster:
+        assert cluster.call("get", "x") == "HTTP/1.0 200 OK"
+
+
 @pytest.mark.parametrize(
     ("ending", "options"),
     [
