@@ -126,7 +126,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _read_body(self) -> bytes:
         if "chunked" not in self.headers.get("Transfer-Encoding", "").lower():
-            return self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            return bytes(self.rfile.read(int(self.headers.get("Content-Length", 0))))
         body = bytearray()
         while size := int(self.rfile.readline().partition(b";")[0], 16):
             body += self.rfile.read(size)
