@@ -14,7 +14,7 @@ from .volumes import has_files, is_only_read
 
 HONORED_KEYS: Final = frozenset({
     "build", "command", "container_name", "depends_on", "deploy", "domainname", "entrypoint", "env_file", "environment",
-    "expose", "extends", "healthcheck", "hostname", "image", "links", "networks", "ports", "profiles", "scale", "tmpfs",
+    "expose", "extends", "healthcheck", "hostname", "image", "links", "networks", "ports", "profiles", "scale",
     "volumes", "working_dir",
 })  # fmt: skip
 
@@ -34,6 +34,10 @@ def check_keys(name: str, service: ServiceConfig) -> Iterator[str]:
         keys = ", ".join(f"`{key}`" for key in unknown)
         removal = ", ".join(f'"{key}": None' for key in unknown)
         yield f'upheld does not support {keys}; if the service works without, give replace={{"{name}": {{{removal}}}}}'
+    for volume in service.get("volumes", ()):
+        if volume["type"] == "tmpfs":
+            remedy = f'replace={{"{name}": {{"volumes": ["{volume["target"]}"]}}}}'
+            yield f"a crash would empty its tmpfs, which upheld does not simulate; if it may stay, give {remedy}"
     for key, count in (("scale", service.get("scale", 1)), ("deploy", service.get("deploy", {}).get("replicas", 1))):
         if count != 1:
             remedy = f'replace={{"{name}": {{"{key}": None}}}}'

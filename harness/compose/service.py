@@ -23,6 +23,7 @@ from .stock import CannotRun, as_stock, is_stock_image
 from .volumes import read_mounts
 from .wrappers import SHELLS, unwrap
 
+STOCK_BY_PROGRAM: Final = {"postgres": "postgres", "redis-server": "redis"}
 STOCK_SERVERS: Final = frozenset({"postgres", "redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"})
 
 
@@ -130,7 +131,7 @@ class ServiceReader:
 
     def _choose_program(self, container: Container) -> Container:
         base = self.image.base
-        program = self.images.get(repository_of(self._image_name)) or self.images.get(repository_of(base))
+        program = self.images.get(repository_of(self._image_name)) or self.images.get(repository_of(base), "")
         if self.given_command:
             replaced = f"`{container.shown}`" if self.is_built else self._image_name
             substitution = f"`{self.given_command}` in place of {replaced}"
@@ -139,6 +140,9 @@ class ServiceReader:
             container = replace(container, shown=self.given_command, substitution=substitution)
             if is_stock_image(base) and container.words and container.words[0] in STOCK_SERVERS:
                 return as_stock(base, replace(container, substitution=f"the command `{self.given_command}`"))
+        elif program in STOCK_BY_PROGRAM:  # the image is a variant of the official one
+            container = replace(container, shown=base, substitution=f"`{program}` in place of {base}")
+            return as_stock(STOCK_BY_PROGRAM[program], container)
         elif program:
             environment = dict(container.environment)
             words = unwrap(read_given_command(program, self.folder), environment)

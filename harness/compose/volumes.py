@@ -22,7 +22,7 @@ def read_mounts(service: ServiceConfig, others: Sequence[ServiceConfig]) -> list
     """Return the volumes and bind mounts of a service, outer ones first."""
     binds = (volume for other in others for volume in other.get("volumes", ()) if volume["type"] == "bind")
     seen = [os.path.realpath(volume["source"]) for volume in binds]
-    mounts = [Mount(posixpath.normpath(each.partition(":")[0])) for each in service.get("tmpfs", ())]
+    mounts = []
     for volume in service.get("volumes", ()):
         source = os.path.realpath(volume["source"]) if has_files(volume) else ""
         is_shared = bool(source) and not volume.get("read_only") and any(map(Path(source).is_relative_to, seen))

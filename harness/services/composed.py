@@ -69,6 +69,8 @@ def describe_project(
         stand_ins=stand_ins,
     )
     stock = [name for name, each in containers.items() if each.is_stock]
+    if set(containers) == {*stock, *cluster.jobs, *stand_ins}:  # the databases are what the user tests
+        stock = []
     infrastructure = read_names("infrastructure", "a list of names", options.get("infrastructure", stock))
     service_options = {name: value for name, value in options.items() if name not in CLUSTER_OPTIONS}
     service_options["nodes"] = len(containers)

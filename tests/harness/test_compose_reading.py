@@ -180,6 +180,8 @@ def test_health_check(root, test, expected):
         pytest.param(built("FROM redis\nRUN a"), "changes redis with RUN", id="changed stock image"),
         pytest.param(built(environment={"PYTHONOPTIMIZE": "1"}), 'as_executable=["api"]', id="setting of Python"),
         pytest.param(built(PYTHON + "CMD pytest --reload -q"), '{"command": "pytest -q"}', id="reloader"),
+        pytest.param(built(tmpfs=["/uploads"]), '{"tmpfs": None}', id="tmpfs"),
+        pytest.param(built(volumes=[{"type": "tmpfs", "target": "/a"}]), "empty its tmpfs", id="tmpfs as a volume"),
         pytest.param(built(secrets=[{"source": "a"}]), '{"secrets": None}', id="secrets"),
         pytest.param(built(deploy={"replicas": 2}), "2 replicas", id="replicas"),
         pytest.param(built(volumes=[bind("old", "/data")]), "neither empty nor source code", id="old data"),
