@@ -6,7 +6,7 @@ REPEATABLE READ is snapshot isolation, which allows write skew. That is document
 from typing import Any
 
 import psycopg
-from postgres_service import OPTIONS, START, execute
+from postgres_service import describe, execute
 from psycopg.errors import DeadlockDetected, SerializationFailure
 
 from upheld import Service
@@ -34,18 +34,16 @@ def ask(call: Any, server: Any) -> Any:
         return [run_step(connection, *step) for step in call.argument]
 
 
-def describe(level: str) -> Service:
-    return Service.from_command(
-        ["sh", "-c", f"{START} -c default_transaction_isolation='{level}'"],
+def describe_level(level: str) -> Service:
+    return describe(
+        f"-c default_transaction_isolation='{level}'",
         ask,
-        nodes=1,
         setup=setup,
         model="list-append",
         consistency="serializable",
         definite=(SerializationFailure, DeadlockDetected),
-        **OPTIONS,
     )
 
 
-REPEATABLE_READ = describe("repeatable read")
-SERIALIZABLE = describe("serializable")
+REPEATABLE_READ = describe_level("repeatable read")
+SERIALIZABLE = describe_level("serializable")

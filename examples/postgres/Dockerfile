@@ -1,0 +1,5 @@
+FROM python:3.13-slim
+RUN pip install sqlalchemy 'psycopg[binary]'
+WORKDIR /app
+COPY shop.py .
+CMD ["python", "shop.py"]
