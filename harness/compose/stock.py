@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Sequence
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from typing import Final
@@ -98,6 +99,7 @@ def _run(program: str | Path, option: str) -> str:
         raise CannotRun(f"`{program} {option}` failed; repair or remove that installation") from error
 
 
+@cache
 def _read_major(server: Path) -> int:
     if match := re.search(r"\d+", _run(server, "--version")):
         return int(match[0])

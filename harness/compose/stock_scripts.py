@@ -22,8 +22,6 @@ initialize() {
     export POSTGRES_DB=${POSTGRES_DB:-$POSTGRES_USER}
     export PGPASSWORD=${PGPASSWORD:-$POSTGRES_PASSWORD} PGHOST=/tmp PGHOSTADDR= PGPORT=5432
 
-    mkdir -p "$PGDATA"
-    find "$PGDATA" -mindepth 1 -delete
     echo "$POSTGRES_PASSWORD" > /tmp/password
     eval 'initdb --no-sync --username "$POSTGRES_USER" --pwfile /tmp/password' "$POSTGRES_INITDB_ARGS" > /dev/null
     echo "listen_addresses = '*'" >> "$PGDATA/postgresql.conf"
@@ -47,11 +45,17 @@ initialize() {
     pg_ctl stop --silent -w -m fast
 }
 
-if [ ! -e "$PGDATA/initialized" ]; then
+# The image would continue with half of its schema after a crash, which is no fault of the application.
+if [ -e ~/initializing ]; then
+    find "$PGDATA" -mindepth 1 -delete
+fi
+if [ ! -s "$PGDATA/PG_VERSION" ]; then
+    touch ~/initializing
+    sync -f ~
     (initialize "$@")
     sync -f "$PGDATA"
-    touch "$PGDATA/initialized"
-    sync -f "$PGDATA"
+    rm ~/initializing
+    sync -f ~
 fi
 
 # A crash can leave this file empty, and PostgreSQL then refuses to start.

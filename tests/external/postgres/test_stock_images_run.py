@@ -1,6 +1,7 @@
 """The images `postgres` and `redis` honor their variables, commands and init scripts, and keep data after a crash."""
 
 import gzip
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -44,7 +45,7 @@ from upheld import Service
 
 
 def ask(call):
-    if call.action == "redis":
+    if call.key == "redis":
         address, line = call.argument
         with socket.create_connection(tuple(address)) as connection:
             connection.sendall(line.encode() + b"\\r\\nQUIT\\r\\n")
@@ -82,13 +83,13 @@ def test_the_servers_behave_as_their_images(tmp_path, monkeypatch):
     Path("init/4.sh").chmod(0o755)
     monkeypatch.syspath_prepend(tmp_path)
 
-    with SimulatedCluster(__import__("stock_service").SERVICE) as cluster:
+    with SimulatedCluster(import_module("stock_service").SERVICE) as cluster:
 
         def query(text, password="it's {port} $5"):
-            return cluster.call("sql", [password, text])
+            return cluster.call("put", "sql", [password, text])
 
         def send(line, address=("cache", 6380)):
-            return cluster.call("redis", [address, line])
+            return cluster.call("put", "redis", [address, line])
 
         assert "password authentication failed" in query("SELECT 1", password="wrong")
         settings = [query(f"SHOW {name}") for name in ("work_mem", "max_connections", "data_checksums")]
