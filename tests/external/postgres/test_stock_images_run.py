@@ -38,6 +38,7 @@ volumes:
 
 SERVICE = """
 import socket
+import time
 
 import psycopg
 
@@ -45,11 +46,14 @@ from upheld import Service
 
 
 def ask(call):
+    if not isinstance(call.argument, tuple):  # the probe for the start
+        return None
     if call.key == "redis":
         address, line = call.argument
         with socket.create_connection(tuple(address)) as connection:
-            connection.sendall(line.encode() + b"\\r\\nQUIT\\r\\n")
-            return connection.makefile().read().split()
+            connection.sendall(line.encode() + b"\\r\\n")
+            time.sleep(0.5)  # until all of the reply is there
+            return connection.recv(1000).decode().split()
     password, query = call.argument
     try:
         with psycopg.connect(host="db", port=5433, user="clerk", password=password, dbname="my-books") as connection:
@@ -58,7 +62,7 @@ def ask(call):
         return str(error)
 
 
-SERVICE = Service.from_compose("compose.yaml", ask, targets="db", infrastructure=(), time_scale=1)
+SERVICE = Service.from_compose("compose.yaml", ask, targets="db", actions="get,put", infrastructure=(), time_scale=1)
 """
 
 FILES = {
@@ -96,7 +100,7 @@ def test_the_servers_behave_as_their_images(tmp_path, monkeypatch):
         assert settings == ["5MB", "17", "on"]
         assert query("INSERT INTO steps VALUES ('client') RETURNING name") == "client"
         assert "-NOAUTH" in send("GET x")
-        assert send("AUTH secret\r\nSET x kept") == ["+OK"] * 3
+        assert send("AUTH secret\r\nSET x kept") == ["+OK"] * 2
 
         for node in ("db", "cache", "sentinel"):
             cluster.crash(node)
