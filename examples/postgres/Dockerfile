@@ -1,4 +1,4 @@
-FROM python:3.13-slim
+FROM python:3.13
 RUN pip install sqlalchemy 'psycopg[binary]'
 WORKDIR /app
 COPY shop.py .

@@ -17,6 +17,8 @@ services:
       VERSION: corrected
     ports:
       - 8000:8000
+    healthcheck:
+      test: curl --fail http://localhost:8000/
     depends_on:
       db:
         condition: service_healthy
