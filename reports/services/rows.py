@@ -23,8 +23,11 @@ TIME_STAMP: Final = re.compile(
     r"(?:\d{4}[-/]\d\d[-/]\d\d[T ]|\d\d? [A-Z][a-z]{2} \d{4} )\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)? ?"
 )
 
-COLUMN_WIDTH: Final = 74
-"""The width that is left for the text of an entry on a screen of 100 columns."""
+ROW_WIDTH: Final = 86
+"""The width that is left for the place and the text of an entry on a screen of 100 columns."""
+
+PLACE_MAX: Final = 28
+"""A longer place, such as a link between two long names, gets a line of its own and does not narrow all texts."""
 
 REQUEST_MAX: Final = 76
 REPLY_MAX: Final = 40
@@ -69,10 +72,11 @@ def elide(text: str, width: int) -> str:
     return text if len(text) <= width else truncate(text, width - tail) + text[-tail:]
 
 
-def count_lines(entry: Entry) -> int:
+def count_lines(entry: Entry, place_width: int) -> int:
     """Estimate the lines that an entry takes in a brief account."""
     parts = filter(None, [entry.location, shorten(entry), entry.remark and f"({entry.remark})"])
-    return ceil(len("  ".join(parts)) / COLUMN_WIDTH)
+    margin = "| " if entry.kind == "output" else ""
+    return ceil(len("  ".join(parts)) / (ROW_WIDTH - min(place_width, PLACE_MAX) - len(margin)))
 
 
 def list_quoted(entry: Entry) -> list[SourceLine]:
