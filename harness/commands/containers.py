@@ -65,6 +65,11 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
     starts_slowly: bool = False
     substitution: str = ""
 
+    @property
+    def awaited_ports(self) -> tuple[int, ...]:
+        """The ports of which it must open one before it can be ready."""
+        return (self.health.port,) if self.health else self.ports
+
     def with_substitution(self, phrase: str) -> Container:
         """Return the container with one more difference from what compose would run, unless `phrase` is empty."""
         phrases = filter(None, [self.substitution, phrase])
@@ -82,6 +87,11 @@ class Container(msgspec.Struct, frozen=True, kw_only=True):
             if os.path.exists(real):  # noqa: PTH110  # accepts names of any length
                 return real
         return None
+
+
+def resolve_path(workdir: str, path: str) -> str:
+    """Return the absolute form of a path in an image."""
+    return posixpath.normpath(posixpath.join("/", workdir, path))
 
 
 class Project(msgspec.Struct, frozen=True, kw_only=True):

@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from ...histories.errors import UsageError
 from ...usercode.ownership import display_path
-from ..commands.containers import Container, Mount
+from ..commands.containers import Container, Mount, resolve_path
 from .stock import CannotRun
 
 DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -56,11 +56,6 @@ def repository_of(image: str) -> str:
     """Return the name of an image without its tag, its digest and the default registry."""
     name = re.sub(r":[^/]*$", "", image.partition("@")[0])
     return name.removeprefix("docker.io/").removeprefix("library/")
-
-
-def resolve_path(workdir: str, path: str) -> str:
-    """Return the absolute form of a path in an image."""
-    return posixpath.normpath(posixpath.join("/", workdir, path))
 
 
 def find_dockerfile(build: Mapping[str, Any]) -> Path | None:

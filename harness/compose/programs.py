@@ -20,10 +20,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from ..commands.console_scripts import SCRIPTS
-from ..commands.containers import Container
+from ..commands.containers import Container, resolve_path
 from ..commands.description import CommandLine
 from ..commands.placeholders import PLACEHOLDER, placeholder_pattern, split_command
-from .dockerfiles import DEFAULT_PATH, Image, repository_of, resolve_path
+from .dockerfiles import DEFAULT_PATH, Image, repository_of
 from .stock import CannotRun
 from .wrappers import SHELLS
 

@@ -15,7 +15,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from ..commands.containers import Container, HealthCheck, Mount
+from ..commands.containers import Container, HealthCheck, Mount, resolve_path
 from .stock_scripts import START_POSTGRES, START_SENTINEL
 
 STOCK_IMAGE: Final = re.compile(
@@ -169,22 +169,18 @@ def _as_redis(container: Container, server: Path, arguments: Sequence[str]) -> C
     port = _read_port(settings.get("port", "26379" if is_sentinel else "6379"))
 
     stock = container
-    for folder in dict.fromkeys(["/data", _absolute(container, settings.get("dir", "."))]):
+    for folder in dict.fromkeys(["/data", resolve_path(container.workdir, settings.get("dir", "."))]):
         stock = _with_data_folder(stock, folder)
-    if file and not stock.locate(path := _absolute(container, file)):  # it lies among the data
+    if file and not stock.locate(path := resolve_path(container.workdir, file)):  # it lies among the data
         stock = replace(stock, mounts=(*stock.mounts, Mount(path, container.locate(path) or "")))
     return replace(stock, words=tuple(words), ports=(port,), health=HealthCheck("redis", port), is_stock=True)
-
-
-def _absolute(container: Container, path: str) -> str:
-    return posixpath.normpath(posixpath.join(container.workdir or "/", path))
 
 
 def _read_configuration(container: Container, path: str | None) -> dict[str, str]:
     """Return the first word of each setting in the configuration file at a path of the image, if one is given."""
     if path is None:
         return {}
-    real = container.locate(_absolute(container, path))
+    real = container.locate(resolve_path(container.workdir, path))
     if real is None or not Path(real).is_file():
         raise CannotRun(f"its configuration file {path} is not in the project; mount it with `volumes`")
     text = Path(real).read_text(encoding="utf-8", errors="replace")
@@ -199,7 +195,7 @@ def _read_port(text: str) -> int:
 
 def _with_data_folder(container: Container, folder: str) -> Container:
     """Return the container with an empty volume at `folder`. Data that an earlier `compose up` left is not used."""
-    folder = _absolute(container, folder)
+    folder = resolve_path(container.workdir, folder)
     real = container.locate(folder)
     # Docker leaves such a folder to another user, so it may not be readable.
     if real and (not os.access(real, os.R_OK) or any(Path(real).iterdir())):
