@@ -72,7 +72,7 @@ def _is_refuted_by(check_part: PartChecker, part: History, kind: str | None) -> 
     """Return whether `part` is refuted by an anomaly of this kind, and not merely because operations are missing."""
     try:
         verdict = check_part(part)
-    except (UpheldError, Contradiction):  # inference chose the wrong model for the part
+    except UpheldError, Contradiction:  # inference chose the wrong model for the part
         return False
     return isinstance(verdict, Refuted) and kind in {None, verdict.anomaly.kind}
 

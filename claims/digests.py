@@ -63,7 +63,7 @@ def _path_of(name: str) -> Path | None:
 def _syntax_digest(source: bytes) -> str:
     try:
         tree = ast.parse(source)
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return blake2b(source, digest_size=16).hexdigest()
     tokens: list[str] = []
     _serialize(tree, tokens)

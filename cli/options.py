@@ -85,7 +85,7 @@ def json_value(text: str) -> Value:
 
     try:
         return freeze(json.loads(text))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
 
 

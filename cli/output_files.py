@@ -83,7 +83,7 @@ def _is_own(path: Path, purpose: Purpose) -> bool:
             return _stamp_file(path).read_bytes() == _stamp(path)
         with open_source(path) as source:
             return bool(re.match(_BEGINNINGS[purpose], source.head(_BEGINNING_BYTES)))
-    except (OSError, UpheldError):
+    except OSError, UpheldError:
         return False
 
 

@@ -46,7 +46,7 @@ def infer_sometimes(plan_file: Path, *, reads_source: bool) -> tuple[str, ...]:
         source = plan_file.resolve().parent / origin.module
         if reads_source and source.is_file():
             return _declared_sometimes(source.read_bytes())
-    except (OSError, ValueError, SyntaxError, RecursionError, MemoryError, msgspec.DecodeError):
+    except OSError, ValueError, SyntaxError, RecursionError, MemoryError, msgspec.DecodeError:
         pass  # the run can still be shown
     return ()
 

@@ -449,7 +449,7 @@ def _infer_plan(path: Path) -> SavedPlan:
         return SavedPlan(path, "servers")
     try:
         fields = msgspec.json.decode(path.read_bytes(), type=dict[str, msgspec.Raw])
-    except (OSError, msgspec.DecodeError, RecursionError):
+    except OSError, msgspec.DecodeError, RecursionError:
         fields = {}  # the simulator's plan reader reports the error
     if bytes(fields.get("program", b"null")) != b"null":
         return SavedPlan(path, "maelstrom")

@@ -209,7 +209,7 @@ def to_json(value: Any) -> str:
     """Return `value` as one line of compact JSON, preserving key order."""
     try:
         return msgspec.json.encode(value, enc_hook=_encode).decode()
-    except (OverflowError, RecursionError):
+    except OverflowError, RecursionError:
         return json.dumps(thaw(value), separators=(",", ":"), ensure_ascii=False)
     except UnicodeEncodeError:  # a lone surrogate, quoted in the error message that rejects it
         return json.dumps(thaw(value), separators=(",", ":"))

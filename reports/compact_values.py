@@ -21,7 +21,7 @@ def _parse(text: str) -> ast.expr | None:
         with warnings.catch_warnings(action="ignore"):
             node = ast.parse(text, mode="eval").body
         ast.unparse(node)  # it needs a deeper stack than parsing does
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return None
     return node
 

@@ -174,7 +174,7 @@ def imported_names(source: bytes, never_true: frozenset[str] = NEVER_TRUE) -> fr
     """Return the possibly relative names that a module imports, as in `.package.name`, with `*` if it computes one."""
     try:
         nodes: list[ast.AST] = [ast.parse(source)]
-    except (SyntaxError, ValueError):  # an extension module, or an error that the import will report
+    except SyntaxError, ValueError:  # an extension module, or an error that the import will report
         return frozenset()
     names: set[str] = set()
     while nodes:

@@ -21,6 +21,6 @@ def accepts_arguments(function: Callable[..., Any], count: int) -> bool:
     """Return whether `function` can be called with this number of positional arguments."""
     try:
         signature_of(function).bind(*range(count))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return True

@@ -63,7 +63,7 @@ def has_changed(file: str, running: Sequence[CodeType]) -> bool:
     try:
         with warnings.catch_warnings(action="ignore"):  # the import has shown them
             on_disk = set(codes([compile(path.read_bytes(), file, "exec", dont_inherit=True)]))
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         on_disk = set()
     if all(code in on_disk or _is_rewritten_by_pytest(code) for code in running):
         return False

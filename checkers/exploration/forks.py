@@ -40,7 +40,7 @@ def forked(work: Callable[[S], R], shares: Sequence[S]) -> Iterator[Iterator[R |
     def receive(reader: Connection) -> R | None:
         try:
             result: R = reader.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             return None
         return result
 

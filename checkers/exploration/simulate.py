@@ -263,7 +263,7 @@ class _Simulator:
             return shorten(self._rules, run, lambda each: bool(each == run.states[-1]))
         except PASSED_ON:
             raise
-        except (Exception, SystemExit):  # noqa: BLE001  # the same slip, or another
+        except Exception, SystemExit:  # noqa: BLE001  # the same slip, or another
             return run
 
     def _is_valid(self, state: Any) -> bool:

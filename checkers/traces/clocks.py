@@ -100,7 +100,7 @@ def _parse(logged: Any) -> dict[str, int]:
     if isinstance(clock, str):
         try:
             clock = json.loads(clock)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             clock = None
     if isinstance(clock, Mapping | list | tuple):
         if isinstance(clock, Mapping):

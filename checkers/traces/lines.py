@@ -103,6 +103,6 @@ def format_event(event: Event) -> str:
     """Format an event as JSON, truncated to `QUOTED_MAX` characters."""
     try:
         text = json.dumps(event, ensure_ascii=False, default=_as_json)
-    except (TypeError, ValueError):  # a mapping's `read` may use any keys
+    except TypeError, ValueError:  # a mapping's `read` may use any keys
         text = repr(event)
     return text if len(text) <= QUOTED_MAX else text[:QUOTED_MAX] + "…"

@@ -56,7 +56,7 @@ class SearchStage:
             )
         except TooLarge as error:
             self._too_large = str(error)
-        except (NotApplicable, MalformedHistory):
+        except NotApplicable, MalformedHistory:
             self._is_needed = False  # the other checkers have said why
         else:
             self._is_needed |= self._search.has_compound_reads

@@ -108,7 +108,7 @@ def read_searches(path: Path) -> list[StoredSearch]:
     """Return the results in a file. An unreadable file counts as empty, since results can be recomputed."""
     try:
         return msgspec.json.decode(path.read_bytes(), type=list[StoredSearch])
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return []
 
 

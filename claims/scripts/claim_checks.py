@@ -102,7 +102,7 @@ def model_of(system: System, evidence: Evidence) -> Model[Any] | None:
         return planner.host.model
     try:
         return infer(evidence.history).model
-    except (MalformedHistory, UsageError):
+    except MalformedHistory, UsageError:
         return None
 
 

@@ -108,7 +108,7 @@ def require_verdict(verdict: object, subject: str = "it") -> Verdict:
 def _is_json(value: object) -> bool:
     try:
         to_json(value)
-    except (TypeError, NotImplementedError):
+    except TypeError, NotImplementedError:
         return False
     return True
 

@@ -177,6 +177,6 @@ class Explainer:
             with self._control.saving(store.root):
                 try:
                     failing.shrunk = progress.save(store)
-                except (KeyboardInterrupt, Stop):  # do not leave the files of two runs in one folder
+                except KeyboardInterrupt, Stop:  # do not leave the files of two runs in one folder
                     failing.shrunk = progress.save(store)
                     raise

@@ -93,7 +93,7 @@ def _folder_of(function: Callable[..., Any]) -> str | None:
     function = inspect.unwrap(function)
     try:
         return str(Path(inspect.getfile(function if inspect.isroutine(function) else type(function))).parent)
-    except (TypeError, OSError):  # it is built in, or was defined interactively
+    except TypeError, OSError:  # it is built in, or was defined interactively
         return None
 
 

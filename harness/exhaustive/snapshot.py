@@ -36,7 +36,7 @@ def snapshot(value: Any, *, without: Iterable[Any] = ()) -> Hashable | None:
     """
     try:
         return (_Walk(without).of(value),)
-    except (TypeError, RecursionError):
+    except TypeError, RecursionError:
         return None
 
 

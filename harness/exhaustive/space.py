@@ -231,7 +231,7 @@ class StateSpace:
         claim, observer = self.observers[index]
         try:
             successor = observer.advance(state, self._parts[part])
-        except (RestartSearch, MemoryError):
+        except RestartSearch, MemoryError:
             raise
         except Exception as error:  # noqa: BLE001  # the checker may require a timed run
             successor = Halt(describe_checker_error(error, claim))

@@ -68,7 +68,7 @@ def waits_of(pid: int, before: Sequence[Wait] = ()) -> list[Wait] | None:
                     return None
                 waits.append(wait)
                 processes += wait.children
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return None
     return waits
 
@@ -94,7 +94,7 @@ def may_have_had_threads(pid: int) -> bool:
             int(_read(f"{path}/stat").rpartition(b")")[2].split()[7]) for path in (f"/proc/{pid}", main_thread)
         )
         return not 0 < own == total or bool(_read(f"{main_thread}/children"))
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return True
 
 

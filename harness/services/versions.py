@@ -78,5 +78,5 @@ def _version(name: str) -> str:
         return _digest_code(Path(name))
     try:
         return platform.python_version() if name == "python" else metadata.version(name)
-    except (metadata.PackageNotFoundError, ValueError):
+    except metadata.PackageNotFoundError, ValueError:
         return "not installed"

@@ -276,7 +276,7 @@ def with_early_deadline(evidence: Evidence) -> Evidence:
     return replace(evidence, diagnostics=(*evidence.diagnostics, Note(0, "", EARLY_DEADLINE)))
 
 
-Proposals: TypeAlias = Generator[Plan, bool, None]
+Proposals: TypeAlias = Generator[Plan, bool]
 Simplify: TypeAlias = Callable[[Failure], Proposals]
 """A shrinking pass. `harness.shrinking.shrink` describes how the shrinker drives it."""
 

@@ -141,5 +141,5 @@ def body_of(message: Message, *, checks_values: bool = False) -> Value:
         _require_immutable_values(message)
     try:
         return freeze(message.fields if isinstance(message, Packet) else msgspec.to_builtins(message, enc_hook=dict))
-    except (TypeError, ValueError, MalformedHistory):
+    except TypeError, ValueError, MalformedHistory:
         return Map()

@@ -59,7 +59,7 @@ def try_decode(text: str | bytes) -> Any:
     """Return the JSON value of `text`, or None if it has none."""
     try:
         return msgspec.json.decode(text)
-    except (msgspec.DecodeError, ValueError, RecursionError):
+    except msgspec.DecodeError, ValueError, RecursionError:
         return None
 
 

@@ -67,7 +67,7 @@ class PlainLines:
                 node=self._node.all(node),
                 error=self._error.all(error),
             )
-        except (UnicodeDecodeError, MalformedHistory):
+        except UnicodeDecodeError, MalformedHistory:
             return False
         return True
 

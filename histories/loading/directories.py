@@ -175,7 +175,7 @@ def begins_like_a_history(path: Path, limits: Limits) -> bool:
         return True  # reading it reports the limit; skipping it could hide a history
     except MixedEncodings:  # likewise, but many binary files hold some UTF-16 too
         return _is_history_without_nuls(path, limits)
-    except (MalformedHistory, UsageError):
+    except MalformedHistory, UsageError:
         return False
 
 
@@ -197,7 +197,7 @@ def _read_head(path: Path, limits: Limits) -> bytes | None:
             return source.head()
     except MixedEncodings:  # `begins_like_a_history` has looked past them
         return b""
-    except (MalformedHistory, UsageError):
+    except MalformedHistory, UsageError:
         return None
 
 
@@ -210,5 +210,5 @@ def _is_history_without_nuls(path: Path, limits: Limits) -> bool:
 def _is_history_text(text: bytes, path: Path, limits: Limits) -> bool:
     try:
         return is_history(Source(io.BytesIO(text), str(path), limits))
-    except (MalformedHistory, UsageError):
+    except MalformedHistory, UsageError:
         return False

@@ -86,7 +86,7 @@ def _decode_body(text: str) -> Value:
         return truncate(text, BODY_WIDTH_MAX)
     try:
         return freeze(msgspec.json.decode(text))
-    except (msgspec.DecodeError, MalformedHistory):
+    except msgspec.DecodeError, MalformedHistory:
         return text
 
 

@@ -34,7 +34,7 @@ class GrpcFrames:
                 return
             try:
                 fields = msgspec.json.decode(header[0])
-            except (ValueError, RecursionError):
+            except ValueError, RecursionError:
                 return
             text = self._describe(fields[:-1], stream[header.end() : at], connection)
             yield Span(at, "frame", f"gRPC {text}")

@@ -43,7 +43,7 @@ def _shape_of_function(function: Callable[..., Any], *, is_bound: bool) -> _Shap
 def _shape(method: Callable[..., Any]) -> _Shape:
     try:
         return _shape_of_function(function_of(method), is_bound=inspect.ismethod(method))
-    except (TypeError, ValueError):  # an unhashable callable, or a built-in one without a signature
+    except TypeError, ValueError:  # an unhashable callable, or a built-in one without a signature
         return _Shape((), 0, float("inf"), "")
 
 
@@ -162,7 +162,7 @@ def _lacks_comma(protocol: type, domain: str) -> bool:
     """Return whether the protocol's module assigns `("alice")`, which is a string and not a tuple."""
     try:
         source = Path(inspect.getfile(protocol)).read_text(encoding="utf-8")
-    except (OSError, TypeError, ValueError):
+    except OSError, TypeError, ValueError:
         return False
     return len(domain) > 1 and re.search(rf"""=\s*\(\s*["']{re.escape(domain)}["']\s*\)""", source) is not None
 

@@ -39,7 +39,7 @@ def perform(request):
         return "refused"
     try:
         data[key] = forward(request)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         if action != "get" or "stale" not in options:
             raise ConnectionError from None
     return data.get(key)

@@ -95,7 +95,7 @@ def test_register_is_read_back_before_it_is_overwritten(kill):
         """Keep one value for each incarnation of the server, and refuse the first reads after a restart."""
         try:
             pid = say(server, "pid")
-        except (OSError, ValueError):
+        except OSError, ValueError:
             raise ConnectionRefusedError from None
         if call.action == "write":
             values[pid] = call.argument

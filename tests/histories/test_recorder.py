@@ -185,14 +185,14 @@ def test_once_an_attempt_is_indeterminate_the_operation_never_fails(
                         if error is not None:
                             raise error
                         return
-                except (Refused, TimeoutError):
+                except Refused, TimeoutError:
                     if number == len(attempts):
                         raise
 
     with record(path, definite=(Refused,)) as recorder:
         try:
             retries(recorder)
-        except (Refused, TimeoutError):
+        except Refused, TimeoutError:
             assert outcome is not Kind.OK
     (write,) = read_history(path).operations
     assert write.outcome is outcome

@@ -94,7 +94,7 @@ def test_runs_whose_names_differ_in_case_are_both_kept(tmp_path):
 def test_the_repository_can_be_checked_out_on_every_platform():
     try:
         files = subprocess.check_output(["git", "ls-files", "-z"], cwd=CHECKOUT).decode().split("\0")[:-1]
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         pytest.skip("needs git and its checkout")
     assert [name for name in {part for file in files for part in file.split("/")} if portable_name(name) != name] == []
     assert len(set(map(str.casefold, files))) == len(set(files))

@@ -31,7 +31,7 @@ class WithReplyCheck:
         """Return the checker's verdict, or a refutation that cites the first malformed result."""
         try:
             return self.checker(evidence)
-        except (MalformedHistory, TypeError, ValueError):
+        except MalformedHistory, TypeError, ValueError:
             transactions: list[Any] = [each for each in evidence.history.operations if each.action == "txn"]
             writes = {key: action for each in transactions for action, key, _ in each.argument if action != "r"}
             for each in transactions:

@@ -158,7 +158,7 @@ class Dask:
                 try:
                     with uninterrupted():
                         results = future.result(timeout=RESULT_TIMEOUT_S)
-                except (TimeoutError, distributed.KilledWorker, distributed.CancelledError):
+                except TimeoutError, distributed.KilledWorker, distributed.CancelledError:
                     self._in_flight[future] = block  # the worker has died since; the future's next status decides
                     return
                 if results and results[-1].is_stuck:  # the worker has left the rest of the block

@@ -100,7 +100,7 @@ class Watchdog(_SharedFile):
                 if self._memory[REQUEST]:
                     faulthandler.dump_traceback(self._descriptor)
                     self._memory[REQUEST] = 0
-            except (MemoryError, RuntimeError):
+            except MemoryError, RuntimeError:
                 pass  # The run has used up the memory, so even `suppress` could fail.
             sleep(POLL_S)
 

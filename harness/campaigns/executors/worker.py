@@ -141,7 +141,7 @@ class Worker:
                     self.shared.close()
                     for message in self._unsent:
                         self._send(message)
-        except (EOFError, OSError):  # the connection is closed, possibly in the middle of a reply
+        except EOFError, OSError:  # the connection is closed, possibly in the middle of a reply
             self._is_disconnected = True
 
     def culprit(self) -> int | None:
@@ -222,7 +222,7 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
         return
     try:
         watchdog = Watchdog(descriptor) if is_watched else None
-    except (MemoryError, RuntimeError):  # its thread has no room for a stack
+    except MemoryError, RuntimeError:  # its thread has no room for a stack
         os._exit(OUT_OF_MEMORY)
     recording = reporting_plans(watchdog.record_plan) if watchdog else nullcontext()
     with connect_to_parent() as connection, mmap(descriptor, POSITION_BYTES) as position, recording:
@@ -243,7 +243,7 @@ def serve(parent: int, shared: str, memory_max: int, *, is_watched: bool) -> Non
                             os._exit(OUT_OF_MEMORY)
                         position[:] = bytes(POSITION_BYTES)
                         connection.send(reply)
-        except (EOFError, BrokenPipeError, ConnectionResetError):
+        except EOFError, BrokenPipeError, ConnectionResetError:
             kill_own_tree()  # the parent is gone
         except MemoryError as error:
             try:

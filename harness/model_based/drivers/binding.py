@@ -103,7 +103,7 @@ def bind(
 def _parameters(function: Callable[..., Any]) -> list[Parameter]:
     try:
         return list(signature_of(function).parameters.values())
-    except (TypeError, ValueError):  # some functions of extension modules have no signature
+    except TypeError, ValueError:  # some functions of extension modules have no signature
         return [Parameter("arguments", Parameter.VAR_KEYWORD)]
 
 

@@ -175,7 +175,7 @@ class ProcessDriver:
             answer = json.loads(line)
             members = answer.items() if isinstance(answer, dict) else ()
             fields = {name: _mark_nulls(value) for name, value in members if value is not None and value is not False}
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise self._mistake(
                 f"answered {request} with {quote_output(line)}, which is not one line of JSON; "
                 "write everything but the answers to standard error"

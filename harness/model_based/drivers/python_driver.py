@@ -272,7 +272,7 @@ def _snapshot_of(variables: Mapping[str, Any]) -> dict[str, Any]:
 def _has_parameters(factory: Callable[..., Any]) -> bool:
     try:
         return bool(signature_of(factory).parameters)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return True
 
 

@@ -88,7 +88,7 @@ class Cover:
             if goal.is_queued:
                 self._queue.append(goal)
 
-    def _path(self, route: list[Step]) -> Generator[Step | None, States, None]:
+    def _path(self, route: list[Step]) -> Generator[Step | None, States]:
         """Yield the steps of a path that begins with the reversed `route`, and receive the candidates after each."""
         vertex = self._root
         trail: _Trail = None
@@ -188,7 +188,7 @@ def _unwind(trail: _Trail) -> list[Step]:
     return steps
 
 
-def _as_chooser(path: Generator[Step | None, States, None]) -> Chooser:
+def _as_chooser(path: Generator[Step | None, States]) -> Chooser:
     next(path)  # it now waits for the root
 
     def choose(states: States) -> Step | None:

@@ -217,7 +217,7 @@ class _Test:
             played = Played()
             try:
                 player.play(choose, played)
-            except (DeadlinePassed, TooManyStates):
+            except DeadlinePassed, TooManyStates:
                 self._tally.add(played)
                 raise
             self._tally.add(played)

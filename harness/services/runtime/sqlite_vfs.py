@@ -173,7 +173,7 @@ def replace_vfs() -> object:
     try:
         library = ctypes.CDLL(getattr(sys.modules["_sqlite3"], "__file__", None))
         library.sqlite3_vfs_find.restype = c_void_p
-    except (KeyError, AttributeError, OSError):
+    except KeyError, AttributeError, OSError:
         LINK.emit("approximated", "this build of SQLite uses the real clock and randomness, also to wait for locks")
         return None
     vfs = _Vfs.from_address(library.sqlite3_vfs_find(None))

@@ -147,7 +147,7 @@ class _Handler(BaseHTTPRequestHandler):
             LINK.end("refused", f"{problem}; return a status such as `(400, {{}})`, or use `assert` for a violation")
         try:
             return _encode(result)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             problem = f"{self._title} returned {scrub(repr(result)):.60} {occasion}"
             advice = "return a JSON value, text or bytes, `(status, body)` or `(status, body, headers)`"
             LINK.end("refused", f"{problem}; {advice}")

@@ -90,7 +90,7 @@ class _Execution:
         self._counts: Counter[str] = Counter()
         self._initializers_left, self._is_closed = set(caller.initializers), False
 
-    def close(self) -> Generator[Any, Any, None]:
+    def close(self) -> Generator[Any, Any]:
         if not self._is_closed:
             self._is_closed = True
             yield self.machine.teardown()
@@ -114,7 +114,7 @@ class _Execution:
             return Skipped.RULE
         try:
             result = yield rule.function(self.machine, **arguments)
-        except (InvalidState, StopTest):
+        except InvalidState, StopTest:
             raise draws_late(action) from None
         if action in caller.initializers:
             self._initializers_left.discard(action)

@@ -157,7 +157,7 @@ class MachinePrograms:
 def _drawing(action: str, name: str) -> Iterator[None]:
     try:
         yield
-    except (UnsatisfiedAssumption, UsageError):
+    except UnsatisfiedAssumption, UsageError:
         raise
     except Exception as error:
         reason = f"{type(error).__name__}: {error}"

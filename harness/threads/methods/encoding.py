@@ -302,7 +302,7 @@ def _stable_repr(value: Any) -> str:
 def _look_up(module: str, name: str) -> Any:
     try:
         return reduce(getattr, name.split("."), sys.modules[module])
-    except (KeyError, AttributeError):
+    except KeyError, AttributeError:
         return None
 
 

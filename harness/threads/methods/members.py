@@ -85,7 +85,7 @@ def parameters_of(function: Any) -> list[inspect.Parameter] | None:
     """Return the parameters of a callable, or None if they are unknown, as for many built-in methods."""
     try:
         return list(signature_of(function).parameters.values())
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
 
 

@@ -304,7 +304,7 @@ def _unwrap(function: Any) -> Any:
 def _return_type(function: Any) -> Any:
     try:
         return _resolve(signature_of(_unwrap(function)).return_annotation, function)
-    except (TypeError, ValueError):  # many built-in methods have no signature
+    except TypeError, ValueError:  # many built-in methods have no signature
         return Any
 
 

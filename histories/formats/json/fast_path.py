@@ -66,7 +66,7 @@ def _decode(decoder: msgspec.json.Decoder[E], lines: Sequence[bytes], draft: Par
         return None
     try:
         return decoder.decode_lines(text)
-    except (msgspec.DecodeError, ValueError):
+    except msgspec.DecodeError, ValueError:
         return None
 
 

@@ -58,7 +58,7 @@ def find_event_list(head: bytes) -> int:
             break
         try:
             first, end = _JSON.raw_decode(text, text.index("{", match.end()))
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             budget -= len(text)
             continue
         budget -= end - match.end()
@@ -192,7 +192,7 @@ class _ArrayReader:
             raise _syntax_error(self._text[begin:].partition("\n")[0]).located(line=self._line, event=self._event + 1)
         try:
             _, end = _JSON.raw_decode(self._text, begin)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return begin
         self._add_object(self._text[begin:end])
         self._line += self._text.count("\n", begin, end)

@@ -65,7 +65,7 @@ def recognize(head: bytes) -> bool:
     line, end, _ = head.lstrip().partition(b"\n")
     try:
         fields = msgspec.json.decode(line)
-    except (msgspec.DecodeError, ValueError, RecursionError):
+    except msgspec.DecodeError, ValueError, RecursionError:
         return not end and _LONG_LINE.match(line) is not None
     return isinstance(fields, dict) and (
         "upheld" in fields or {"process", "type", "f"} <= fields.keys() or is_transaction_event(fields)

@@ -27,7 +27,7 @@ def first_object(head: bytes) -> dict[str, Any]:
     text = head.decode(errors="replace").lstrip().removeprefix("[").lstrip()
     try:
         value = _JSON.raw_decode(text)[0]
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return value if isinstance(value, dict) else {}
 

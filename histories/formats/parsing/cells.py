@@ -53,7 +53,7 @@ def parse_cell(cell: str, depth_max: int = DEPTH_MAX) -> Value | Missing:
     if text[0] in '[{"':
         try:
             decoded: Any = msgspec.json.decode(text)
-        except (msgspec.DecodeError, ValueError, RecursionError):
+        except msgspec.DecodeError, ValueError, RecursionError:
             return text
         return freeze(decoded, depth_max=depth_max)
     if _ROUNDED.fullmatch(text):

@@ -77,7 +77,7 @@ def parse_date(text: str, first: DateOrder | None, cache: dict[str, int]) -> int
         offset = timedelta(hours=int(hours or 0), minutes=int((hours or "+")[0] + (minutes or "0")))
         try:
             moment = datetime(*_day(date, first), *_hour(time, am_pm), tzinfo=timezone(offset))
-        except (ValueError, KeyError, OverflowError):
+        except ValueError, KeyError, OverflowError:
             return None
         cache[cache_key] = (moment - EPOCH) // timedelta(seconds=1)
     return cache[cache_key] * 10**9 + _fraction(fraction or "")

@@ -58,7 +58,7 @@ class EvictsUnlocked(Cache):
 
 class ReadsUnlocked(Cache):
     def get(self, key: str):
-        return self._entries[key] if key in self._entries else None  # noqa: SIM401  # the race
+        return self._entries[key] if key in self._entries else None  # the race
 
 
 class AssertsRange(Cache):

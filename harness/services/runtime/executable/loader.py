@@ -146,7 +146,7 @@ def _load_file(file: ElfFile) -> Image:
         image = Image(file)
     except OSError as error:
         LINK.end("refused", f"cannot load {path}: {error.strerror}; check that the server runs on this computer")
-    except (ValueError, OverflowError, MemoryError, struct.error):
+    except ValueError, OverflowError, MemoryError, struct.error:
         LINK.end("refused", f"cannot load {path}: it is not a complete executable; build or install it again")
     return image
 

@@ -36,7 +36,7 @@ async def start_database(machine):
                         writer.write(file.read_bytes() if file.exists() else b"$-1\r\n")
                     case _:
                         writer.write(b"-ERR unknown command\r\n")
-        except (EOFError, OSError):
+        except EOFError, OSError:
             writer.close()
 
     return await asyncio.start_server(serve, machine.ip, 6379)

@@ -24,7 +24,7 @@ def start(machine):
                 connection.settimeout(0.5)
                 try:
                     action, argument = json.loads(connection.makefile().readline())
-                except (OSError, ValueError):
+                except OSError, ValueError:
                     continue
                 if kind == "starting" and time.monotonic() < started + 0.5:
                     reply = "<h1>starting</h1>"
