@@ -53,6 +53,8 @@ def reporting_import_errors(origin: str) -> Iterator[None]:
     except BaseException as error:
         if is_stop(error) or (isinstance(error, UsageError) and not user_location(error)):
             raise
+        if isinstance(error, UsageError):  # the file has called upheld, which says what is wrong
+            raise UsageError(f"{user_location(error)}: {error}") from error
         location = f" (at {user_location(error)})" if user_location(error) else ""
         raise UsageError(f"{display_path(origin)}: cannot be imported: {format_exception(error)}{location}") from error
 

@@ -30,5 +30,5 @@ def substitution_entries(variant: Variant) -> Iterator[CoverageEntry]:
     if left_out := sorted(set(project.left_out.values())):
         yield caveat(name=f"left out: {', '.join(left_out)}", code=SUBSTITUTION)
     for node, paths in list_rewritten_paths(host.described, host.cluster).items():
-        for old, new in paths:
-            yield caveat(name=f"rewritten in {node}: {old} -> {new}", code=REWRITTEN_PATH)
+        for path in paths:
+            yield caveat(name=f"rewritten in {node}: {path}", code=REWRITTEN_PATH)

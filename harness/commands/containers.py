@@ -100,9 +100,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         containers: The services that run, by name, in the order of the nodes.
         left_out: For each host name of a service that the user left out, that service.
-        inputs: The real paths of the files from which it was read.
     """
 
     containers: dict[str, Container]
     left_out: dict[str, str] = {}
-    inputs: tuple[str, ...] = ()

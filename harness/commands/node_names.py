@@ -17,13 +17,18 @@ NAME_LENGTH_MAX: Final = 64
 """The limit of `gethostname` on Linux."""
 
 RESERVED: Final = {
-    r"c\d+(\.\d+)?": "a client",
+    r"(?i)c\d+(\.\d+)?": "a client",
     r"admin": "the machine that forms the cluster",
     r"observer": "the machine that calls `always` and `eventually`",
     r"leader": "the current leader in a fault",
-    r"localhost": "each machine's own address",
+    r"(?i)localhost": "each machine's own address",
 }
 """What upheld means by the names that match each pattern."""
+
+
+def node_for_service(name: str) -> str:
+    """Return the node of a compose service. A capital letter sets a reserved word apart, and host names ignore it."""
+    return name.capitalize() if name in RESERVED else name
 
 
 def find_name_problem(name: str, names: Sequence[str]) -> str | None:
@@ -32,7 +37,7 @@ def find_name_problem(name: str, names: Sequence[str]) -> str | None:
     if not HOST_NAME.fullmatch(name) or len(name) > NAME_LENGTH_MAX or name.replace(".", "").isdigit():
         return f"it is not a host name of at most {NAME_LENGTH_MAX} characters"
     for pattern, meaning in RESERVED.items():
-        if re.fullmatch(pattern, host):
+        if re.fullmatch(pattern, name):
             return f"upheld uses that name for {meaning}"
     number = node_number(name, names)
     if NUMBERED.fullmatch(host) and host != f"n{number}":
@@ -68,11 +73,11 @@ def node_number(node: str, nodes: Sequence[str]) -> int:
 
 
 def resolve_alias(name: str, nodes: Sequence[str]) -> str:
-    """Return the i-th of the nodes if `name` is `n<i>`, and otherwise `name`."""
+    """Return the i-th of the nodes if `name` is `n<i>`, the node of a service with a reserved name, or else `name`."""
     match = NUMBERED.fullmatch(name)
     if match and int(match[1]) <= len(nodes):
         return nodes[int(match[1]) - 1]
-    return name
+    return node_for_service(name) if node_for_service(name) in nodes else name
 
 
 class ByNode(dict[str, T]):

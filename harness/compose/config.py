@@ -7,7 +7,7 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
@@ -44,18 +44,17 @@ def parse_services(text: str) -> dict[str, ServiceConfig]:
     return dict(sorted(services.items()))
 
 
-def list_inputs(files: Sequence[Path]) -> list[Path]:
-    """Return the compose files and the files that compose may have read with them, which its output does not name."""
+def read_inputs(files: Sequence[Path]) -> Iterator[str]:
+    """Yield the texts of the compose files, and of those that compose may have read with them. It names none."""
     inputs = [file.resolve() for file in files]
     for file in inputs:  # it grows, since an included file can include others
-        if file.suffix not in {".yaml", ".yml"}:
-            continue
-        words = re.findall(r"[\w./-]+(?![\w./-]*:)", file.read_text(encoding="utf-8", errors="replace"))
+        text = file.read_text(encoding="utf-8", errors="replace")
+        yield text
+        words = re.findall(r"[\w./-]+(?![\w./-]*:)", text) if file.suffix in {".yaml", ".yml"} else []
         for word in filter(_INPUT_NAME.search, [".env", *words]):
             path = (file.parent / word).resolve()
-            if path not in inputs and os.path.isfile(path):  # noqa: PTH113  # accepts names of any length
+            if path not in inputs and os.path.isfile(path) and os.access(path, os.R_OK):  # noqa: PTH113  # any length
                 inputs.append(path)
-    return inputs
 
 
 def _find_compose() -> Sequence[str]:

@@ -21,6 +21,7 @@ DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/
 
 _HEREDOC: Final = re.compile(r"""(?m)^([^#\n]*<<-?["']?(\w+).*\n)(?:.*\n)*?\t*\2$""")
 _WITH_MODIFIER: Final = re.compile(r"\$\{(\w+):?([-+])([^{}]*)\}")
+_GO_BUILD: Final = re.compile(r"\bgo (?:build|install)\b[^&;|]*?(?:(?<!-o)\s+(\.[\w./-]*|[\w./-]+\.go))?\s*(?:[&;|]|$)")
 _FLAGS: Final = re.compile(r"(?:--\S+\s+)*")
 
 
@@ -36,6 +37,7 @@ class Image:
         has_run: Whether the build runs commands.
         ignores_files: Whether the build has a `.dockerignore`.
         has_python: Whether it may have Python's console scripts.
+        go_package: The folder or file of the project that its build compiles with Go, or "".
     """
 
     base: str
@@ -50,6 +52,11 @@ class Image:
     has_run: bool = False
     ignores_files: bool = False
     has_python: bool = False
+    go_package: str = ""
+
+    def locate(self, path: str) -> str | None:
+        """Return the file or folder of the project that was copied to an absolute path, or None."""
+        return Container(mounts=tuple(self.copies)).locate(path)
 
 
 def repository_of(image: str) -> str:
@@ -58,16 +65,9 @@ def repository_of(image: str) -> str:
     return name.removeprefix("docker.io/").removeprefix("library/")
 
 
-def find_dockerfile(build: Mapping[str, Any]) -> Path | None:
-    """Return the path of the Dockerfile of compose's `build`, or None if it is inline."""
-    if "dockerfile_inline" in build:
-        return None
-    return Path(build["context"], build.get("dockerfile", "Dockerfile"))
-
-
 def read_image(build: Mapping[str, Any]) -> Image:
     """Return the image of compose's `build`, or raise `CannotRun`."""
-    file = find_dockerfile(build)
+    file = None if "dockerfile_inline" in build else Path(build["context"], build.get("dockerfile", "Dockerfile"))
     try:
         text = file.read_text(encoding="utf-8-sig", errors="replace") if file else build["dockerfile_inline"]
         image = _Build(build).follow(text)
@@ -142,6 +142,9 @@ class _Build:
             case "RUN":
                 image.has_run = True
                 image.built += [resolve_path(image.workdir, each) for each in re.findall(r"\s-o\s+([\w./-]+)", text)]
+                if match := _GO_BUILD.search(text):
+                    package = resolve_path(image.workdir, match[1] or ".")
+                    image.go_package = image.locate(package) or ""
 
     def _begin_stage(self, text: str) -> None:
         self._image = self._preamble  # FROM sees only its arguments
@@ -188,8 +191,9 @@ class _Build:
     def _find_in_stage(self, origin: str, path: str, target: str, file_target: str) -> list[Mount]:
         """Return the parts of the project that an earlier stage has at `path` and below it."""
         stage = self._stages.get(origin.lower(), Image(origin))
+        self._image.go_package = self._image.go_package or stage.go_package
         mounts = []
-        if source := Container(mounts=tuple(stage.copies)).locate(path):
+        if source := stage.locate(path):
             mounts.append(Mount(target if Path(source).is_dir() else file_target, source))
         prefix = path.rstrip("/") + "/"
         for mount in stage.copies:
@@ -202,7 +206,7 @@ class _Build:
         known = [*DEFAULT_PATH.split(":"), "/etc", "/opt", "/srv", "/docker-entrypoint-initdb.d"]
         if path in known or any(mount.target.startswith(f"{path}/") for mount in self._image.copies):
             return True
-        source = Container(mounts=tuple(self._image.copies)).locate(path)
+        source = self._image.locate(path)
         return source is not None and Path(source).is_dir()
 
     def _variables(self) -> dict[str, str]:

@@ -34,6 +34,17 @@ _DECISIVE_SETTING: Final = re.compile(
 )
 """The settings that change what a Python program does. Images set many others out of habit."""
 
+_FORKING: Final = re.compile(
+    r"gunicorn|hypercorn|dramatiq|rq worker|(uvicorn|fastapi) .*--workers[ =](?!1\b)"
+    r"|celery(?!.*\b(solo|threads)\b).* worker\b"
+)
+"""Matches the commands of the usual servers and workers that fork. Any other is refused when it does."""
+
+_RELOADING_OPTIONS: Final = {
+    "flask": ("--reload", "--debug"),
+    **dict.fromkeys(("fastapi", "gunicorn", "hypercorn", "uvicorn"), ("--reload",)),
+}
+
 _SCRIPT_BYTES_MAX: Final = 65_536
 
 
@@ -63,9 +74,12 @@ def read_given_command(command: str, folder: Path) -> list[str]:
     return words
 
 
-def with_local_program(
-    name: str, container: Container, image: Image, *, is_given: bool, is_executable: bool
-) -> Container:
+def is_base_program(name: str, base: str) -> bool:
+    """Return whether a base image is there to provide this program."""
+    return ("node" if name in {"npm", "npx", "yarn"} else name) == repository_of(base)
+
+
+def with_local_program(container: Container, image: Image, *, is_given: bool) -> Container:
     """Return the container with a command and a `PATH` for this computer, or raise `CannotRun`.
 
     `is_given` says that the user has chosen the program, so that it may be any local one.
@@ -73,15 +87,18 @@ def with_local_program(
     program, *arguments = container.words
     environment = dict(container.environment)
     folders = environment.pop("PATH", DEFAULT_PATH).split(":")
-    words = [*_find_program(program, container, folders, image, is_given=is_given), *arguments]
+    words = (*_find_program(program, container, folders, image, is_given=is_given), *arguments)
+    container = replace(container, words=words, environment=environment)
     if CommandLine.parse(words).is_python:
-        words = _prepare_python(name, replace(container, words=tuple(words)), is_executable=is_executable)
-    if words[0] in SHELLS or "/" in words[0]:
-        if not is_given:
-            _refuse_built_programs(words, folders, image)
-        in_project = [each for each in folders if each not in DEFAULT_PATH.split(":") and container.locate(each)]
-        environment["PATH"] = ":".join([escape(SCRIPTS), *in_project, DEFAULT_PATH])
-    return replace(container, words=tuple(words), environment=environment)
+        container = _prepare_python(_without_reloader(container))
+    elif not is_given:
+        _refuse_built_programs(words, folders, image)
+        container = container.with_substitution("local programs in its shell" if words[0] in SHELLS else "")
+    if container.words[0] not in SHELLS and "/" not in words[0]:
+        return container
+    in_project = [each for each in folders if each not in DEFAULT_PATH.split(":") and container.locate(each)]
+    path = ":".join([escape(SCRIPTS), *in_project, DEFAULT_PATH])
+    return replace(container, environment={**container.environment, "PATH": path})
 
 
 def _find_program(
@@ -115,7 +132,7 @@ def _find_program(
         raise ProgramMissing(f"its Dockerfile builds {program}")
     if is_console_script and image.has_python:
         return [name]
-    if is_installable and name == repository_of(image.base) and shutil.which(name):
+    if is_installable and is_base_program(name, image.base) and shutil.which(name):
         return [name]
     problem = f"its program {program} is not a file of the project"
     raise ProgramMissing(problem, may_be_installed=is_installable and image.has_python)
@@ -138,13 +155,30 @@ def _read_script(file: str) -> str:
     return ""
 
 
-def _prepare_python(name: str, container: Container, *, is_executable: bool) -> list[str]:
-    """Return the words of a Python command, behind a shell if only a real interpreter can follow them."""
+def _without_reloader(container: Container) -> Container:
+    """Return a Python container without its reloader, which needs a second process. No file changes during a run."""
     words = list(container.words)
-    if "--reload" in words:
-        remedy = f'replace={{"{name}": {{"command": "{container.shown.replace(" --reload", "")}"}}}}'
-        raise CannotRun(f"its reloader would start another process and watch files; give {remedy}")
-    obstacles = [key for key, value in container.environment.items() if _DECISIVE_SETTING.match(f"{key}={value}")]
+    environment = dict(container.environment)
+    launcher = _format_launch(words).partition(" ")[0]
+    words = [word for word in words if word not in _RELOADING_OPTIONS.get(launcher, ())]
+    if "runserver" in words and "--noreload" not in words:  # Django's
+        words.append("--noreload")
+    if environment.get("FLASK_DEBUG", "").lower() not in {"", "0", "false", "no"}:
+        environment["FLASK_DEBUG"] = "0"
+    changed = replace(container, words=tuple(words), environment=environment)
+    return changed.with_substitution("" if changed == container else "no reloader or debugger")
+
+
+def _format_launch(words: Sequence[str]) -> str:
+    """Return a Python command from its console script or module on."""
+    return " ".join(dropwhile({"python", "-u", "-B", "-m"}.__contains__, words))
+
+
+def _prepare_python(container: Container) -> Container:
+    """Return a Python container, with its command behind a shell if only a real interpreter can follow it."""
+    words = list(container.words)
+    settings = [f"{name}={value}" for name, value in container.environment.items()]
+    needs_interpreter = any(map(_DECISIVE_SETTING.match, settings)) or bool(_FORKING.match(_format_launch(words)))
     if words[0] == "python":
         target = next(dropwhile({"-u", "-B"}.__contains__, words[1:]), "-")
         if not target.startswith("-"):
@@ -152,12 +186,10 @@ def _prepare_python(name: str, container: Container, *, is_executable: bool) -> 
             if not target.endswith(".py") and not PLACEHOLDER.match(target):  # only an absolute one needs no suffix
                 words[words.index(target, 1)] = resolve_path(container.workdir, target)
         elif target != "-m":
-            obstacles.append(f"`python {target}`")
-    if not obstacles:
-        return words
-    if not is_executable:
-        raise CannotRun(f'the Python runtime does not support {obstacles[0]}; give as_executable=["{name}"]')
-    return ["sh", "-c", 'exec "$@"', "sh", *words]
+            needs_interpreter = True
+    if needs_interpreter:
+        words = ["sh", "-c", 'exec "$@"', "sh", *words]
+    return replace(container, words=tuple(words))
 
 
 def _require_script(script: str, container: Container) -> None:

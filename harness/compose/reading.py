@@ -12,11 +12,13 @@ from ...histories.errors import UsageError, advise
 from ...usercode.ownership import display_path
 from ..commands.containers import Container, Project
 from ..commands.description import STAND_IN_COMMAND
-from .config import ServiceConfig, ask_compose, list_inputs, parse_services
-from .dockerfiles import Image, find_dockerfile, read_image, repository_of
-from .refusals import check_host_names, check_shared_volumes
+from ..commands.node_names import node_for_service
+from .config import ServiceConfig, ask_compose, parse_services
+from .dockerfiles import Image, read_image, repository_of
+from .refusals import check_host_names
 from .service import ServiceReader, read_ports
 from .stock import CannotRun
+from .volumes import check_shared_volumes
 
 Replacement: TypeAlias = str | Mapping[str, Any] | None
 
@@ -28,38 +30,14 @@ def read_project(
     replace: Mapping[str, Replacement],
     stand_ins: Collection[str],
     jobs: Collection[str],
-    as_executable: Collection[str] | bool,
 ) -> Project:
     """Return the project in these compose files. A stand-in is a container with `STAND_IN_COMMAND`.
 
     Raises:
         UsageError: Compose cannot read the files, or services cannot run. The message lists each with its remedy.
     """
-    files = [file.absolute() for file in files]
     overrides = {name: keys for name, keys in replace.items() if isinstance(keys, Mapping) and keys}
-    return build_project(
-        ask_compose(files, overrides),
-        files,
-        images=images,
-        replace=replace,
-        stand_ins=stand_ins,
-        jobs=jobs,
-        as_executable=as_executable,
-    )
-
-
-def build_project(
-    config: str,
-    files: Sequence[Path],
-    *,
-    images: Mapping[str, str],
-    replace: Mapping[str, Replacement],
-    stand_ins: Collection[str],
-    jobs: Collection[str],
-    as_executable: Collection[str] | bool,
-) -> Project:
-    """Return the project in compose's JSON, into which the dictionaries of `replace` are merged already."""
-    services = parse_services(config)
+    services = parse_services(ask_compose(files, overrides))
     _require_services(files[0], services, {"replace": replace.keys() - set(stand_ins), "jobs": jobs})
     for key, command in (*images.items(), *replace.items()):
         if isinstance(command, str) and not command.strip():
@@ -70,7 +48,6 @@ def build_project(
     all_jobs = {*jobs, *_list_awaited_jobs(services)}
 
     containers = {name: _describe_stand_in(name, services, hosts[name]) for name in stand_ins}
-    inputs = list_inputs(files)
     problems: list[tuple[str, str]] = []
     for name, service in running.items():
         build = _find_build(service, services)
@@ -89,7 +66,6 @@ def build_project(
             folder=files[0].parent,
             images={repository_of(key): program for key, program in images.items()},
             given_command=replacement if isinstance(replacement, str) else "",
-            is_executable=as_executable if isinstance(as_executable, bool) else name in as_executable,
             is_job=name in all_jobs,
             nodes=list(hosts),
             others=[each for other, each in running.items() if other != name],
@@ -101,10 +77,11 @@ def build_project(
             container = container.with_substitution(f"changes to {', '.join(f'`{key}`' for key in replacement)}")
         after = _list_dependencies(name, services, left_out)
         conditions = {other: each.get("condition") for other, each in service.get("depends_on", {}).items()}
-        after_started = tuple(other for other in after if conditions.get(other) == "service_started")
-        containers[name] = msgspec.structs.replace(container, after=after, after_started=after_started)
-        if build and (dockerfile := find_dockerfile(build)):
-            inputs.append(dockerfile)
+        containers[name] = msgspec.structs.replace(
+            container,
+            after=tuple(map(node_for_service, after)),
+            after_started=tuple(node_for_service(each) for each in after if conditions.get(each) == "service_started"),
+        )
 
     problems += [*check_shared_volumes(running), *check_host_names(hosts)]
     if problems:
@@ -115,11 +92,10 @@ def build_project(
         raise UsageError(f"`replace` leaves no service of {display_path(files[0])} to run; keep one")
     taken = {host for name, aliases in hosts.items() for host in (name, *aliases)}
     return Project(
-        containers={name: containers[name] for name in hosts},
+        containers={node_for_service(name): containers[name] for name in hosts},
         left_out={
             host: name for name in left_out for host in (name, *_list_hosts(name, services)) if host not in taken
         },
-        inputs=tuple(dict.fromkeys(str(file.resolve()) for file in inputs)),
     )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import posixpath
 import re
 import shlex
@@ -17,14 +18,14 @@ from ..commands.containers import Container, HealthCheck
 from .config import ServiceConfig
 from .dockerfiles import Image, repository_of
 from .health import read_health_check
-from .programs import ProgramMissing, escape, read_given_command, with_local_program
-from .refusals import check_keys, check_old_data
+from .programs import ProgramMissing, escape, is_base_program, read_given_command, with_local_program
+from .refusals import check_keys
 from .stock import CannotRun, as_stock, is_stock_image
 from .volumes import read_mounts
 from .wrappers import SHELLS, unwrap
 
 STOCK_BY_PROGRAM: Final = {"postgres": "postgres", "redis-server": "redis"}
-STOCK_SERVERS: Final = frozenset({"postgres", "redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"})
+STOCK_SERVERS: Final = frozenset({"postgres", "redis-server", "redis-sentinel"})
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,7 +49,6 @@ class ServiceReader:
     folder: Path
     images: Mapping[str, str]
     given_command: str
-    is_executable: bool
     is_job: bool
     nodes: Sequence[str]
     others: Sequence[ServiceConfig]
@@ -56,8 +56,6 @@ class ServiceReader:
     def read(self) -> tuple[Container | None, list[str]]:
         """Return the container without its dependencies, or None if it has no program, and all its problems."""
         problems = list(check_keys(self.name, self.config))
-        if not is_stock_image(self.image.base):  # its data folder is known, and starts empty
-            problems += check_old_data(self.name, self.config)
         health = None
         try:
             health = self._read_health()
@@ -107,7 +105,10 @@ class ServiceReader:
         try:
             return self._choose_program(container)
         except ProgramMissing as error:
-            by_image = "" if self.given_command else f'images={{"{repository_of(self._image_name)}": "PROGRAM"}} or '
+            program = "PROGRAM"
+            if self.image.go_package:
+                program = f"go run ./{os.path.relpath(self.image.go_package, self.folder)}".removesuffix("/.")
+            by_image = "" if self.given_command else f'images={{"{repository_of(self._image_name)}": "{program}"}} or '
             by_package = "install the Python package that has it, or " if error.may_be_installed else ""
             raise CannotRun(f'{error}; {by_package}give {by_image}replace={{"{self.name}": "COMMAND"}}') from error
 
@@ -159,12 +160,11 @@ class ServiceReader:
         if not container.words:
             raise ProgramMissing(f"its command is that of the image {base}")
         is_given = bool(self.given_command or program)
-        container = with_local_program(
-            self.name, container, self.image, is_given=is_given, is_executable=self.is_executable
-        )
+        container = with_local_program(container, self.image, is_given=is_given)
         container = container.with_substitution(self._compare_base(container, is_given=is_given))
-        if container.words[0] in SHELLS and not is_given:
-            container = container.with_substitution("local programs in its shell")
+        for mount in container.mounts:
+            if not mount.source and self.image.locate(mount.target):  # Docker fills a new volume from the image
+                container = container.with_substitution(f"an empty {mount.target}")
         if self.image.has_run:
             container = container.with_substitution("local packages in place of its RUN steps")
         if self.image.ignores_files:
@@ -181,23 +181,20 @@ class ServiceReader:
         return as_stock(base, replace(container, words=words, shown=base))
 
     def _find_arguments(self, program: Sequence[str], words: Sequence[str]) -> Sequence[str]:
-        """Return those words of the service's command that follow the program from `images`."""
+        """Return the words of the service's command without its program, which the one from `images` replaces."""
         if not words or not program:
             return ()
         folder, name = posixpath.split(words[0])
-        has_entrypoint = bool(self.image.entrypoint) and self.config.get("entrypoint") is None
-        if name == posixpath.basename(program[0]) and not (has_entrypoint and len(program) > 1):
+        entrypoint, _ = self._read_command()
+        is_built = self.is_built and (entrypoint or folder or name in map(posixpath.basename, self.image.built))
+        if name == posixpath.basename(program[0]) or (is_built and name not in SHELLS):
             return words[1:]
-        if has_entrypoint:
-            return [escape(word, self.nodes) for word in self._read_command()[1]]
-        if name not in SHELLS and self.is_built and (folder or name in map(posixpath.basename, self.image.built)):
-            return words[1:]  # the program that the Dockerfile builds
-        if name in SHELLS or folder.endswith("bin") or self.config.get("entrypoint"):
+        if name in SHELLS or folder.endswith("bin") or entrypoint:
             raise CannotRun(
                 f"it starts {words[0]}, and not the program in `images`; "
                 f'give its whole command with replace={{"{self.name}": "COMMAND"}}'
             )
-        return words
+        return words  # they are for an entrypoint that only the image knows
 
     def _compare_base(self, container: Container, *, is_given: bool) -> str:
         """Return how the local interpreter differs from that of the base image, or ""."""
@@ -205,7 +202,7 @@ class ServiceReader:
         local = f"{sys.version_info.major}.{sys.version_info.minor}"
         if version := re.search(r"python:?(\d\.\d+)", base):
             return "" if version[1] == local else f"Python {local} in place of {version[1]}"
-        if not is_given and container.words[0] == repository_of(base) != "python":
+        if not is_given and is_base_program(container.words[0], base) and container.words[0] != "python":
             return f"the local {container.words[0]} in place of {base}"
         return ""
 

@@ -19,7 +19,7 @@ from ..commands.containers import Container, HealthCheck, Mount, resolve_path
 from .stock_scripts import START_POSTGRES, START_SENTINEL
 
 STOCK_IMAGE: Final = re.compile(
-    r"(?:docker\.io/)?(?:library/|valkey/(?=valkey))?(?P<name>postgres|redis|valkey)(?::(?P<major>\d*)[^@/]*)?(?:@.+)?"
+    r"(?:docker\.io/)?(?:library/)?(?P<name>postgres|redis)(?::(?P<major>\d*)[^@/]*)?(?:@.+)?"
 )
 DEBIAN_POSTGRES: Final = Path("/usr/lib/postgresql")
 SYSTEM_PATH: Final = "/usr/local/bin:/usr/bin:/bin"
@@ -62,9 +62,9 @@ def as_stock(image: str, container: Container) -> Container:
     program = posixpath.basename(words[0])
     if program == "postgres":
         return _as_postgres(container, words[1:], major)
-    if program in {server.name, "redis-server"}:
+    if program in {"redis-server", "valkey-server"}:
         return _as_redis(container, server, words[1:])
-    if program in {f"{name}-sentinel", "redis-sentinel"}:
+    if program == "redis-sentinel":
         return _as_redis(container, server, (*words[1:], "--sentinel"))
     if container.is_job:  # such as a migration that uses the image for its `psql`
         return container
@@ -76,10 +76,10 @@ def as_stock(image: str, container: Container) -> Container:
 
 def _find_server(name: str, major: str | None) -> Path:
     """Return the installed server of an image: that of its major version if there is one, or else the newest."""
-    if name != "postgres":
-        if found := shutil.which(f"{name}-server"):
+    if name == "redis":
+        if found := shutil.which("redis-server"):
             return Path(found).absolute()
-        raise CannotRun(f"{name}-server is not on the PATH; install it, for example with `apt install {name}-server`")
+        raise CannotRun("redis-server is not on the PATH; install it, for example with `apt install redis-server`")
 
     candidates = sorted(DEBIAN_POSTGRES.glob("*/bin/postgres"))
     if found := shutil.which("postgres"):

@@ -1,53 +1,66 @@
-"""Decides whether a mount is a part of the project, which nodes only read, or a volume of one node."""
+"""Decides whether a mount is a part of the project, which nodes only read, or a volume of one node.
+
+Machines share no files. A volume that another service sees is therefore refused at once. A part of the project is often
+only source code, so a change to it is refused when a node makes one (`runtime.paths`).
+"""
 
 from __future__ import annotations
 
+import json
 import os
 import posixpath
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, TypeAlias
 
+from ...usercode.ownership import display_path
 from ..commands.containers import Mount
 from .config import ServiceConfig
+from .stock import is_stock_image
 
-SOURCE_SUFFIXES: Final = (
-    *(".py", ".sh", ".js", ".ts", ".go", ".rb", ".php", ".java", ".jar", ".sql", ".html"),
-    *(".yaml", ".yml", ".toml", ".ini", ".cfg", ".conf", ".pem", ".crt"),
-)
-"""A folder with such a file is source code or configuration, and not data."""
+Volume: TypeAlias = Mapping[str, Any]
+"""An entry of a service's `volumes`."""
 
 
 def read_mounts(service: ServiceConfig, others: Sequence[ServiceConfig]) -> list[Mount]:
     """Return the volumes and bind mounts of a service, outer ones first."""
-    binds = (volume for other in others for volume in other.get("volumes", ()) if volume["type"] == "bind")
-    seen = [os.path.realpath(volume["source"]) for volume in binds]
+    seen = [_locate(volume) for other in others for volume in other.get("volumes", ()) if volume.get("source")]
     mounts = []
     for volume in service.get("volumes", ()):
-        source = os.path.realpath(volume["source"]) if has_files(volume) else ""
+        source = str(_locate(volume)) if _has_files(volume) else ""
         is_shared = bool(source) and not volume.get("read_only") and any(map(Path(source).is_relative_to, seen))
         mounts.append(Mount(posixpath.normpath(volume["target"]), source, is_shared))
     return sorted(mounts, key=lambda mount: mount.target)
 
 
-def has_files(volume: Mapping[str, Any]) -> bool:
-    """Return whether an entry of `volumes` is a file, or a folder with more than files such as `.gitkeep`."""
-    return volume["type"] == "bind" and (_is_file(volume) or any(name[0] != "." for name in _list_names(volume)))
+def check_shared_volumes(services: Mapping[str, ServiceConfig]) -> Iterator[tuple[str, str]]:
+    """Yield the services and the problem of each volume through which files could pass between machines."""
+    mounted = [(name, each) for name in services for each in services[name].get("volumes", ()) if each.get("source")]
+    for place in dict.fromkeys(_locate(volume) for _, volume in mounted if not _has_files(volume)):
+        owners = {name: volume for name, volume in mounted if _locate(volume) == place}
+        users = dict(owners)
+        # Applications often mount the whole project, and do not look at the files of a database in it.
+        if not all(is_stock_image(services[name].get("image", "")) for name in owners):
+            users = {name: volume for name, volume in mounted if place.is_relative_to(_locate(volume))} | owners
+        if len(users) == 1 or all(volume.get("read_only") for volume in users.values()):
+            continue
+        shared = f"folder {display_path(place)}" if place.is_absolute() else f"volume {place}"
+        remedy = json.dumps({name: {"volumes": [volume["target"]]} for name, volume in owners.items()})
+        problem = f"they share the {shared}, but machines share no files; if none passes between them, give"
+        yield ", ".join(users), f"{problem} replace={remedy}"
 
 
-def is_only_read(volume: Mapping[str, Any]) -> bool:
-    """Return whether an entry of `volumes` is a part of the project that the service does not write."""
-    if not has_files(volume):
+def _locate(volume: Volume) -> Path:
+    """Return the real path of a bind mount, or a relative path that starts with the name of a volume."""
+    if volume["type"] == "bind":
+        return Path(os.path.realpath(volume["source"]))
+    return Path(volume["source"], volume.get("volume", {}).get("subpath", ""))
+
+
+def _has_files(volume: Volume) -> bool:
+    """Return whether a bind mount is a file, or a folder with more than files such as `.gitkeep`."""
+    if volume["type"] != "bind":
         return False
-    if volume.get("read_only") or _is_file(volume):
-        return True
-    return any(name.endswith(SOURCE_SUFFIXES) for name in _list_names(volume))
-
-
-def _is_file(volume: Mapping[str, Any]) -> bool:
-    return os.path.isfile(volume["source"])  # noqa: PTH113  # also if its folder is unreadable
-
-
-def _list_names(volume: Mapping[str, Any]) -> Iterator[str]:
-    for _, _, names in os.walk(volume["source"]):
-        yield from names
+    names = (name for _, _, names in os.walk(volume["source"]) for name in names)
+    # Unlike `Path`, these functions accept a folder that Docker has left to another user.
+    return os.path.isfile(volume["source"]) or any(not name.startswith(".") for name in names)  # noqa: PTH113

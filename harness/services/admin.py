@@ -55,12 +55,21 @@ class Admin(CommandNode):
             self.diagnose(PENDING, *pending)
         for node in pending:
             if node in run.opened and node not in self._symptoms and node not in run.cluster.jobs:
-                self._symptoms[node] = "it has not answered yet"
-                self.deliver(("opened", node))
+                self._check_health(node)
         if self._hold_for_closed():
             self.out.set_timer(HEALTH_POLL, POLL_NS)
         else:
             self.deliver(("opened", ""))
+
+    def _check_health(self, node: str) -> None:
+        run = self._current_run()
+        container, machine = run.cluster.container_of(node), run.machines[node]
+        if container and isinstance(machine, CommandNode) and machine.is_local_port(container.awaited_ports[0]):
+            machine.out.note("approximated", f"{node} counts as healthy once it listens, since its check is local")
+            run.passed.add(node)
+        else:
+            self._symptoms[node] = "it has not answered yet"
+            self.deliver(("opened", node))
 
     def _hold_for_closed(self) -> bool:
         """Record why the cluster is not ready, and return whether that is because of a node."""

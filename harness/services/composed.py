@@ -10,6 +10,7 @@ import msgspec
 
 from ..commands.containers import Project
 from ..commands.description import ClusterDescription, read_names, require_option
+from ..commands.node_names import node_for_service
 
 CLUSTER_OPTIONS: Final = ("ready", "setup", "leader", "as_executable", "prepare_once")
 """The options of `from_command` that a compose file does not replace."""
@@ -35,9 +36,6 @@ def describe_project(
     files = [file] if isinstance(file, str | Path) else file
     _check_arguments(files, images, replace)
     stand_ins = {name: each for name, each in replace.items() if callable(each)}
-    as_executable = options.get("as_executable", False)
-    if not isinstance(as_executable, bool):
-        as_executable = sorted(read_names("as_executable", "True or False, or a list of names", as_executable))
     if booted is not None:
         # A machine has no compose and other variables. It uses only the service under test, whatever else the file has.
         project = msgspec.json.decode(booted, type=Project) if booted else Project(containers={})
@@ -49,7 +47,6 @@ def describe_project(
             "replace": {name: each for name, each in replace.items() if name not in stand_ins},
             "stand_ins": list(stand_ins),
             "jobs": sorted(read_names("jobs", "a list of names", jobs)),
-            "as_executable": as_executable,
         }
         project = resolve_project(caller, [caller.parent / each for each in files], arguments)
     containers = project.containers
@@ -63,13 +60,13 @@ def describe_project(
         ready=options.get("ready"),
         setup=options.get("setup"),
         leader=options.get("leader"),
-        as_executable=as_executable,
+        as_executable=options.get("as_executable", False),
         prepare_once=options.get("prepare_once", is_slow),
         project=project,
-        stand_ins=stand_ins,
+        stand_ins={node_for_service(name): each for name, each in stand_ins.items()},
     )
     stock = [name for name, each in containers.items() if each.is_stock]
-    if set(containers) == {*stock, *cluster.jobs, *stand_ins}:  # the databases are what the user tests
+    if set(containers) == {*stock, *cluster.jobs, *cluster.stand_ins}:  # the databases are what the user tests
         stock = []
     infrastructure = read_names("infrastructure", "a list of names", options.get("infrastructure", stock))
     service_options = {name: value for name, value in options.items() if name not in CLUSTER_OPTIONS}

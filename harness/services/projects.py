@@ -7,7 +7,6 @@ import os
 import re
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -19,7 +18,8 @@ from ...histories.secret_values import note_command, note_variable
 from ...usercode.derived import DERIVED, RECEIVED, Derived
 from ...usercode.shell_variables import record_variables
 from ..commands.containers import Project
-from .versions import digest_file, stamp_of
+from ..compose.config import read_inputs
+from .versions import digest_file
 
 REFERENCE: Final = re.compile(
     r"""(?m)\$\$|\$\{?([A-Za-z_]\w*)|(?:^|[-\[{,])[ "']*([A-Z_][A-Z0-9_]*)["':]* *(?=$|[,\]}])"""
@@ -33,15 +33,9 @@ ROOT: Final = "\0root\0"
 SCRIPTS: Final = "\0scripts\0"
 """They stand for the folders of the project and of the interpreter. No argument or variable can have a null."""
 
-SKIPPED_FOLDERS: Final = frozenset({"__pycache__", "node_modules"})
+SKIPPED_FOLDERS: Final = frozenset({"__pycache__", "node_modules", ".git"})
 GENERATED_FOLDER_MARKS: Final = frozenset({"pyvenv.cfg", "CACHEDIR.TAG", "plan.json", "world.json"})
 """The files by which a virtual environment, a cache and a saved run are recognized."""
-
-FILE_BYTES_MAX: Final = 4 << 20
-"""Larger files of a project are neither digested nor sent to other computers."""
-
-_STATES: Final[dict[tuple[str, str], object]] = {}
-"""For each project that this process has read, the result of `_observe` at that time."""
 
 
 class _Portable(msgspec.Struct):
@@ -62,7 +56,7 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
     here = caller.parent
     request = json.dumps([[os.path.relpath(each, here) for each in files], arguments], default=str)
     key = str(caller), _with_marks(request, here)
-    if key in RECEIVED or (key in DERIVED and _STATES[key] == _observe(DERIVED[key], here)):
+    if key in RECEIVED:
         project = _restore(DERIVED[key], here)
         _note_variables(project)
         return project
@@ -71,15 +65,15 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
 
     project = read_project(files, **arguments)
     _note_variables(project)  # first, since it decides which variables of the shell are secrets
-    DERIVED[key] = _derive(project, here, _find_variables(project, request))
-    _STATES[key] = _observe(DERIVED[key], here)
+    DERIVED[key] = _derive(project, here, files[0].parent, _find_variables(files, request))
     return project
 
 
-def _derive(project: Project, here: Path, variables: Iterable[str]) -> Derived:
+def _derive(project: Project, here: Path, folder: Path, variables: Iterable[str]) -> Derived:
     sources = _keep_nearby((mount.source for each in project.containers.values() for mount in each.mounts), here)
-    root = Path(os.path.commonpath([here, *sources, *_keep_nearby(project.inputs, here)]))
-    files = {os.path.relpath(file, here): file for file in _list_files(sources)}
+    root = Path(os.path.commonpath([here, *sources, *_keep_nearby([str(folder.resolve())], here)]))
+    paths = {file for source in set(sources) for file in _list_files(source, here)}
+    files = {os.path.relpath(file, here): file for file in sorted(paths)}
     # Beside the test and above it, commands leave logs and reports, which must not count as a change of the code.
     code = {name: file for name, file in files.items() if file.suffix == ".py" or not here.is_relative_to(file.parent)}
     portable = _Portable(
@@ -121,13 +115,7 @@ def _convert_paths(project: Project, convert: Callable[[str], str]) -> Project:
         )
         for name, container in project.containers.items()
     }
-    return replace(project, containers=containers, inputs=tuple(map(convert, project.inputs)))
-
-
-def _observe(derived: Derived, here: Path) -> object:
-    """Return a value that changes if the project must be read again."""
-    stamps = [stamp_of(here / path) for path in (*_restore(derived, here).inputs, *derived.files)]
-    return stamps, [os.environ.get(name) for name in derived.variables]
+    return replace(project, containers=containers)
 
 
 def _note_variables(project: Project) -> None:
@@ -137,28 +125,22 @@ def _note_variables(project: Project) -> None:
             note_variable(name, value)
 
 
-def _find_variables(project: Project, request: str) -> set[str]:
+def _find_variables(files: Sequence[Path], request: str) -> set[str]:
     """Return the names of the shell's variables that compose may have read."""
-    texts = [request]
-    for file in map(Path, project.inputs):
-        if "dockerfile" not in file.name.lower():  # it does not see the shell
-            with suppress(OSError):
-                texts.append(file.read_text(encoding="utf-8", errors="replace"))
+    texts = [request, *read_inputs(files)]
     names = {named or passed for text in texts for named, passed in REFERENCE.findall(text)}
     return (names | {"COMPOSE_PROFILES"}) - LOCAL_VARIABLES - {""}
 
 
-def _list_files(sources: Iterable[str]) -> list[Path]:
-    """Return the files at these paths, without very large ones and those in hidden or generated folders."""
-    paths = {path for source in map(Path, set(sources)) for path in (source, *_walk(source))}
-    files = filter(os.path.isfile, paths)  # it accepts folders that cannot be read
-    return sorted(file for file in files if file.stat().st_size <= FILE_BYTES_MAX)
-
-
-def _walk(root: Path) -> Iterator[Path]:
-    for folder, folders, names in os.walk(root):
-        if GENERATED_FOLDER_MARKS.intersection(names) and folder != str(root):
+def _list_files(source: str, here: Path) -> Iterator[Path]:
+    """Yield the files at a path, without those that tools generate."""
+    if os.path.isfile(source):  # noqa: PTH113  # also if its folder is unreadable
+        yield Path(source)
+    for folder, folders, names in os.walk(source):
+        if GENERATED_FOLDER_MARKS.intersection(names) and folder != source:
             folders.clear()
             continue
-        folders[:] = [each for each in folders if not each.startswith(".") and each not in SKIPPED_FOLDERS]
-        yield from (Path(folder, name) for name in names)
+        # Editors and test runners keep their state in hidden folders beside the test and above it.
+        hidden = [each for each in folders if each.startswith(".") and here.is_relative_to(folder)]
+        folders[:] = set(folders).difference(SKIPPED_FOLDERS, hidden)
+        yield from filter(os.path.isfile, (Path(folder, name) for name in names))

@@ -15,6 +15,7 @@ from ..plan_listeners import report_obstacle
 STARTING: Final = "the service was still starting"
 
 QUOTED_LINES: Final = 8
+EXITS_MAX: Final = 2
 LINE_MAX: Final = 160
 """Together, they leave room for the reason in the 2,000 bytes that a worker can report."""
 
@@ -27,6 +28,7 @@ class StartWatch:
         self._node = ""
         self._printed: defaultdict[str, deque[str]] = defaultdict(partial(deque, maxlen=QUOTED_LINES))
         self._last_printer = ""
+        self._exits: dict[str, str] = {}
 
     def wait_for(self, node: str, reason: str) -> None:
         """Record the reason. If `node` is "", the node that printed last is quoted."""
@@ -39,8 +41,13 @@ class StartWatch:
         self._last_printer = node
         self._report()
 
+    def add_exit(self, node: str, message: str) -> None:
+        self._exits[node] = f"{node} has crashed: {message}"[:LINE_MAX]
+        self._report()
+
     def _report(self) -> None:
-        lines = [self._reason]
+        exits = list(self._exits.values())[:EXITS_MAX]
+        lines = exits if exits and self._reason == STARTING else [self._reason, *exits]
         if node := self._node or self._last_printer:
             printed = self._printed[node]
             lines.append(f"{node} printed last:" if printed else f"{node} printed nothing")

@@ -3,13 +3,14 @@
 import json
 import sys
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from upheld.harness.commands.containers import HealthCheck, Mount
 from upheld.harness.commands.description import STAND_IN_COMMAND
 from upheld.harness.commands.placeholders import placeholder_pattern
-from upheld.harness.compose.reading import build_project, read_project
+from upheld.harness.compose.reading import read_project
 from upheld.histories.errors import UsageError
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="simulated services need Linux")
@@ -17,7 +18,7 @@ pytest.importorskip("dockerfile_parse")
 
 PYTHON = f"FROM python:{sys.version_info.major}.{sys.version_info.minor}\nWORKDIR /app\nCOPY src .\n"
 COMPILED = "FROM golang AS build\nRUN make\nFROM alpine\nCOPY --from=build /out/cat /usr/local/bin/\n"
-DEFAULTS = {"images": {}, "replace": {}, "stand_ins": (), "jobs": (), "as_executable": False}
+DEFAULTS = {"images": {}, "replace": {}, "stand_ins": (), "jobs": ()}
 FILES = {
     "compose.yaml": "",
     "src/api.py": "",
@@ -48,7 +49,8 @@ def bind(source, target, **keys):
 
 def read(root, services, **options):
     config = json.dumps({"services": services}).replace("$", "$$").replace("ROOT", str(root))
-    return build_project(config, [root / "compose.yaml"], **DEFAULTS | options)
+    with mock.patch("upheld.harness.compose.reading.ask_compose", return_value=config):
+        return read_project([root / "compose.yaml"], **DEFAULTS | options)
 
 
 def read_one(root, service, **options):
@@ -100,10 +102,10 @@ def test_command(root, lines, keys, expected):
             built(COMPILED + "CMD cat -n"), {"images": {"api": "src/manage"}}, "python|ROOT/src/manage|-n", id="built"
         ),
         pytest.param(
-            built(PYTHON + "CMD python -O api.py"),
-            {"as_executable": ["api"]},
-            'sh|-c|exec "$@"|sh|python|-O|api.py',
-            id="option",
+            built(COMPILED + 'ENTRYPOINT ["/server", "-u"]\nCMD ["-n"]'),
+            {"images": {"api": "cat"}},
+            "cat|-u|-n",
+            id="arguments in the entrypoint",
         ),
     ],
 )
@@ -111,7 +113,54 @@ def test_program_that_the_user_chooses(root, service, options, expected):
     service = service if "build" in service else {"image": "a.io:1/store:3@sha256:0", **service}
     container = read_one(root, service, **options)
     assert format_words(root, container) == expected
-    assert ("in place of" in container.substitution) == ("as_executable" not in options)
+    assert "in place of" in container.substitution
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_executable"),
+    [
+        ("CMD python -O api.py", True),
+        ("ENV PYTHONOPTIMIZE=1\nCMD python api.py", True),
+        ("CMD python -m gunicorn api:app", True),
+        ("CMD python -m celery -A api worker", True),
+        ("CMD python -m celery -A api worker --pool=solo", False),
+        ("CMD python -m uvicorn api:app --workers 12", True),
+        ("CMD python -m uvicorn api:app --workers 1", False),
+        ("CMD python api.py gunicorn", False),
+    ],
+)
+def test_python_that_needs_a_real_interpreter_is_an_executable(root, lines, is_executable):
+    assert (read_one(root, built(PYTHON + lines)).words[0] == "sh") == is_executable
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected", "is_named"),
+    [
+        ("CMD python -m uvicorn api:app --reload", "python|-m|uvicorn|api:app", True),
+        ("CMD python -m flask --debug run", "python|-m|flask|run", True),
+        ("CMD python api.py runserver", "python|api.py|runserver|--noreload", True),
+        ("ENV FLASK_DEBUG=1\nCMD python api.py", "python|api.py", True),
+        ("CMD python api.py --reload --debug", "python|api.py|--reload|--debug", False),
+    ],
+)
+def test_a_reloader_is_turned_off_and_named(root, lines, expected, is_named):
+    container = read_one(root, built(PYTHON + lines))
+    assert (format_words(root, container), "no reloader" in container.substitution) == (expected, is_named)
+    assert container.environment.get("FLASK_DEBUG", "0") == "0"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "package"),
+    [("-ldflags '-s -w' -o /out/app ./src && ls", "./src"), ("-o ./app", "."), ("-v .", ".")],
+)
+def test_the_remedy_for_a_go_program_names_its_package(root, arguments, package):
+    service = built(
+        f"FROM golang\nCOPY . /go\nWORKDIR /go\nRUN go build {arguments}\nFROM alpine\nCOPY --from=0 /a /\nCMD /a -x"
+    )
+    with pytest.raises(UsageError, match=f'images={{"api": "go run {package}"}}'):
+        read_one(root, service)
+    container = read_one(root, service, images={"api": f"go run {package}"})
+    assert format_words(root, container) == f"go|run|-C|ROOT|{package}|-x"
 
 
 def test_stages_arguments_and_copies(root):
@@ -178,13 +227,10 @@ def test_health_check(root, test, expected):
         pytest.param(built(build={"target": "absent"}), "no stage absent", id="missing stage"),
         pytest.param({"build": {"context": "ROOT"}}, "cannot read", id="missing Dockerfile"),
         pytest.param(built("FROM redis\nRUN a"), "changes redis with RUN", id="changed stock image"),
-        pytest.param(built(environment={"PYTHONOPTIMIZE": "1"}), 'as_executable=["api"]', id="setting of Python"),
-        pytest.param(built(PYTHON + "CMD pytest --reload -q"), '{"command": "pytest -q"}', id="reloader"),
         pytest.param(built(tmpfs=["/uploads"]), '{"tmpfs": None}', id="tmpfs"),
         pytest.param(built(volumes=[{"type": "tmpfs", "target": "/a"}]), "empty its tmpfs", id="tmpfs as a volume"),
         pytest.param(built(secrets=[{"source": "a"}]), '{"secrets": None}', id="secrets"),
         pytest.param(built(deploy={"replicas": 2}), "2 replicas", id="replicas"),
-        pytest.param(built(volumes=[bind("old", "/data")]), "neither empty nor source code", id="old data"),
         pytest.param(built(healthcheck={"test": ["CMD", "curl", "http://other/"]}), '"disable"', id="other host"),
         pytest.param(
             built(healthcheck={"test": ["CMD-SHELL", "curl api | grep a"]}), '"disable"', id="checks the body"
@@ -201,7 +247,7 @@ def test_refusal(root, service, expected):
 def test_one_message_has_every_problem(root):
     services = {
         "a": {"image": "x", "pid": "host", "healthcheck": {"test": ["CMD", "x"]}},
-        "admin": built(),
+        "c1": built(),
         "b": built(volumes=[{"type": "volume", "source": "tray", "target": "/tray"}], hostname="same"),
         "c": built(volumes=[{"type": "volume", "source": "tray", "target": "/in", "read_only": True}], hostname="same"),
         "d": built(volumes=[bind("new", "/data"), bind("src", "/app")]),
@@ -210,7 +256,20 @@ def test_one_message_has_every_problem(root):
     with pytest.raises(UsageError) as refusal:
         read(root, services)
     names = [line.partition(":")[0].strip() for line in str(refusal.value).splitlines()[1:-1]]
-    assert names == ["a", "a", "a", "b, c", "d, e", "admin", "b, c"]
+    assert names == ["a", "a", "a", "b, c", "d, e", "c1", "b, c"]
+
+
+def test_a_volume_inside_the_bind_mount_of_another_service_is_refused_unless_it_is_a_database(root, monkeypatch):
+    outer = built(volumes=[bind("", "/all")])
+    with pytest.raises(UsageError, match=r'a, b: they share .*new.*replace={"b": {"volumes": \["/data"\]}}'):
+        read(root, {"a": outer, "b": built(volumes=[bind("new", "/data")])})
+    monkeypatch.setattr("upheld.harness.compose.service.as_stock", lambda _, container: container)
+    assert "b" in read(root, {"a": outer, "b": {"image": "redis", "volumes": [bind("new", "/data")]}}).containers
+
+
+def test_a_service_may_have_a_reserved_name(root):
+    containers = read(root, {"admin": built(), "leader": built(depends_on={"admin": {}})}).containers
+    assert {name: each.after for name, each in containers.items()} == {"Admin": (), "Leader": ("Admin",)}
 
 
 def test_a_folder_is_shared_if_another_service_would_see_new_files_in_it(root):
@@ -229,8 +288,10 @@ def test_a_folder_is_shared_if_another_service_would_see_new_files_in_it(root):
 
 def test_the_verdict_names_what_the_build_would_have_done(root):
     (root / ".dockerignore").touch()
-    substitution = read_one(root, built(PYTHON + "RUN make\nCMD a; b")).substitution
-    assert [each for each in ("its shell", "RUN steps", ".dockerignore") if each not in substitution] == []
+    service = built(PYTHON + "COPY old /seed\nRUN make\nCMD a; b", volumes=[{"type": "volume", "target": "/seed"}])
+    substitution = read_one(root, service).substitution
+    expected = "its shell", "RUN steps", ".dockerignore", "an empty /seed"
+    assert [each for each in expected if each not in substitution] == []
 
 
 def test_project(root):

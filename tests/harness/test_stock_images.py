@@ -34,7 +34,7 @@ def describe(image, command="", environment=PASSWORD, **fields):
 
 
 def test_only_the_official_images_are_stock():
-    assert all(map(is_stock_image, ["redis", "docker.io/library/postgres:16.1-alpine@sha256:0", "valkey/valkey:8"]))
+    assert all(map(is_stock_image, ["redis", "docker.io/library/postgres:16.1-alpine@sha256:0"]))
     assert not any(map(is_stock_image, ["bitnami/redis", "postgrest", "redis/redis-stack", "redis:5000/mine"]))
 
 
@@ -87,7 +87,6 @@ def test_old_data_is_hidden_but_not_the_configuration_beside_it(tmp_path):
         pytest.param("postgres", "./replicate.sh", PASSWORD, "runs replicate.sh.*`replace`", id="another program"),
         pytest.param("redis", "/etc/redis.conf", {}, "mount it with `volumes`", id="missing file"),
         pytest.param("redis", "--port 0", {}, "TCP port", id="no port"),
-        pytest.param("valkey/valkey", "", {}, "apt install valkey-server", id="not installed"),
     ],
 )
 def test_what_cannot_run_has_a_remedy(image, command, environment, remedy):

@@ -15,6 +15,7 @@ from ..diagnostics import UNREADY
 from ..start_watch import watching_start
 from .polling import run_until
 from .probing import ALL_DOWN_WAIT_NS, STARTUP_WAITS_NS, Probe, ServiceTiming
+from .start_failures import have_others_tried
 
 
 class ClientlessProbe(Probe):
@@ -46,7 +47,7 @@ class ClientlessProbe(Probe):
         return self.startup
 
     def _has_failed(self, evidence: Evidence) -> bool:
-        return _has_programming_error(evidence) or self._is_stuck(evidence)
+        return have_others_tried(evidence) if _has_programming_error(evidence) else self._is_stuck(evidence)
 
     def _failing_actions(self, evidence: Evidence) -> list[str]:  # noqa: ARG002
         return []

@@ -41,7 +41,7 @@ from ..start_watch import report_wait, watching_start
 from ..transport import splits_writes
 from .polling import PolledRun, ending_at, run_until
 from .samples import with_numbered_arguments, with_unique_values
-from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, latest_time_ns
+from .start_failures import find_down, find_isolated_down, find_stuck, find_unready, have_others_tried, latest_time_ns
 
 STARTUP_WAITS_NS: Final = (50 * MS, SECOND, 4 * SECOND, 12 * SECOND, 40 * SECOND)
 ALL_DOWN_WAIT_NS: Final = 4 * SECOND
@@ -123,7 +123,8 @@ class Probe:
         """Run the service until it is ready, which the measurements need, and return this probe."""
         polls = [each for at_ns in STARTUP_POLLS_NS for each in self._round(at_ns)]
         self.startup = self.polled = self._poll(polls, TIMEOUT_NS, self._is_over_or_suspect)
-        if not self._is_startup_over(self.polled.evidence) and (suspect := _find_suspect(self.polled.evidence)):
+        is_over = first_programming_error(self.polled.errors) or self._is_startup_over(self.polled.evidence)
+        if not is_over and (suspect := _find_suspect(self.polled.evidence)):
             self.startup = self._run_alone(suspect)
             if suspect in find_isolated_down(self.startup.evidence):
                 return self
@@ -171,7 +172,8 @@ class Probe:
     def _require_working(self) -> None:
         run = self.startup
         if error := first_programming_error(run.errors):
-            raise _plan_error(error.explain("in a run without faults"), run)
+            others = describe_errors(each for each in run.errors if each.node != error.node)
+            raise _plan_error("\n".join([error.explain("in a run without faults"), *others]), run)
         if not self._works(run.evidence):
             raise _plan_error(self._explain(run), run)
 
@@ -242,7 +244,7 @@ class Probe:
 
     def _is_startup_over(self, evidence: Evidence) -> bool:
         if first_programming_error(error for _, error in evidence.raised):
-            return True
+            return have_others_tried(evidence)
         if not self._works(evidence):
             if not find_unready(evidence)[1]:  # otherwise the admin has reported that
                 seen = [*self._describe_failed(evidence), *describe_errors(each for _, each in evidence.raised[-1:])]

@@ -16,6 +16,9 @@ from ..localhost import LISTENED
 SETTLING_MAX_NS: Final = SECOND
 """A restarted node that has run for longer than this is up, however long its previous process ran."""
 
+START_SPREAD_NS: Final = SECOND // 5
+"""Nodes that wait for the same ones start within this time of each other."""
+
 REPEATING_MIN_NS: Final = 4 * SECOND
 """A node may exit in the same way for this long after the others are ready. A database listens before it serves."""
 
@@ -35,6 +38,11 @@ def latest_time_ns(evidence: Evidence) -> int:
     crashes_ns = [note.time for note in evidence.trace.of_kind("crash")]
     events_ns = [evidence.history[-1].time or 0] if evidence.history else []
     return max(crashes_ns + events_ns, default=0)
+
+
+def have_others_tried(evidence: Evidence) -> bool:
+    """Return whether the nodes that start together with the first one that raised have had time to fail too."""
+    return latest_time_ns(evidence) >= evidence.raised[0][0] + START_SPREAD_NS
 
 
 def find_down(evidence: Evidence) -> list[str]:

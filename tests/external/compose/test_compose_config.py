@@ -2,6 +2,7 @@
 
 import pytest
 
+from upheld.harness.compose.config import read_inputs
 from upheld.harness.compose.reading import read_project
 from upheld.histories.errors import UsageError
 
@@ -32,7 +33,7 @@ def test_remedies_make_a_project_run(tmp_path):
         (tmp_path / name).write_text(text)
 
     def read(**replace):
-        options = {"images": {}, "stand_ins": (), "jobs": (), "as_executable": False}
+        options = {"images": {}, "stand_ins": (), "jobs": ()}
         return read_project([tmp_path / "compose.yaml"], replace=replace, **options)
 
     with pytest.raises(UsageError, match=r"(?s)secrets.*replicas.*tray"):
@@ -42,4 +43,4 @@ def test_remedies_make_a_project_run(tmp_path):
     project = read(api={"secrets": None, "deploy": None}, worker={"profiles": None, "volumes": ["/tray"]})
     assert project.containers["api"].environment == {"MODE": "fast", "PRICE": "$5", "QUEUE": "letters"}
     assert project.containers["worker"].words == ("python", "a.py")
-    assert set(project.inputs) == {str((tmp_path / name).resolve()) for name in FILES.keys() - {"a.py"}}
+    assert set(read_inputs([tmp_path / "compose.yaml"])) == set(FILES.values()) - {""}

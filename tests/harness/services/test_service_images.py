@@ -118,6 +118,16 @@ def test_links_are_neither_saved_nor_damaged_and_return_after_a_wipe(project):
     assert (folder.path / "app.conf").read_text() == "configured"
 
 
+def test_a_link_that_the_preparation_has_removed_stays_away(project):
+    prepared = Folder(project / "n1", SeededRng(Random(0)))
+    later = Folder(project / "src" / "n1", SeededRng(Random(0)))
+    prepared.provide({f"{prepared.path}/{name}": f"{project}/app.conf" for name in ("seed", "kept")})
+    (prepared.path / "seed").unlink()
+    later.restore(prepared.save(0, project), project)
+    later.provide({f"{later.path}/{name}": f"{project}/app.conf" for name in ("seed", "kept")})
+    assert [each.name for each in later.path.iterdir()] == ["kept"]
+
+
 @pytest.mark.slow
 def test_a_python_node_sees_its_image_and_shares_libraries(project):
     code = (
@@ -134,8 +144,7 @@ def test_a_python_node_sees_its_image_and_shares_libraries(project):
     assert "iniconfig" not in describe_reimported(done.evidence)
     assert {f"{project}/src/main.py", f"{project}/app.conf"} <= load_user_code([origin]).sources.keys()
     service = load_object(origin)
-    rewritten = [("/etc/app/app.conf", f"{project}/app.conf"), ("/var/lib/app/data", "the node's own disk")]
-    assert list_rewritten_paths(service, service.start) == {"etc": rewritten}
+    assert list_rewritten_paths(service, service.start) == {"etc": ["/etc/app/app.conf", "/var/lib/app/data"]}
 
 
 @needs_stub

@@ -134,7 +134,7 @@ def test_options_and_placeholders_take_names_and_numbers():
     ("names", "options", "expected"),
     [
         pytest.param(["c0"], {}, "for a client", id="client"),
-        pytest.param(["Admin"], {}, "forms the cluster", id="machine of upheld"),
+        pytest.param(["admin"], {}, "forms the cluster", id="machine of upheld"),
         pytest.param(["n2", "db"], {}, "it is node 1", id="number in another place"),
         pytest.param(["web", "Web"], {}, "same host name", id="case"),
         pytest.param(["a>b"], {}, "not a host name", id="link"),

@@ -50,11 +50,8 @@ services:
 
 
 @pytest.fixture(autouse=True)
-def compose_calls(monkeypatch):
-    calls = []
-
+def _compose(monkeypatch):
     def ask_compose(files, _overrides):
-        calls.append(files)
         source = str(files[0].parent / "src")
         api = {
             "image": "python",
@@ -71,7 +68,7 @@ def compose_calls(monkeypatch):
     monkeypatch.setattr(reading, "ask_compose", ask_compose)
     monkeypatch.setattr(secret_values, "_on_machines", {})
     monkeypatch.delenv("COMPOSE_PROFILES", raising=False)
-    yield calls
+    yield
     DERIVED.clear()
 
 
@@ -84,14 +81,15 @@ def write_project(folder: Path, **files: str) -> str:
     return str(folder.resolve() / "shop-test.py")
 
 
-def test_the_digest_follows_the_project_and_not_its_place(tmp_path, monkeypatch, compose_calls):
+def test_the_digest_follows_the_project_and_not_its_place(tmp_path, monkeypatch):
     def digest(name: str, **files: str) -> str:
         return load_user_code([write_project(tmp_path / name, **files)]).digest
 
     original = digest("first")
-    assert len(compose_calls) == 1
     assert digest("some/other", **{"src/runs/shop/1/plan.json": "{}"}) == original
     assert digest("edited", **{"src/greeting.txt": "goodbye"}) != original
+    assert digest("hidden", **{"src/.config/mode": "calm"}) != original
+    assert digest("large", **{"src/table": "0" * (5 << 20)}) != original
     monkeypatch.setenv("SHOP_MODE", "wild")
     assert digest("wild") != original
 

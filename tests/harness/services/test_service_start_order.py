@@ -157,6 +157,19 @@ def test_a_health_check_that_never_passes_is_the_reason(start):
     assert "the health check of sick fails: GET /up returned the status 500" in message
 
 
+def test_a_health_check_on_localhost_is_named_and_passes_once_the_port_is_open(start):
+    local = """local=runs('kept = socket.create_server(("127.0.0.1", 80))', health=HealthCheck("http", 80))"""
+    with start("db=runs('serve()', ports=(80,), after=('local',))", local) as cluster:
+        assert cluster.call("get", "x") == ""
+        assert any("local counts as healthy" in note.facts[0] for note in cluster.trace.of_kind("approximated"))
+
+
+@pytest.mark.parametrize("options", ["", "prepare_once=True"])
+def test_the_error_of_each_node_that_fails_at_the_start_is_shown(start, options):
+    message = error_of(start, "api=runs('import absent_a')", DB, "worker=runs('absent_b')", options=options)
+    assert [each for each in ("absent_a", "absent_b") if each not in message] == []
+
+
 RETRY = 'while True:\\n try: send("queue", "")\\n except OSError: time.sleep(1)'
 
 
@@ -195,6 +208,18 @@ def test_a_node_that_keeps_exiting_after_its_dependencies_is_reported_soon(start
     )
     assert "api keeps crashing" in message
     assert runs[0].ended_ns < 7 * SECOND
+
+
+def test_a_preparation_must_not_change_a_stand_in(tmp_path):
+    (tmp_path / "shop.py").write_text("import time\ntime.sleep(99)\n")
+    (tmp_path / "signing_up.py").write_text(
+        "from urllib.request import urlopen\n"
+        "from upheld import Service\n"
+        "SERVICE = Service.from_command({'bank': lambda _: '', 'shop': 'python shop.py'}, lambda _: None, actions='get',"
+        "targets='bank', setup=lambda _: urlopen('http://bank/accounts', b''), prepare_once=True)"
+    )
+    with pytest.raises(UsageError, match=r"(?s)stand-in bank got POST\s+/accounts.*prepare_once=False"):
+        SimulatedCluster(str(tmp_path / "signing_up.py"))
 
 
 def test_a_stand_in_listens_before_the_other_nodes_start(tmp_path):

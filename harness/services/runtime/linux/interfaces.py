@@ -20,6 +20,7 @@ from .process import PROCESS
 # From the kernel's headers; see rtnetlink(7).
 NLMSG_DONE, RTM_NEWLINK, RTM_GETLINK, RTM_NEWADDR, RTM_GETADDR, RTM_GETROUTE = 3, 16, 18, 20, 22, 26
 IFLA_ADDRESS, IFLA_IFNAME, IFLA_MTU, IFA_ADDRESS, IFA_LOCAL = 1, 3, 4, 1, 2
+RTM_NEWROUTE, RT_TABLE_MAIN, RTPROT_BOOT, RTN_UNICAST, RTA_OIF = 24, 254, 3, 1, 4
 ARPHRD_ETHER, ARPHRD_LOOPBACK, NLM_F_MULTI = 1, 772, 2
 IFF_UP, IFF_BROADCAST, IFF_LOOPBACK, IFF_RUNNING, IFF_MULTICAST = 0x1, 0x2, 0x8, 0x40, 0x1000
 HEADER: Final = struct.Struct("IHHII")
@@ -75,7 +76,9 @@ def _answer(request: int) -> Iterator[tuple[int, bytes]]:
         yield from ((RTM_NEWLINK, _encode_link(each)) for each in _list_interfaces())
     elif request == RTM_GETADDR:
         yield from ((RTM_NEWADDR, _encode_address(each)) for each in _list_interfaces())
-    elif request != RTM_GETROUTE:  # there is no gateway
+    elif request == RTM_GETROUTE:
+        yield RTM_NEWROUTE, _encode_default_route(_list_interfaces()[-1])
+    else:
         refuse(f"netlink request {request}", "give the server its address with {host}")
 
 
@@ -92,6 +95,12 @@ def _encode_address(interface: _Interface) -> bytes:
     attributes = (_encode_attribute(kind, interface.address.packed) for kind in (IFA_ADDRESS, IFA_LOCAL))
     header = struct.pack("BB2xI", AF_INET, interface.address.network.prefixlen, interface.number)
     return header + b"".join(attributes)
+
+
+def _encode_default_route(interface: _Interface) -> bytes:
+    """Return a route without a gateway. Servers such as etcd take their own address from it."""
+    header = struct.pack("B3xBBxB4x", AF_INET, RT_TABLE_MAIN, RTPROT_BOOT, RTN_UNICAST)
+    return header + _encode_attribute(RTA_OIF, struct.pack("I", interface.number))
 
 
 def _encode_attribute(kind: int, value: bytes) -> bytes:
