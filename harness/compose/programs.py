@@ -51,10 +51,6 @@ _SCRIPT_BYTES_MAX: Final = 65_536
 class ProgramMissing(CannotRun):
     """An image's program is not on this computer. The caller adds the remedy."""
 
-    def __init__(self, problem: str, *, may_be_installed: bool = False) -> None:
-        super().__init__(problem)
-        self.may_be_installed = may_be_installed
-
 
 def escape(text: str, nodes: Collection[str] = ()) -> str:
     """Return a text that expands to `text`, even if that has words such as `{port}`."""
@@ -134,8 +130,8 @@ def _find_program(
         return [name]
     if is_installable and is_base_program(name, image.base) and shutil.which(name):
         return [name]
-    problem = f"its program {program} is not a file of the project"
-    raise ProgramMissing(problem, may_be_installed=is_installable and image.has_python)
+    advice = "; install the Python package that has it, if any" if is_installable and image.has_python else ""
+    raise ProgramMissing(f"its program {program} is not a file of the project{advice}")
 
 
 def _start_file(file: str) -> list[str]:
@@ -157,10 +153,9 @@ def _read_script(file: str) -> str:
 
 def _without_reloader(container: Container) -> Container:
     """Return a Python container without its reloader, which needs a second process. No file changes during a run."""
-    words = list(container.words)
     environment = dict(container.environment)
-    launcher = _format_launch(words).partition(" ")[0]
-    words = [word for word in words if word not in _RELOADING_OPTIONS.get(launcher, ())]
+    launcher = _format_launch(container.words).partition(" ")[0]
+    words = [word for word in container.words if word not in _RELOADING_OPTIONS.get(launcher, ())]
     if "runserver" in words and "--noreload" not in words:  # Django's
         words.append("--noreload")
     if environment.get("FLASK_DEBUG", "").lower() not in {"", "0", "false", "no"}:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 
@@ -20,14 +20,12 @@ from .service import ServiceReader, read_ports
 from .stock import CannotRun
 from .volumes import check_shared_volumes
 
-Replacement: TypeAlias = str | Mapping[str, Any] | None
-
 
 def read_project(
     files: Sequence[Path],
     *,
     images: Mapping[str, str],
-    replace: Mapping[str, Replacement],
+    replace: Mapping[str, str | Mapping[str, Any] | None],
     stand_ins: Collection[str],
     jobs: Collection[str],
 ) -> Project:

@@ -60,7 +60,8 @@ class ServiceReader:
         try:
             health = self._read_health()
         except CannotRun as error:
-            problems.append(str(error))
+            if not self.given_command:  # `replace` cannot also hold a dictionary that disables the check
+                problems.append(str(error))
         try:
             return self._read_container(health), problems
         except CannotRun as error:
@@ -68,16 +69,11 @@ class ServiceReader:
 
     def _read_health(self) -> HealthCheck | None:
         check = self.config.get("healthcheck", {})
-        if check.get("disable") or self.is_job:
+        is_for_other_program = self.given_command and not self.is_built
+        if check.get("disable") or self.is_job or is_for_other_program:
             return None
         test = check.get("test") or self.image.health_test
-        if not self.given_command:
-            return read_health_check(self.name, test, self.hosts, self._read_environment())
-        # `replace` cannot also hold a dictionary that disables the check. That of a foreign image is for its program.
-        try:
-            return read_health_check(self.name, test, self.hosts, self._read_environment()) if self.is_built else None
-        except CannotRun:
-            return None
+        return read_health_check(self.name, test, self.hosts, self._read_environment())
 
     def _read_container(self, health: HealthCheck | None) -> Container:
         ports = read_ports(self.config)
@@ -93,9 +89,7 @@ class ServiceReader:
             words=tuple(words),
             environment=environment,
             shown=_format_command([*entrypoint, *command]) or self._image_name,
-            workdir=posixpath.normpath(self.config["working_dir"])
-            if self.config.get("working_dir")
-            else self.image.workdir,
+            workdir=self.config.get("working_dir") or self.image.workdir,
             mounts=(*self.image.copies, *read_mounts(self.config, self.others)),
             hosts=self.hosts,
             ports=ports,
@@ -109,8 +103,9 @@ class ServiceReader:
             if self.image.go_package:
                 program = f"go run ./{os.path.relpath(self.image.go_package, self.folder)}".removesuffix("/.")
             by_image = "" if self.given_command else f'images={{"{repository_of(self._image_name)}": "{program}"}} or '
-            by_package = "install the Python package that has it, or " if error.may_be_installed else ""
-            raise CannotRun(f'{error}; {by_package}give {by_image}replace={{"{self.name}": "COMMAND"}}') from error
+            raise CannotRun(
+                f'{error}; to run another program, give {by_image}replace={{"{self.name}": "COMMAND"}}'
+            ) from error
 
     @property
     def _image_name(self) -> str:

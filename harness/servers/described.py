@@ -28,16 +28,9 @@ def load_described(source: str) -> tuple[Service, ClusterDescription]:
     cluster = cluster_of(service) if isinstance(service, Service) else None
     if cluster is None:
         raise UsageError(f"{source} has no command line; describe it with Service.from_command (docs/services.md)")
-    if cluster.project:
-        raise UsageError(
-            f"{source}: only the simulator can start a service from a compose file; "
-            "use `upheld run`, or describe its servers with Service.from_command"
-        )
-    if cluster.stand_ins:
-        node = min(cluster.stand_ins)
-        raise UsageError(
-            f"{source}: only the simulator runs the stand-in {node}; use `upheld run`, or give it a command"
-        )
+    if cluster.project or cluster.stand_ins:
+        subject = "a compose project" if cluster.project else f"the stand-in {min(cluster.stand_ins)}"
+        raise UsageError(f"{source}: only the simulator runs {subject}; use `upheld run`, or give each node a command")
     refuse_properties(service, f"{source}: a test of real servers")
     for option in ("targets", "never_crash", "infrastructure", "workload"):
         if getattr(service, option):

@@ -75,7 +75,7 @@ class Admin(CommandNode):
         """Record why the cluster is not ready, and return whether that is because of a node."""
         run = self._current_run()
         # A node that has not started only waits for one that has.
-        node = run.find_closed([*run.started_ns, *self.context.peers])
+        node = next((each for each in (*run.started_ns, *self.context.peers) if not run.is_ready(each)), "")
         if not node:
             self._hold("`setup` or `ready` has not returned")
         elif container := run.cluster.container_of(node):

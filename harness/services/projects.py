@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -17,6 +16,7 @@ from msgspec.structs import replace
 from ...histories.secret_values import note_command, note_variable
 from ...usercode.derived import DERIVED, RECEIVED, Derived
 from ...usercode.shell_variables import record_variables
+from ..commands.console_scripts import SCRIPTS
 from ..commands.containers import Project
 from ..compose.config import read_inputs
 from .versions import digest_file
@@ -30,7 +30,7 @@ LOCAL_VARIABLES: Final = frozenset({"HOME", "PATH", "PWD"})
 """They describe the computer, so a replay uses the current ones."""
 
 ROOT: Final = "\0root\0"
-SCRIPTS: Final = "\0scripts\0"
+SCRIPTS_MARK: Final = "\0scripts\0"
 """They stand for the folders of the project and of the interpreter. No argument or variable can have a null."""
 
 SKIPPED_FOLDERS: Final = frozenset({"__pycache__", "node_modules", ".git"})
@@ -39,7 +39,7 @@ GENERATED_FOLDER_MARKS: Final = frozenset({"pyvenv.cfg", "CACHEDIR.TAG", "plan.j
 
 
 class _Portable(msgspec.Struct):
-    """A project with `ROOT` and `SCRIPTS` in place of those folders.
+    """A project with `ROOT` and `SCRIPTS_MARK` in place of those folders.
 
     Attributes:
         root: The path from the test's folder to the smallest one that also has the project's files.
@@ -57,14 +57,11 @@ def resolve_project(caller: Path, files: Sequence[Path], arguments: Mapping[str,
     request = json.dumps([[os.path.relpath(each, here) for each in files], arguments], default=str)
     key = str(caller), _with_marks(request, here)
     if key in RECEIVED:
-        project = _restore(DERIVED[key], here)
-        _note_variables(project)
-        return project
+        return _noting_secrets(_restore(DERIVED[key], here))
 
     from ..compose.reading import read_project  # noqa: PLC0415  # workers must not pay for it
 
-    project = read_project(files, **arguments)
-    _note_variables(project)  # first, since it decides which variables of the shell are secrets
+    project = _noting_secrets(read_project(files, **arguments))  # first, so that no secret of the shell is recorded
     DERIVED[key] = _derive(project, here, files[0].parent, _find_variables(files, request))
     return project
 
@@ -87,8 +84,7 @@ def _derive(project: Project, here: Path, folder: Path, variables: Iterable[str]
 def _restore(derived: Derived, here: Path) -> Project:
     portable = msgspec.json.decode(derived.content, type=_Portable)
     root = os.path.normpath(here / portable.root)
-    scripts = str(Path(sys.executable).parent)
-    return _convert_paths(portable.project, lambda text: text.replace(ROOT, root).replace(SCRIPTS, scripts))
+    return _convert_paths(portable.project, lambda text: text.replace(ROOT, root).replace(SCRIPTS_MARK, SCRIPTS))
 
 
 def _keep_nearby(paths: Iterable[str], here: Path) -> list[str]:
@@ -97,7 +93,7 @@ def _keep_nearby(paths: Iterable[str], here: Path) -> list[str]:
 
 
 def _with_marks(text: str, root: Path) -> str:
-    for folder, mark in ((Path(sys.executable).parent, SCRIPTS), (root, ROOT)):  # the first may be inside the second
+    for folder, mark in ((SCRIPTS, SCRIPTS_MARK), (root, ROOT)):  # the first may be inside the second
         text = re.sub(rf"(?<![\w.-]){re.escape(str(folder))}(?![\w.-])", mark, text)
     return text
 
@@ -118,11 +114,12 @@ def _convert_paths(project: Project, convert: Callable[[str], str]) -> Project:
     return replace(project, containers=containers)
 
 
-def _note_variables(project: Project) -> None:
+def _noting_secrets(project: Project) -> Project:
     for container in project.containers.values():
         note_command(container.words)
         for name, value in container.environment.items():
             note_variable(name, value)
+    return project
 
 
 def _find_variables(files: Sequence[Path], request: str) -> set[str]:
