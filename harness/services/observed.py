@@ -120,6 +120,33 @@ class RecordedRequest(Request):
         self.reply = reply
 
 
+class OutputSearch:
+    """Searches output that grows. A function is called many times, but each pattern reads a finished line only once.
+
+    Attributes:
+        finished_count: The number of lines that can no longer change.
+    """
+
+    def __init__(self) -> None:
+        self.finished_count = 0
+        self._earlier: dict[str, tuple[int, list[PrintedLine]]] = {}
+
+    def find(self, pattern: str, output: Sequence[PrintedLine]) -> list[PrintedLine]:
+        searched_count, found = self._earlier.get(pattern, (0, []))
+        found += _search(pattern, output[searched_count : self.finished_count])
+        self._earlier[pattern] = self.finished_count, found
+        return found + _search(pattern, output[self.finished_count :])
+
+
+def _search(pattern: str, lines: Sequence[PrintedLine]) -> list[PrintedLine]:
+    plain = re.compile(pattern)  # an error in the pattern must have the user's positions
+    # This is far faster than the search with boundaries, for which `re` cannot skip to the pattern's literal prefix.
+    candidates = [line for line in lines if plain.search(line.text)]
+    boundary = r"(?:(?<!\w)|(?!\w))"
+    bounded = re.compile(f"{boundary}(?:{LEADING_FLAGS.sub('', pattern)}){boundary}", plain.flags)
+    return [line for line in candidates if bounded.search(line.text)]
+
+
 class ObservedRun:
     """The argument of a service's `always` and `eventually`. No crash or partition removes anything from it.
 
@@ -137,11 +164,13 @@ class ObservedRun:
         servers: Mapping[str, Server],
         requests: Sequence[RecordedRequest] = (),
         stand_ins: Mapping[str, str] | None = None,
+        search: OutputSearch | None = None,
     ) -> None:
         self.calls = calls
         self.faults_ended = faults_ended
         self.servers = servers
         self._output = output
+        self._search = search or OutputSearch()
         self._patterns: dict[str, bool] = {}
         self._requests = requests
         self._stand_ins = stand_ins or {}
@@ -162,10 +191,7 @@ class ObservedRun:
         A match must not begin or end in the middle of a word. The service is undecided if the pattern matches in no
         run. Patterns that differ only in their numbers count as one.
         """
-        flags = re.compile(pattern).flags  # an error in the pattern must have the user's positions
-        boundary = r"(?:(?<!\w)|(?!\w))"
-        search = re.compile(f"{boundary}(?:{LEADING_FLAGS.sub('', pattern)}){boundary}", flags).search
-        lines = [line for line in self._output if search(line.text)]
+        lines = self._search.find(pattern, self._output)
         self._count_use(NUMBERED_WORD.sub("N", pattern), is_matched=bool(lines))
         return lines
 

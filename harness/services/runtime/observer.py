@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from ....histories.node_error import NodeError
 from ....usercode.blame import is_pytest_failure
 from ...commands.server import Server
-from ..observed import ObservedRun, PrintedLine, RecordedCall, RecordedRequest
+from ..observed import ObservedRun, OutputSearch, PrintedLine, RecordedCall, RecordedRequest
 from ..properties import UserProperty
 from .assertions import pop_ignored_errors
 from .checks import CheckTracer, explain_assertion
@@ -28,7 +28,7 @@ class PropertyCaller:
     def __init__(self) -> None:
         self._requests: deque[tuple[int, str, float]] = deque()
         self._output: list[PrintedLine] = []
-        self._finished_count = 0
+        self._search = OutputSearch()
         self._served: list[RecordedRequest] = []
         self._runner = asyncio.Runner()
         self._tracer = CheckTracer()
@@ -38,8 +38,8 @@ class PropertyCaller:
 
     def _on_printed(self, finished: Sequence[Iterable[Any]], unfinished: Sequence[Iterable[Any]]) -> None:
         """Add the new lines. Those without a newline may still grow, so the next event replaces them."""
-        self._output[self._finished_count :] = map(PrintedLine._make, (*finished, *unfinished))
-        self._finished_count += len(finished)
+        self._output[self._search.finished_count :] = map(PrintedLine._make, (*finished, *unfinished))
+        self._search.finished_count += len(finished)
 
     def run(
         self, properties: Sequence[UserProperty], servers: Mapping[str, Server], stand_ins: Mapping[str, str]
@@ -50,7 +50,9 @@ class PropertyCaller:
             number, calls, faults_ended = self._requests.popleft()
             user = properties[number]
             recorded = [RecordedCall(*each) for each in json.loads(calls)]
-            run = ObservedRun(list(recorded), self._output, faults_ended, servers, self._served, stand_ins)
+            run = ObservedRun(
+                list(recorded), self._output, faults_ended, servers, self._served, stand_ins, self._search
+            )
             result = self._call(user, run, recorded)
             for pattern, is_matched in run._patterns.items():
                 LINK.emit("matched", pattern, is_matched)

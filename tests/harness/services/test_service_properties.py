@@ -9,6 +9,7 @@ from upheld import History, Service, SimulatedCluster, Undecided, UsageError, pa
 from upheld.claims.services.properties import with_new_numbers
 from upheld.harness.campaigns.features import RuleFeature, count_uses, select_features
 from upheld.harness.plan import read_plan
+from upheld.harness.services.observed import OutputSearch
 from upheld.histories.evidence import Evidence
 from upheld.reports.services.payloads import describe_bytes
 from upheld.services import ObservedRun, PrintedLine
@@ -268,3 +269,15 @@ def test_from_pytest(check_service):
 )
 def test_the_account_omits_the_lengths_in_a_whole_redis_command(data, text):
     assert describe_bytes(data) == text
+
+
+def test_a_repeated_search_sees_new_and_completed_lines():
+    search = OutputSearch()
+    output = [PrintedLine(0, "n1", "sent 1"), PrintedLine(1, "n1", "sent 1")]
+    search.finished_count = 1
+    assert search.find("sent 1", output) == output
+
+    output[1:] = [PrintedLine(1, "n1", "sent 12"), PrintedLine(2, "n1", "sent 1")]
+    search.finished_count = 3
+    search.find("sent 1", output).clear()
+    assert search.find("sent 1", output) == [output[0], output[2]]
