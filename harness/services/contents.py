@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from errno import ENXIO
 from os import lseek
 from pathlib import Path
@@ -30,16 +30,19 @@ def read_range(descriptor: int, start: int, end: int) -> bytes:
 
 @dataclass
 class Contents:
-    """`size` bytes, of which all after `data` are zeros. `data` never ends with a zero, so equal contents compare equal."""
+    """`size` bytes, of which all after `data` are zeros. `data` never ends with a zero, so equal contents compare equal.
 
-    data: bytearray = field(default_factory=bytearray)
+    It becomes a `bytearray` at its first change, since that copies it.
+    """
+
+    data: bytes | bytearray = b""
     size: int = 0
 
     @classmethod
     def read(cls, path: Path) -> Contents:
         with path.open("rb", buffering=0) as file:
             size = file.seek(0, os.SEEK_END)
-            return cls(bytearray(read_range(file.fileno(), 0, size)), size)
+            return cls(read_range(file.fileno(), 0, size), size)
 
     def write(self, path: Path) -> None:
         with path.open("wb") as file:
@@ -58,6 +61,8 @@ class Contents:
 
     def replace(self, start: int, end: int, size: int, data: bytes | bytearray) -> None:
         """Replace a range with `data` followed by zeros, and set the size."""
+        if isinstance(self.data, bytes):
+            self.data = bytearray(self.data)
         rest = self.data[end:size]
         del self.data[min(start, size) :]
         for offset, part in ((start, data), (end, rest)):
