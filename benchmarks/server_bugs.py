@@ -10,7 +10,8 @@ default faults. Bugs of syncing get disk faults too, and so does `correct-disks`
 The stores etcd, redis, dqlite, nats and sentinel are real servers with published failures, and keep their own faults.
 You supply the programs of the last four. Each case takes the first one that has the right version, from the PATH or
 else from the folders of --programs. If there is none, the error says how to get it.
-The store shop is the example on PostgreSQL, and needs what `tox -e postgres` installs.
+The store shop is the example on PostgreSQL, and needs what `tox -e postgres` installs. The stores app-* are the example
+applications and three task queues with published bugs, whose releases pip installs. They need Redis and its client.
 
 result  found, missed (the command passed), capped, or undecided. For a correct store: passed or FALSE ALARM.
 run     The run in which the first failure was announced, or `extra` for a probe, calibration or rounds.
@@ -55,6 +56,7 @@ from first_failure import PR_SET_CHILD_SUBREAPER, STORE, WatchResult, watch_comm
 WITH_DISK_FAULTS = "partition,crash,pause,delay,loss,reset,power-loss,torn,disk-slow"
 CORRECT = "correct"
 CORRECT_DISKS = "correct-disks"
+PUBLISHED = "tests/external/applications/published"
 DEFAULT_CASES = ("raft", "go", "quorum", "backup")
 
 
@@ -120,6 +122,7 @@ class Store:
         has_own_faults: Whether the services keep the faults that the file gives them.
         is_built: Whether the first command compiles the server.
         releases: The program of each case, if the user supplies it. Such a store has no other cases.
+        packages: What pip installs for each case.
     """
 
     file: str
@@ -130,12 +133,18 @@ class Store:
     has_own_faults: bool = False
     is_built: bool = False
     releases: Mapping[str, Release] = field(default_factory=dict)
+    packages: Mapping[str, str] = field(default_factory=dict)
 
     def list_correct_cases(self) -> list[str]:
         """Return the names of the cases without a bug."""
         if self.releases:
             return [CORRECT] if CORRECT in self.releases else []
         return [CORRECT] if self.has_own_faults else [CORRECT, CORRECT_DISKS]
+
+
+def describe_example(name: str) -> Store:
+    file = f"examples/applications/{name}.py"
+    return Store(file, bugs=["buggy"], service="CORRECTED", services={"buggy": "BUGGY"}, has_own_faults=True)
 
 
 STORES = {
@@ -213,6 +222,34 @@ STORES = {
         services={"lost-update": "LOST_UPDATE", "double-charge": "DOUBLE_CHARGE"},
         has_own_faults=True,
     ),
+    "app-queue": describe_example("job_queue"),
+    "app-lock": describe_example("fenced_lock"),
+    "app-payment": describe_example("payment"),
+    "app-outbox": describe_example("outbox"),
+    "app-cache": describe_example("stale_cache"),
+    "app-huey": Store(
+        f"{PUBLISHED}/huey_service.py",
+        bugs=["796"],
+        service="GRACEFUL",
+        services={"796": "DEFAULT"},
+        has_own_faults=True,
+        packages={"796": "huey==3.3.4", CORRECT: "huey==3.4.0"},
+    ),
+    "app-dramatiq": Store(
+        f"{PUBLISHED}/dramatiq_service.py",
+        bugs=["207"],
+        has_own_faults=True,
+        packages={"207": "dramatiq==1.5.0 redis==3.5.3", CORRECT: "dramatiq==1.6.0 redis==3.5.3"},
+    ),
+    "app-celery": Store(
+        f"{PUBLISHED}/celery_service.py",
+        bugs=["8030"],
+        has_own_faults=True,
+        packages={
+            "8030": "kombu==5.3.7 celery==5.4.0 redis==5.0.8",
+            CORRECT: "kombu==5.4.0 celery==5.4.0 redis==5.0.8",
+        },
+    ),
 }
 
 
@@ -237,6 +274,15 @@ def build_server(checkout: Path, service: str) -> None:
         subprocess.run(command, cwd=folder, env=build_environment(checkout), capture_output=True, check=False)
 
 
+@cache
+def install_packages(requirements: str) -> TemporaryDirectory[str]:
+    """Return a folder with these packages. It lasts as long as this process."""
+    folder = TemporaryDirectory()
+    options = ["--quiet", "--no-warn-conflicts", "--target", folder.name]
+    subprocess.run([sys.executable, "-m", "pip", "install", *options, *requirements.split()], check=True)
+    return folder
+
+
 def name_result(watched: WatchResult, *, has_bug: bool) -> str:
     if watched.announced_s is not None:
         return "found" if has_bug else "FALSE ALARM"
@@ -257,7 +303,9 @@ def measure_saved_run(run: Path) -> FailureSize:
 def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: argparse.Namespace) -> CaseResult:
     """Run one command, and return its figures."""
     planted = "" if bug in {CORRECT, CORRECT_DISKS} else bug
-    service = f"{CHECKOUT / store.file}:{store.services.get(planted, store.service)}"
+    # An example follows the interface of its own release.
+    source = checkout if store.file.startswith("examples/") else CHECKOUT
+    service = f"{source / store.file}:{store.services.get(planted, store.service)}"
     command = [sys.executable, "-m", "upheld", "run", service, "--jobs=1", f"--seed={seed}"]
     if not store.has_own_faults and bug in {*store.sync_bugs, CORRECT_DISKS}:
         command += ["--faults", WITH_DISK_FAULTS]
@@ -268,6 +316,8 @@ def measure_case(checkout: Path, store: Store, bug: str, seed: int, options: arg
     environment = {**build_environment(checkout), "BUG": planted}
     if bug in store.releases:
         environment["PATH"] = f"{options.folders[store.releases[bug]]}{os.pathsep}{environment['PATH']}"
+    if bug in store.packages:
+        environment["PYTHONPATH"] += os.pathsep + install_packages(store.packages[bug]).name
     with TemporaryDirectory() as scratch:
         folder = Path(scratch)
         watched = watch_command(command, folder, options.cpu_max, environment, stops_early=not options.shrink)
