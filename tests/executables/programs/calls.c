@@ -229,6 +229,46 @@ void linux_batches_of_datagrams(void) {
     CHECK(batch[0].msg_len == 2 && batch[1].msg_len == 3);
 }
 
+static union {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(2 * sizeof(int))];
+} control;
+static int *const passed = (int *)CMSG_DATA(&control.header);
+
+// Sends "cd" with a file and the only writer of a new pipe, and returns its reader.
+static int send_files(void) {
+    int pair[2];
+    CHECK(!pipe2(pair, O_NONBLOCK));
+    control.header = (struct cmsghdr){CMSG_LEN(2 * sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
+    passed[0] = file;
+    passed[1] = pair[1];
+    struct msghdr message = {0, 0, &(struct iovec){"cd", 2}, 1, &control, sizeof control};
+    CHECK(sendmsg(near, &message, 0) == 2 && !close(pair[1]));
+    FAILS(read(pair[0], buffer, 1), EAGAIN);
+    return pair[0];
+}
+
+void linux_passed_descriptors(void) {
+    CHECK(write(near, "ab", 2) == 2);
+    int reader = send_files();
+    CHECK(write(near, "ef", 2) == 2 && read(far, buffer, 1) == 1);
+    struct msghdr message = {0, 0, &(struct iovec){buffer, 9}, 1, &control, sizeof control};
+    CHECK(recvmsg(far, &message, MSG_CMSG_CLOEXEC) == 3 && message.msg_controllen == sizeof control);
+    CHECK(passed[0] != file && pread(passed[0], buffer, 9, 0) == 6 && fcntl(passed[0], F_GETFD) == FD_CLOEXEC);
+    CHECK(!close(passed[1]) && read(reader, buffer, 1) == 0);
+    CHECK(recvmsg(far, &message, 0) == 2 && !message.msg_controllen);
+}
+
+void linux_passed_descriptors_that_are_not_received(void) {
+    int reader = send_files();
+    struct msghdr message = {0, 0, &(struct iovec){buffer, 9}, 1, &control, CMSG_LEN(sizeof(int))};
+    CHECK(recvmsg(far, &message, 0) == 2 && message.msg_flags == MSG_CTRUNC && read(reader, buffer, 1) == 0);
+    reader = send_files();
+    CHECK(read(far, buffer, 1) == 1 && read(reader, buffer, 1) == 0);
+    reader = send_files();
+    CHECK(!close(far) && read(reader, buffer, 1) == 0);
+}
+
 void linux_socket_options(void) {
     int tcp = socket(AF_INET, SOCK_STREAM, 0), value[2] = {1};
     socklen_t size = sizeof value;
@@ -585,7 +625,10 @@ void change_times_of_reader(void) { futimens(open(argument, O_RDONLY), 0); }
 void make_fifo(void) { mkfifo("b", 0600); }
 void set_owner(void) { fcntl(near, F_SETOWN, getpid()); }
 void set_async(void) { ioctl(near, FIOASYNC, &(int){1}); }
-void send_ancillary(void) { sendmsg(near, &(struct msghdr){.msg_control = buffer, .msg_controllen = 24}, 0); }
+void send_ancillary(void) {
+    struct cmsghdr control = {sizeof control, SOL_SOCKET, SCM_CREDENTIALS};
+    sendmsg(near, &(struct msghdr){.msg_control = &control, .msg_controllen = sizeof control}, 0);
+}
 
 int main(int count, char **words) {
     int pair[2];

@@ -2,8 +2,19 @@
 
 from __future__ import annotations
 
+import os
 import struct
-from _socket import MSG_DONTWAIT, MSG_ERRQUEUE, MSG_FASTOPEN, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, SOCK_STREAM
+from _socket import (
+    MSG_CMSG_CLOEXEC,
+    MSG_CTRUNC,
+    MSG_DONTWAIT,
+    MSG_ERRQUEUE,
+    MSG_FASTOPEN,
+    MSG_PEEK,
+    MSG_TRUNC,
+    MSG_WAITALL,
+    SOCK_STREAM,
+)
 from collections.abc import Callable
 from errno import EAGAIN, EOPNOTSUPP
 from functools import partial
@@ -13,6 +24,7 @@ from typing import Final
 from ..network.descriptors import os_error
 from .dispatch import EXECUTABLE, refuse_feature, system_call
 from .process import MESSAGE_HEADER, PROCESS
+from .rights import read_rights, write_rights
 from .sockets import OpenSocket, lookup_socket, read_address, write_address
 
 MSG_WAITFORONE: Final = 0x10000
@@ -37,12 +49,12 @@ def _sendto(number: int, buffer: int, size: int, flags: int, address: int, addre
 
 @system_call("sendmsg")
 def _sendmsg(number: int, header: int, flags: int) -> int:
-    address, address_size, vectors, count, _, ancillary_size, _ = PROCESS.unpack(MESSAGE_HEADER, header)
-    if ancillary_size:
-        refuse_feature("sendmsg with ancillary data")
+    address, address_size, vectors, count, ancillary, ancillary_size, _ = PROCESS.unpack(MESSAGE_HEADER, header)
+    file = _lookup(number, flags)
+    passed = read_rights(file.endpoint, ancillary, ancillary_size)
     data = PROCESS.gather(PROCESS.read_vectors(vectors, count))
     target = read_address(address, address_size)
-    return _lookup(number, flags).send(data, flags, target)
+    return file.send(data, flags, target, passed)
 
 
 @system_call("recvfrom")
@@ -60,15 +72,21 @@ def _recvfrom(number: int, buffer: int, size: int, flags: int, address: int, siz
 @system_call("recvmsg")
 def _recvmsg(number: int, header: int, flags: int) -> int:
     file = _lookup(number, flags)
-    address, _, array, count, *_ = PROCESS.unpack(MESSAGE_HEADER, header)
+    address, _, array, count, ancillary, ancillary_size, _ = PROCESS.unpack(MESSAGE_HEADER, header)
     vectors = PROCESS.read_vectors(array, count)
     capacity = sum(size for _, size in vectors)
     whole_size = file.endpoint.available()
+    # Files arrive only with data, so the call does not block after it has added their descriptors.
+    passed = file.endpoint.peek_files(capacity)
+    open_flags = os.O_CLOEXEC if flags & MSG_CMSG_CLOEXEC else 0
+    ancillary_size, is_cut = write_rights(passed, ancillary, ancillary_size, open_flags)
     data, _, result_flags, sender = file.attempt(POLLIN, flags, file.socket.recvmsg, capacity, 0, flags)
+    if is_cut:
+        result_flags |= MSG_CTRUNC
     write_address(file.socket, sender, address, header + struct.calcsize("P"))
-    PROCESS.pack("ni", header + struct.calcsize("PIPnP"), 0, result_flags)
+    PROCESS.pack("ni", header + struct.calcsize("PIPnP"), ancillary_size, result_flags)
     length = PROCESS.scatter(vectors, data)
-    if _waits_for_all(file, flags):
+    if _waits_for_all(file, flags) and not passed:
         return _receive_rest(file, vectors, length)
     if flags & result_flags & MSG_TRUNC:
         return whole_size

@@ -19,7 +19,7 @@ from _socket import (
     inet_ntoa,
     socketpair,
 )
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from errno import EAFNOSUPPORT, EAGAIN, ENOENT, ENOTSOCK, EPROTONOSUPPORT
 from select import POLLIN, POLLOUT
 from typing import Any, Final, TypeVar
@@ -29,9 +29,10 @@ from ..network.descriptors import allocate, os_error
 from ..network.endpoints import Endpoint
 from ..network.names import PROTOCOLS
 from ..network.sockets import Socket
+from ..network.streams import Stream
 from ..paths import is_system_socket
 from ..syncs import JOURNAL
-from .descriptors import CREATION_FLAGS, Pollable, add, lookup
+from .descriptors import CREATION_FLAGS, OpenFile, Pollable, add, lookup
 from .dispatch import check_flags, system_call
 from .interfaces import NetlinkSocket
 from .paths import to_real, to_virtual
@@ -85,8 +86,11 @@ class OpenSocket(Pollable):
         self.require(event, expiry=expiry)
         return call(*arguments)  # a repeated `connect` reports the result
 
-    def send(self, data: bytes, flags: int, address: object) -> int:
+    def send(self, data: bytes, flags: int, address: object, passed: Sequence[OpenFile] = ()) -> int:
         sent = self.attempt(POLLOUT, flags, self.socket.sendmsg, [data], (), flags, address)
+        if passed and sent:
+            assert isinstance(self.endpoint, Stream)
+            self.endpoint.enclose(passed, sent)
         return sent if flags & MSG_DONTWAIT else self.write_rest(data, sent)
 
     def close(self) -> None:
