@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 import sys
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -173,7 +174,8 @@ def _imports(module: str, package: str, source: bytes, never_true: frozenset[str
 def imported_names(source: bytes, never_true: frozenset[str] = NEVER_TRUE) -> frozenset[str]:
     """Return the possibly relative names that a module imports, as in `.package.name`, with `*` if it computes one."""
     try:
-        nodes: list[ast.AST] = [ast.parse(source)]
+        with warnings.catch_warnings(action="ignore"):  # an invalid escape sequence is for the import to report
+            nodes: list[ast.AST] = [ast.parse(source)]
     except SyntaxError, ValueError:  # an extension module, or an error that the import will report
         return frozenset()
     names: set[str] = set()
