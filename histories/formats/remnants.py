@@ -15,7 +15,6 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from itertools import chain
-from os.path import commonprefix
 from string import digits
 from typing import Final
 
@@ -121,7 +120,8 @@ def _count_specific(words: Iterable[str]) -> int:
 
 def _lacks_one_piece(part: str, whole: str) -> bool:
     if 0 < len(whole) - len(part) <= _GAP_LETTERS_MAX:
-        return whole.endswith(part.removeprefix(commonprefix([part, whole])))  # noqa: RUF071  # not paths
+        gap_start = next((at for at, letter in enumerate(part) if letter != whole[at]), len(part))
+        return whole.endswith(part[gap_start:])
     return whole.startswith(part) or whole.endswith(part)
 
 
