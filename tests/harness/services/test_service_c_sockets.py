@@ -1,6 +1,8 @@
 """C code uses the simulated sockets. `tests/external/services/test_driver_services.py` tests real drivers."""
 
 import platform
+import shutil
+import subprocess
 
 import pytest
 import service_runs
@@ -13,6 +15,16 @@ pytestmark = [
     pytest.mark.linux("uses seccomp"),
     pytest.mark.skipif(platform.machine() != "x86_64", reason="sockets in C need x86-64"),
 ]
+
+RETRYING_POLL = b"""
+#include <poll.h>
+
+int count_polls(struct pollfd *entry) {
+    int polls = 1;
+    while (poll(entry, 1, -1) < 0) polls++;
+    return polls;
+}
+"""
 
 
 def run(*calls):
@@ -35,7 +47,15 @@ def test_libc_sockets_are_simulated():
 
 
 def test_a_handler_runs_after_c_code_has_returned():
-    assert results(run(("alarm", None), ("retried_poll", None))) == [("interrupted", 1, "2"), ((-1, 1), (500,))]
+    assert results(run(("alarm", None))) == [("interrupted", 1, "2")]
+
+
+@pytest.mark.skipif(not shutil.which("cc"), reason="needs a C compiler")
+def test_a_handler_does_not_run_between_two_calls_of_c_code(tmp_path):
+    """Two calls through ctypes would not do, because its audit event runs Python code between them."""
+    library = str(tmp_path / "retrying.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], input=RETRYING_POLL, check=True)
+    assert results(run(("retried_poll", library))) == [(2, (500,))]
 
 
 @pytest.mark.long

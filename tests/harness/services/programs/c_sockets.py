@@ -100,15 +100,15 @@ def alarm():
         return "interrupted", round(time.monotonic() - begin), ask("2")
 
 
-def retried_poll():
-    """Poll again after EINTR without a Python instruction in between, as libpq does."""
+def retried_poll(library):
+    """Poll in C code that tries again after EINTR, as libpq does."""
     descriptor, handled = dial(), []
     begin = time.monotonic()
     signal.signal(signal.SIGALRM, lambda *_: handled.append(round(time.monotonic() - begin)))
     signal.alarm(1)
     libc.write(descriptor, b"5", 1)
     entry = ctypes.create_string_buffer(struct.pack("ihh", descriptor, select.POLLIN, 0))
-    return list(map(libc.poll, [entry] * 2, [1] * 2, [-1] * 2)), handled
+    return ctypes.CDLL(library).count_polls(entry), handled
 
 
 def system_after_socket():
