@@ -79,6 +79,6 @@ setup(
     packages=["upheld", *(f"upheld.{name}" for name in find_packages())],
     rust_extensions=list_rust_extensions(),
     cmdclass={"bdist_wheel": BuildWheel, "build_py": BuildModules},
-    # A free-threaded Python cannot load a core for the stable ABI of 3.11, so it gets one for its own version.
-    options={} if IS_FREE_THREADED else {"bdist_wheel": {"py_limited_api": "cp311"}},
+    # A free-threaded Python cannot load a core for the stable ABI (abi3), so it gets one for its own version.
+    options={} if IS_FREE_THREADED else {"bdist_wheel": {"py_limited_api": "cp315"}},
 )

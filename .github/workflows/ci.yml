@@ -25,8 +25,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        # The golden run of a service is compared only on the release that recorded it.
-        python: ["3.11.7", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     env:
@@ -37,7 +35,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: ${{ matrix.python }}
+          python-version: "3.15"
       - run: python -m pip install tox
       - run: tox -e types
         if: runner.os == 'Linux'
@@ -54,13 +52,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       # pinned, because the rules of clippy change between releases
-      - run: rustup toolchain install 1.95 --profile minimal --component clippy && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal --component clippy && rustup default 1.100
       - run: python -m pip install tox
       - run: tox -e frames,rust,vet
 
@@ -79,7 +77,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: 3.14t
+          python-version: 3.15t
       - run: python -m pip install .
       - run: upheld --version
       - run: upheld verify
@@ -95,7 +93,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - run: python -m pip install build
       - run: python -m build --sdist
       - uses: actions/upload-artifact@v6
@@ -120,7 +118,7 @@ jobs:
           path: dist
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - run: python -m pip install "cibuildwheel~=4.4"
       - run: python -m cibuildwheel --output-dir wheelhouse dist/*.tar.gz
       - uses: actions/upload-artifact@v6

@@ -52,7 +52,7 @@ jobs:
     # and live also creates network namespaces.
     # Its power losses need a volume, because overlayfs does not show which data is unsynced.
     container:
-      image: rust:1-bookworm
+      image: python:3.15-bookworm
       options: --init --shm-size 2g ${{ matrix.environment == 'live' && '--privileged -v /tmp' || '' }}
     env:
       CARGO_PROFILE_RELEASE_OPT_LEVEL: "3"
@@ -60,24 +60,34 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: apt-get update && apt-get install -y --no-install-recommends python3-dev python3-venv
-      - run: apt-get install -y --no-install-recommends default-jdk-headless maven
-        if: matrix.environment == 'libraries'
+      - run: |
+          curl --fail --silent --show-error https://sh.rustup.rs | sh -s -- -y --profile minimal --default-toolchain 1.100
+          echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
+      - run: apt-get update
+      - uses: actions/setup-java@v5
+        if: contains(fromJSON('["executables", "libraries"]'), matrix.environment)
+        with:
+          distribution: temurin
+          java-version: "25"
       - uses: actions/setup-go@v6
         if: contains(fromJSON('["differential", "etcd-raft", "go", "go-servers", "libraries", "loggers", "mbt"]'), matrix.environment)
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@v6
-        if: contains(fromJSON('["differential", "libraries", "mbt"]'), matrix.environment)
+        if: contains(fromJSON('["differential", "executables", "libraries", "mbt"]'), matrix.environment)
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v2
-        if: contains(fromJSON('["compose", "live", "postgres", "services", "windows"]'), matrix.environment)
+        if: contains(fromJSON('["compose", "live", "postgres", "windows"]'), matrix.environment)
         with:
           init-shell: none
-      - run: python3 -m venv /opt/tox && /opt/tox/bin/pip install tox
-      - run: /opt/tox/bin/tox -e ${{ matrix.environment }}
+      - run: |
+          curl --fail --silent --show-error https://archive.apache.org/dist/maven/maven-3/3.10.3/binaries/apache-maven-3.10.3-bin.tar.gz | tar -xz -C /opt
+          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
+        if: matrix.environment == 'libraries'
+      - run: python -m pip install tox
+      - run: tox -e ${{ matrix.environment }}
 
   # A job of its own, because macOS runs no containers. The tests that need Linux are skipped.
   go-macos:
@@ -89,10 +99,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.14"
+          python-version: "3.15"
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - run: python -m pip install tox
       - run: tox -e go

@@ -1,4 +1,4 @@
-FROM python:3.13
+FROM python:3.15
 RUN pip install sqlalchemy 'psycopg[binary]'
 WORKDIR /app
 COPY shop.py .

@@ -47,9 +47,7 @@ def test_the_entry_points_are_kept() -> None:
     project = tomllib.loads((HERE.parents[1] / "pyproject.toml").read_text())["project"]
     assert project["scripts"]["upheld"] == "upheld.cli:main"
     assert project["entry-points"]["pytest11"]["upheld"] == "upheld.testing.pytest_plugin"
-    assert {"dask", "mariadb", "mysql", "pandas", "postgres", "postgresql", "zstd"} <= {
-        *project["optional-dependencies"]
-    }
+    assert {"dask", "mariadb", "mysql", "pandas", "postgres", "postgresql"} <= {*project["optional-dependencies"]}
     assert (GROUP, ENTRY_POINT_GROUP) == ("upheld.systems", "upheld.worlds")
 
 

@@ -19,7 +19,6 @@ import pytest
 HERE = Path(__file__).parent
 ADAPTER_LINES_MAX = 25
 OPERATIONS_MAX = 5
-LORO_PANIC = "PanicException: counter should be continuous"
 
 
 def conform(folder: Path, kind: str, adapter: str, *options: str, old: str = "") -> dict[str, Any]:
@@ -59,24 +58,22 @@ def count_lines(adapter: str) -> int:
 def test_a_correct_library_is_upheld(tmp_path: Path, library: str, kind: str) -> None:
     adapter = f"{library}_adapters.py:{kind.title()}"
     assert count_lines(adapter) <= ADAPTER_LINES_MAX
-    # loro's text panics if a replica keeps its id, see below.
+    # The text of loro 1.19.0 panics if a replica keeps its id, see below.
     variant = "WithFreshIds" if (library, kind) == ("loro", "text") else "WithTransactions"
     claims = conform(tmp_path, kind, adapter + variant)
     assert {claim["verdict"] for claim in claims.values()} == {"upheld"}
 
 
-def test_loro_panics_on_an_edit_after_a_restart(tmp_path: Path) -> None:
-    """Only one of the default runs fails, so the test starts at its seed."""
+def test_loro_no_longer_panics_on_an_edit_after_a_restart(tmp_path: Path) -> None:
+    """loro 1.19.0 panics at this seed, but it cannot be installed on Python 3.15."""
     options = ("--claim", "no_exceptions", "--seed", "367", "--runs", "1")
     claim = conform(tmp_path, "text", "loro_adapters.py:TextWithTransactions", *options)["no_exceptions"]
-    assert claim["verdict"] == "refuted"
-    assert LORO_PANIC in claim["story"][0]
-    assert any("restarts" in line for line in claim["story"])
+    assert claim["verdict"] == "upheld"
 
 
-def test_loro_panics_without_upheld() -> None:
+def test_loro_no_longer_panics_without_upheld() -> None:
     done = subprocess.run([sys.executable, HERE / "loro_panic.py"], capture_output=True, check=False)
-    assert LORO_PANIC in done.stderr.decode()
+    assert done.returncode == 0, done.stderr.decode()
 
 
 def test_old_pycrdt_loses_a_delete_that_arrives_before_its_put(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 PACKAGES = ("wine", "wine64")
-PYTHON_VERSION = "3.12"
+PYTHON_VERSION = "3.15"
 
 
 def install_wine() -> None:
